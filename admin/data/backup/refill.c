@@ -3,6 +3,7 @@
 #include <sys/random.h>
 
 #include "admin/cli/wait.h"
+#include "admin/client/patience.h"
 #include "admin/data/backup/handle.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/writer.h"
@@ -59,16 +60,26 @@ static void op_add(struct admin_refill *refill, struct wire_op op)
     libtorc_request_add_op(refill->request, &op);
 }
 
-/* Sends the operations that were added, and waits for the reply. */
-static void call(struct admin_refill *refill, uint32_t timeout_ms)
+static enum torc_status call_once(struct admin_refill *refill, uint32_t timeout_ms)
 {
     const struct torc_call_options options = {.struct_size = sizeof(options),
                                               .timeout_ms = timeout_ms};
-    struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);
+    torc_reply_free(refill->reply);
+    refill->reply = torc_call(refill->torc, refill->request, &options);
+    return torc_reply_status(refill->reply);
+}
+
+/* Sends the operations that were added, and waits for the reply. Repeats a request that has surely done nothing. */
+static void call(struct admin_refill *refill)
+{
+    struct admin_patience patience = {&refill->view->target, admin_now_ms()};
+    struct admin_wait wait = admin_wait_for(BASE_NEVER, ADMIN_PATIENCE_PAUSE_MS);
+    enum torc_status status;
+    wait.is_interruptible = true;
     do {
-        torc_reply_free(refill->reply);
-        refill->reply = torc_call(refill->torc, refill->request, &options);
-    } while (torc_reply_status(refill->reply) == TORC_BUSY && admin_wait_next(&wait));
+        status = call_once(refill, TIMEOUT_MS);
+    } while ((status == TORC_BUSY || status == TORC_TIMEOUT) &&
+             admin_patience_lasts(&patience, admin_now_ms()) && admin_wait_next(&wait));
     torc_request_clear(refill->request);
 }
 
@@ -219,7 +230,7 @@ static bool batch_send(struct admin_refill *refill, struct batch *batch)
     for (size_t i = 0; i < batch->count; i++)
         op_add(refill, (struct wire_op){.type = WIRE_OP_STAT,
                                         .key = record_of(batch, &batch->entries[i]).key});
-    call(refill, TIMEOUT_MS);
+    call(refill);
     if (!has_results(refill))
         return fail(refill);
     (void)batch_settle(refill, batch, judge_stat);
@@ -230,7 +241,7 @@ static bool batch_send(struct admin_refill *refill, struct batch *batch)
             record_add(refill, &record);
             entry->last_op = torc_request_count(refill->request) - 1;
         }
-        call(refill, TIMEOUT_MS);
+        call(refill);
         if (!batch_settle(refill, batch, judge_write))
             return fail(refill);
     }
@@ -292,7 +303,8 @@ static void stage_op_add(struct admin_refill *refill, enum wire_op_type type, ui
 static void stage_abort(struct admin_refill *refill)
 {
     stage_op_add(refill, WIRE_OP_STAGE_ABORT, 0);
-    call(refill, ABORT_TIMEOUT_MS);
+    (void)call_once(refill, ABORT_TIMEOUT_MS);
+    torc_request_clear(refill->request);
     refill->staged_parts = 0;
 }
 
@@ -309,7 +321,7 @@ static bool part_send(struct admin_refill *refill, const struct admin_record *re
 {
     stage_op_add(refill, WIRE_OP_STAGE, refill->staged_parts);
     record_add(refill, record);
-    call(refill, TIMEOUT_MS);
+    call(refill);
     if (has_failed_check(refill))
         return true;
     refill->staged_parts++; /* Also after a failure, so that the stage is aborted. */
@@ -326,7 +338,7 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
     struct base_stage_id id = {.time = admin_unix_ms() * 1000};
     pace(refill, 1 /* key */);
     op_add(refill, (struct wire_op){.type = WIRE_OP_STAT, .key = record->key});
-    call(refill, TIMEOUT_MS);
+    call(refill);
     if (!has_results(refill))
         return fail(refill);
     enum admin_fate fate =
@@ -353,7 +365,7 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
 static bool stage_commit(struct admin_refill *refill, const struct admin_offer *offer)
 {
     stage_op_add(refill, WIRE_OP_STAGE_COMMIT, refill->staged_parts);
-    call(refill, TIMEOUT_MS);
+    call(refill);
     if (has_failed_check(refill)) {
         stage_abort(refill);
         return settle(refill, offer, ADMIN_FATE_BUSY);
@@ -366,7 +378,7 @@ static bool stage_commit(struct admin_refill *refill, const struct admin_offer *
     struct admin_wait wait = admin_wait_for(BASE_NEVER, FINISH_PAUSE_MS);
     while (admin_wait_next(&wait)) {
         stage_op_add(refill, WIRE_OP_STAGE_RENEW, 0);
-        call(refill, TIMEOUT_MS);
+        call(refill);
         if (!has_results(refill) || torc_reply_result(refill->reply, 0)->number <= 0)
             break;
     }
@@ -407,7 +419,7 @@ bool admin_refill_functions(struct admin_refill *refill, struct base_bytes row,
     struct wire_op op = {.type = WIRE_OP_GET,
                          .key = base_key_code_write(room, base_bytes_text(BASE_KEY_FUNCTIONS))};
     op_add(refill, op);
-    call(refill, TIMEOUT_MS);
+    call(refill);
     if (!has_results(refill))
         return fail(refill);
     const struct torc_result *found = torc_reply_result(refill->reply, 0);
@@ -424,7 +436,7 @@ bool admin_refill_functions(struct admin_refill *refill, struct base_bytes row,
     enum torc_status status = TORC_OK;
     if (!refill->ledger->is_dry) {
         op_add(refill, op);
-        call(refill, TIMEOUT_MS);
+        call(refill);
         status = torc_reply_status(refill->reply);
     }
     if (status != TORC_OK && status != TORC_CONDITION)

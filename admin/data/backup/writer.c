@@ -5,6 +5,7 @@
 #include "admin/data/backup/handle.h"
 #include "admin/data/backup/parts.h"
 #include "admin/cli/report.h"
+#include "admin/client/patience.h"
 #include "ring/token.h"
 
 enum {
@@ -13,12 +14,7 @@ enum {
     BATCH_SIZE_MAX = 128 << 10, /* A larger value has a batch of its own. */
     OP_OVERHEAD = 64,
     UNDER_WAY_SIZE_MAX = 32 << 20,
-    TIMEOUT_MS = 10000,
     COUNT_TIMEOUT_MS = 50000,
-    /* libtorc repeats a request safely until its timeout. A part that has run, and is then sent as a new
-     * request, meets another version and fails the restore. */
-    PART_TIMEOUT_MS = 50000,
-    SILENCE_MS_MAX = 60000,
     POLL_MS = 100,
 };
 
@@ -26,7 +22,8 @@ struct batch {
     struct admin_writer *writer;
     struct torc_request *request; /* NULL: the batch is free. */
     size_t size;
-    uint32_t shard;
+    uint32_t shard, failures;
+    uint64_t send_at_ms;
     bool is_sent;
     bool is_part; /* It has only a part of a collection that has several. */
 };
@@ -36,20 +33,21 @@ struct admin_writer {
     struct torc *torc;
     struct batch batches[BATCHES_MAX], *open;
     size_t count, size; /* These sum up the batches that are not free. */
-    uint64_t answered_ms;
+    struct admin_patience patience;
     uint64_t version; /* The collection that is being written in parts has it now. */
     bool has_failed;
 };
 
 struct admin_writer *admin_writer_new(const struct admin_view *view)
 {
-    struct torc *torc =
-        admin_handle_open(&view->map, view->map.feature_level >= CLUSTER_LEVEL_GUARDS, TIMEOUT_MS);
+    struct torc *torc = admin_handle_open(
+        &view->map, view->map.feature_level >= CLUSTER_LEVEL_GUARDS, ADMIN_PATIENCE_TIMEOUT_MS_MIN);
     if (torc == NULL)
         return NULL;
     struct admin_writer *writer = base_alloc_zero(base_allocator_system(), sizeof(*writer));
     writer->view = view;
     writer->torc = torc;
+    writer->patience.target = &view->target;
     return writer;
 }
 
@@ -75,8 +73,11 @@ static void on_reply(void *context, const struct torc_reply *reply)
     struct admin_writer *writer = batch->writer;
     enum torc_status status = torc_reply_status(reply);
     batch->is_sent = false;
-    if (status == TORC_TIMEOUT || status == TORC_UNKNOWN || status == TORC_BUSY)
+    if (status == TORC_TIMEOUT || status == TORC_UNKNOWN || status == TORC_BUSY) {
+        batch->failures++;
+        batch->send_at_ms = admin_now_ms() + ADMIN_PATIENCE_PAUSE_MS;
         return;
+    }
     for (size_t i = 0; i < torc_request_count(batch->request); i++) {
         const struct torc_result *result = torc_reply_result(reply, i);
         if (batch->is_part && result != NULL && result->status == TORC_INVALID)
@@ -89,37 +90,45 @@ static void on_reply(void *context, const struct torc_reply *reply)
                          : result == NULL ? torc_reply_text(reply)
                                           : torc_status_text(result->status));
     }
-    writer->answered_ms = admin_now_ms();
+    writer->patience.since_ms = admin_now_ms();
     writer->count--;
     writer->size -= batch->size;
     torc_request_free(batch->request);
     *batch = (struct batch){0};
 }
 
-/* Sends all batches, and waits until at most `count_max` are left. */
+/* libtorc repeats a request safely until its timeout. A part that has run, and is then sent as a new request, meets
+ * another version and fails the restore. So a part gets the longest timeout at once. */
+static void batch_send(struct admin_writer *writer, struct batch *batch)
+{
+    const struct torc_call_options options = {
+        .struct_size = sizeof(options),
+        .timeout_ms = batch->is_part ? ADMIN_PATIENCE_TIMEOUT_MS_MAX
+                                     : admin_patience_timeout_ms(batch->failures)};
+    enum torc_status status = torc_submit(writer->torc, batch->request, &options, on_reply, batch);
+    batch->is_sent = status == TORC_OK;
+    if (status != TORC_OK && status != TORC_BUSY)
+        fail(writer, torc_status_text(status));
+}
+
+/* Sends all batches that are due, and waits until at most `count_max` are left. */
 static bool flush(struct admin_writer *writer, size_t count_max)
 {
+    uint64_t now_ms = admin_now_ms();
     writer->open = NULL;
-    writer->answered_ms = admin_now_ms();
+    writer->patience.since_ms = now_ms;
     while (!writer->has_failed) {
         for (struct batch *batch = writer->batches; batch < writer->batches + BATCHES_MAX;
              batch++) {
-            if (batch->request == NULL || batch->is_sent)
-                continue;
-            const struct torc_call_options options = {.struct_size = sizeof(options),
-                                                      .timeout_ms = batch->is_part ? PART_TIMEOUT_MS
-                                                                                   : TIMEOUT_MS};
-            enum torc_status status =
-                torc_submit(writer->torc, batch->request, &options, on_reply, batch);
-            batch->is_sent = status == TORC_OK;
-            if (status != TORC_OK && status != TORC_BUSY)
-                fail(writer, torc_status_text(status));
+            if (batch->request != NULL && !batch->is_sent && batch->send_at_ms <= now_ms)
+                batch_send(writer, batch);
         }
         if (writer->count <= count_max && writer->size <= UNDER_WAY_SIZE_MAX)
             break;
         (void)poll(&(struct pollfd){.fd = torc_fd(writer->torc), .events = POLLIN}, 1, POLL_MS);
         torc_dispatch(writer->torc, 0);
-        if (admin_now_ms() - writer->answered_ms > SILENCE_MS_MAX)
+        now_ms = admin_now_ms();
+        if (!admin_patience_lasts(&writer->patience, now_ms))
             fail(writer, "it has acknowledged nothing for a minute");
     }
     return !writer->has_failed;

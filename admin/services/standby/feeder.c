@@ -349,10 +349,10 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
     } else {
         if (answer->status == WIRE_TOO_EARLY)
             feeder->lifetime_ms = LIFETIME_MIN_MS;
-        if (answer->status == WIRE_BUSY)
-            shard->obstacle = answer->detail >= WIRE_BUSY_KEY
-                                  ? "has locked keys; `torc-admin txn list` shows why"
-                                  : "is too busy";
+        if (answer->status == WIRE_BUSY && answer->detail >= WIRE_BUSY_KEY)
+            shard->obstacle = "has locked keys; `torc-admin txn list` shows why";
+        else if (answer->status == WIRE_BUSY) /* The leader works, and only asks for less. */
+            shard->waiting_since_ms = now_ms;
         shard->is_silent = false;
         shard->due_ms = now_ms + RETRY_MS;
     }

@@ -74,7 +74,8 @@ uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t n
 /* Takes any message of a node. */
 void admin_feeder_receive(struct admin_feeder *feeder, const struct wire_envelope *envelope,
                           const ProtobufCMessage *body, uint64_t now_ms);
-/* A shard that has not executed its request for `patience_ms` counts as REFUSED. */
+/* A shard that has not executed its request for `patience_ms` counts as REFUSED, unless its leader says that it
+ * is too busy. */
 struct admin_feeder_failure admin_feeder_failure(const struct admin_feeder *feeder,
                                                  uint64_t patience_ms, uint64_t now_ms);
 

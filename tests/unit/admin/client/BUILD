@@ -104,3 +104,21 @@ torc_unit_test(
     name = "lookup_test",
     deps = ["//admin/client"],
 )
+
+torc_unit_test(
+    name = "pacing_test",
+    deps = [
+        "//admin/client",
+        "//lib/monitor",
+        "//tests/lib:simple_map",
+        "//tests/unit/admin:three_nodes",
+    ],
+)
+
+torc_unit_test(
+    name = "patience_test",
+    deps = [
+        "//admin/client",
+        "//tests/unit/admin:three_nodes",
+    ],
+)

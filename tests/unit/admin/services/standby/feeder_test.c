@@ -101,3 +101,14 @@ Test(standby_feeder, silent_voters_are_tried_in_turn_and_a_stall_is_explained)
     cr_assert_not_null(
         strstr(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).text, "locked"));
 }
+
+Test(standby_feeder, a_busy_leader_is_waited_for_as_long_as_it_answers)
+{
+    for (int second = 0; second < 3 * PATIENCE_MS / 1000; second++) {
+        answer(WIRE_BUSY, 0);
+        tick(1000);
+        cr_assert_eq(admin_feeder_failure(feeder, PATIENCE_MS, now_ms).status, ADMIN_FEEDER_OK);
+    }
+    cr_assert_eq(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).status,
+                 ADMIN_FEEDER_REFUSED);
+}

@@ -1,0 +1,43 @@
+#include "admin/client/patience.h"
+
+#include "admin/cli/report.h"
+#include "lib/base/alloc.h"
+#include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+
+bool admin_patience_is_explained(const struct admin_status *status)
+{
+    bool is_paced = false;
+    size_t node;
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
+        if (group != 0 && admin_status_leader(status, group, &node) == NULL)
+            return false;
+    }
+    for (size_t i = 0; i < status->count; i++)
+        is_paced |= status->nodes[i].reply != NULL && status->nodes[i].reply->pacing != NULL;
+    return is_paced;
+}
+
+bool admin_patience_lasts(struct admin_patience *patience, uint64_t now_ms)
+{
+    TORC_ASSERT(now_ms >= patience->since_ms);
+    if (now_ms - patience->since_ms <= ADMIN_PATIENCE_MS)
+        return true;
+    struct admin_status *status = base_alloc_zero(base_allocator_system(), sizeof(*status));
+    admin_status_discover(patience->target, status);
+    bool is_explained = admin_patience_is_explained(status);
+    admin_status_free(status);
+    base_free(base_allocator_system(), status, sizeof(*status));
+    if (!is_explained)
+        return false;
+    admin_print(stderr, "waiting: the nodes pace writes; `torc-admin status` names their limit\n");
+    patience->since_ms = now_ms;
+    return true;
+}
+
+uint32_t admin_patience_timeout_ms(uint32_t failures)
+{
+    return (uint32_t)base_earlier(ADMIN_PATIENCE_TIMEOUT_MS_MIN * (failures + UINT64_C(1)),
+                                  ADMIN_PATIENCE_TIMEOUT_MS_MAX);
+}

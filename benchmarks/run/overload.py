@@ -36,13 +36,15 @@ DISK_MB_S = 10
 LIMITS = {"disk": Limit(f"disks of {DISK_MB_S} MB/s", 1000, 32), "cpu": Limit("one CPU", 100, 64)}
 STORES = {"torc": "torc", "etcd": "etcd", "kvrocks": "Kvrocks", "against": "the other checkout"}
 # Each multiple of the calm rate, and its share of --seconds. An overload needs time until requests expire.
-SHARES = {0.5: 0.25, 1: 0.25, 2: 0.6, 5: 0.6, 10: 1}
-SECONDS, CALM_SHARE, CALM_PIPELINE = 20, 0.5, 16
+SHARES = {0.5: 0.2, 1: 0.2, 2: 0.5, 5: 0.5, 10: 1}
+CALM_SHARE = SHARES[10]  # Both sides of the judged ratio then meet the same flushes, and new files of the log.
+SECONDS, CALM_PIPELINE = 20, 16
 WORDS = [*STORES, *LIMITS, *map(str, SHARES)]
 # Together these are as many SETs as a router takes by default. A deeper pipeline would exceed the window of HTTP/2.
 CONNECTIONS, PIPELINE = 2048, 32
 KEYS, READ_KEYS = 10000, 100
-LIGHT_CLIENTS, LIGHT_RATES = 16, {"get": 50, "set": 10}
+# With so many connections, a light request need not wait for the reply to an earlier one.
+LIGHT_CLIENTS, LIGHT_RATES = 256, {"get": 50, "set": 10}
 ETCD_PORT_OFFSET = 20
 SHARE_MUST, SHARE_AIM, READER_P99_MS_AIM = 0.7, 0.9, 50
 

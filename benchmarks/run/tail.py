@@ -159,7 +159,7 @@ class Tail:
     def turn(self, name: str, backend: str, port: int, clients: list[str]) -> None:
         with ThreadPoolExecutor() as threads:
             disk = threads.submit(write_bare, f"{self.turn_folder()}-bare", self.options.seconds)
-            one = {**self.load(backend, port, clients, self.options.seconds), "disk": disk.result()}
+            one: Found = {**self.load(backend, port, clients, self.options.seconds), "disk": disk.result()}
         self.found.setdefault(name, []).append(one)
         say(f"{name}: p99.9 {one['p999_us'] / 1000:.1f} ms; the disk beside it {one['disk']['p999_us'] / 1000:.1f} ms")
 
@@ -206,7 +206,8 @@ def run_tail(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     if program is not None:
         steps.append(functools.partial(tail.run_kvrocks, program))
     turns = [steps[(number + i) % len(steps)] for number in range(options.rounds) for i in range(len(steps))]
-    for step in [*turns, lambda: tail.run_torc(FLAT_OUT, ["--clients", str(FLAT_OUT_CLIENTS)])]:
+    turns.append(lambda: tail.run_torc(FLAT_OUT, ["--clients", str(FLAT_OUT_CLIENTS)]))
+    for step in turns:
         os.sync()
         step()
     causes = {name: explain(slow, sum(one["operations"] for one in tail.found[name]))

@@ -151,7 +151,8 @@ void router_reconfigure(struct router *router, const struct router_config *confi
  * since 1970. */
 void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us);
 void router_ready(struct router *router, struct router_ready *ret_ready);
-/* Tells that the loop has not waited for events during this time. It only serves to explain slow commands. */
+/* Tells that the loop has not waited for events during this time. Call it after each turn, or never. It explains
+ * slow commands, and after long turns the router begins fewer commands in each. */
 void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us);
 
 /* ---- Clients ---- */
@@ -176,6 +177,9 @@ struct router_room {
     size_t size;
 };
 struct router_room router_connection_room(struct router *router, uint32_t slot);
+/* The most that the driver should read from the client at once. The commands of clients that are held back
+ * should stay in their sockets. 0: a ROUTER_PAUSE follows in this turn. */
+size_t router_connection_read_max(const struct router *router, uint32_t slot);
 void router_connection_bytes(struct router *router, uint32_t slot, struct base_bytes bytes);
 /* Tells that the operating system has taken all bytes of the last ROUTER_WRITE. True: there is more
  * to do for the connection, so call router_ready again in this turn. */
@@ -217,7 +221,8 @@ size_t router_report(struct router *router, Torc__Wire__RouterReport *report);
 const struct router_courier *router_courier(const struct router *router);
 struct router_load {
     uint32_t clients;
-    uint64_t commands; /* So far. */
+    uint32_t throttled_clients; /* The router holds their next commands back. */
+    uint64_t commands;          /* So far. */
 };
 struct router_load router_load(const struct router *router);
 /* Adds the core's metrics. Takes time for each group, but not for each connection. */

@@ -24,6 +24,7 @@ cc_library(
         "counters.h",
         "errors.h",
         "subscriptions.h",
+        "throttle.h",
         "waits.h",
     ],
     copts = TORC_CORE_COPTS,

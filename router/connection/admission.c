@@ -6,6 +6,7 @@
 #include "router/connection/connection.h"
 
 #include "lib/base/assert.h"
+#include "router/connection/throttle.h"
 
 enum { LARGE_MIN = 256 * 1024 }; /* Bytes of a command above which it is large. */
 
@@ -78,5 +79,10 @@ void router_admit_waiting(struct router *router)
         router->room_served = NULL;
         if (router->room_first == connection)
             break; /* There is some room, but not enough for this command. */
+    }
+    for (struct router_connection *next;
+         router->throttle.is_on && (next = router_throttle_next(router)) != NULL;) {
+        router_connection_touch(router, next);
+        router_connections_settle(router);
     }
 }

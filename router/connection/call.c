@@ -93,6 +93,11 @@ struct router_call *router_call_new(struct router *router, struct router_connect
     call->wants_reply = !drops_reply(connection);
     call->drops_reply = !call->wants_reply || connection->is_gone;
     call->started_us = connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
+    if (connection->throttled.booking.lane != NULL) {
+        call->booking = connection->throttled.booking;
+        connection->throttled.booking.lane = NULL;
+    }
+    call->idle_cause = connection->throttled.cause;
     if (connection->last_call != NULL)
         connection->last_call->next = call;
     else
@@ -180,6 +185,8 @@ void router_call_finish(struct router *router, struct router_call *call)
     if (timed_out && connection->is_gone && connection->state == ROUTER_CONNECTION_OPEN)
         connection->state = ROUTER_CONNECTION_CLOSING;
     call->finished = true;
+    if (call->booking.lane != NULL)
+        router_booking_end(&call->booking);
     connection->commands_size -= call->command_size;
     if (call->drops_reply)
         base_builder_clear(&call->out);

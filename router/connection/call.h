@@ -59,6 +59,7 @@ struct router_call {
     uint32_t pending, part_count; /* Parts without an outcome, and all parts. */
     uint64_t started_us;          /* When the command was read first. */
     size_t command_size;          /* The bytes of the command, as the client has sent it. */
+    struct router_booking booking;
     struct router_tally tally;
     struct base_builder out;    /* Values that have come, and then the reply. */
     struct base_builder pushes; /* Invalidations that follow the reply. */

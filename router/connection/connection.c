@@ -6,6 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "router/connection/call.h"
+#include "router/connection/throttle.h"
 #include "router/resp/reply.h"
 
 enum { REPLY_SIZE_FIRST = 2 << 20 }; /* The first value of reply_size_mean. */
@@ -135,7 +136,6 @@ void router_connection_free(struct router *router, struct router_connection *con
         router->connections = connection->next;
     if (connection->next != NULL)
         connection->next->previous = connection->previous;
-    router->under_way_size -= connection->under_way_size;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_tracker_end(router, connection);
     router_monitor_end(router, connection);
@@ -172,6 +172,8 @@ static void connection_close(struct router *router, struct router_connection *co
     bool was_known = base_hash_table_remove(&router->by_id, id_hash(connection->id),
                                             base_hash_pointer(connection));
     TORC_ASSERT(was_known);
+    if (connection->wait == ROUTER_WAIT_THROTTLE)
+        router_throttle_leave(router, connection);
     if (connection->wait == ROUTER_WAIT_PAUSE) {
         router_list_remove(&router->paused, &connection->in_paused);
         connection->wait = ROUTER_WAIT_NOTHING;
@@ -271,6 +273,8 @@ static bool may_read(const struct router *router, const struct router_connection
     enum { BLOCKED_BACKLOG_MAX = 1 << 20 };
     if (connection->input_ended)
         return false;
+    if (connection->wait == ROUTER_WAIT_THROTTLE)
+        return router_input_has_room(connection) || router_unread_reads_on(router, connection);
     /* Only reading past its later commands shows that a blocked client has left. */
     if (connection->blocking != ROUTER_UNBLOCKED && connection->backlog.size < BLOCKED_BACKLOG_MAX)
         return true;
@@ -328,7 +332,6 @@ static void actions_make(struct router *router, struct router_connection *connec
 static void connection_settle(struct router *router, struct router_connection *connection)
 {
     connection->touched = false;
-    router_input_count(router, connection);
     if (!router_is_closed(connection)) {
         router_input_run(router, connection);
         actions_make(router, connection);
@@ -389,8 +392,8 @@ static void check_connection(const struct router *router,
 
 void router_connections_check(const struct router *router)
 {
-    size_t calls = 0, size = 0, under_way_size = 0;
-    uint32_t open = 0, blocked = 0, paused = 0;
+    size_t calls = 0, size = 0;
+    uint32_t open = 0, blocked = 0, paused = 0, throttled = 0;
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
         check_connection(router, at);
         calls += at->call_count;
@@ -398,10 +401,10 @@ void router_connections_check(const struct router *router)
         blocked += !router_is_closed(at) && at->blocking >= ROUTER_BLOCKED;
         paused += at->wait == ROUTER_WAIT_PAUSE;
         size += at->counted_size;
-        under_way_size += at->under_way_size;
+        throttled += at->wait == ROUTER_WAIT_THROTTLE;
     }
     TORC_ASSERT(size == router->clients_size);
-    TORC_ASSERT(under_way_size == router->under_way_size);
+    TORC_ASSERT(throttled == router->throttle.count);
     TORC_ASSERT(!router->room_missing || router->room_first != NULL);
     router_unread_check(router);
     TORC_ASSERT(calls == router->call_count);

@@ -19,6 +19,7 @@
 #include "router/connection/errors.h"
 #include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
+#include "router/courier/lane.h"
 #include "router/courier/relay.h"
 #include "router/resp/resp.h"
 #include "router/router.h"
@@ -39,12 +40,13 @@ enum router_connection_state {
 /* Why the next command of a connection has to wait. */
 enum router_wait {
     ROUTER_WAIT_NOTHING,
-    ROUTER_WAIT_ROOM,    /* Too much is under way. The connection is in the queue for room. */
-    ROUTER_WAIT_PAUSE,   /* CLIENT PAUSE holds it back. */
-    ROUTER_WAIT_RELAY,   /* SUBSCRIBE or PUBLISH waits for the nodes that relay messages. */
-    ROUTER_WAIT_REPORTS, /* CLIENT TRACKING waits until the shards report changed keys. */
-    ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
-    ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
+    ROUTER_WAIT_ROOM,     /* Too much is under way. The connection is in the queue for room. */
+    ROUTER_WAIT_THROTTLE, /* Its shard or the loop has enough work: throttle.h. */
+    ROUTER_WAIT_PAUSE,    /* CLIENT PAUSE holds it back. */
+    ROUTER_WAIT_RELAY,    /* SUBSCRIBE or PUBLISH waits for the nodes that relay messages. */
+    ROUTER_WAIT_REPORTS,  /* CLIENT TRACKING waits until the shards report changed keys. */
+    ROUTER_WAIT_REPLIES,  /* It runs alone, so all earlier calls must end first. */
+    ROUTER_WAIT_LOGIN,    /* A login has just failed, or the router does not know the users yet. */
     ROUTER_WAIT_ROSTER, /* It needs the list of live routers, or would block a router that leaves. */
 };
 
@@ -88,6 +90,40 @@ struct router_tracker {
     uint32_t redirect_slot;
     uint64_t redirect_id; /* 0: there is no REDIRECT. */
     struct router_subscriber keys;
+};
+
+/* A connection's state in throttle.h. */
+struct router_throttled {
+    /* With ROUTER_WAIT_THROTTLE: its place, and the work of its command. `queue` NULL: it waits for the loop. */
+    struct router_lane_queue *queue;
+    struct router_link link;
+    uint32_t work;
+    /* These three are about its next command, and all zero once that has begun. */
+    uint8_t cause;     /* enum wire_cause: what the command has waited for. */
+    uint64_t since_us; /* When it began to wait for a lane. */
+    struct router_booking booking;
+    /* The shard of its last transaction's first key, and the shard that last answered one. 0: none. */
+    uint32_t group, answered_group;
+};
+
+/* The router's state in throttle.h. */
+struct router_throttle {
+    bool is_on;     /* False: no connection waits, or has its turn. */
+    uint32_t count; /* Connections that wait. */
+    struct router_list
+        queues; /* Items: struct router_lane_queue, for each lane that has such connections. */
+    struct base_hash_table by_lane;
+    struct router_list for_loop;      /* Items: connections. */
+    struct router_connection *served; /* It has its turn now, and may begin `served_work` more. */
+    size_t served_work;
+    bool prefers_loop; /* The lanes and `for_loop` are served alternately. */
+    size_t command_size,
+        input_size; /* Of the command that is run now, and with the input behind it. */
+
+    /* A turn of the driver. */
+    uint64_t turn_commands_max; /* 0: there is no limit. */
+    uint64_t commands_before_turn;
+    bool has_served;
 };
 
 struct router_connection {
@@ -162,10 +198,11 @@ struct router_connection {
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
-    size_t commands_size;  /* The sum of command_size over its calls that have not finished. */
-    size_t under_way_size; /* Its part of router->under_way_size. */
-    size_t counted_size;   /* Its part of router->clients_size. */
-    size_t driver_size;    /* router_connection_holds. */
+    size_t commands_size; /* The sum of command_size over its calls that have not finished. */
+    size_t counted_size;  /* Its part of router->clients_size. */
+    size_t driver_size;   /* router_connection_holds. */
+
+    struct router_throttled throttled;
 
     /* The idle timeout: idle.c. */
     uint64_t served_us; /* When the client last read replies, or was seen waiting for some. */
@@ -241,8 +278,7 @@ struct router {
     uint32_t blocked_count;       /* Open connections that are ROUTER_BLOCKED or released. */
     struct base_hash_table by_id; /* The same connections as connection_count counts. */
     uint64_t connection_last_id;
-    size_t clients_size;   /* Bytes that all connections held when each was counted last. */
-    size_t under_way_size; /* The same for their commands under way and the expected replies. */
+    size_t clients_size; /* Bytes that all connections held when each was counted last. */
     /* To be looked at before the turn ends. */
     struct router_connection *touched_first, *touched_last;
     struct router_connection *resumes_first; /* They have more input to run in the next turn. */
@@ -251,6 +287,8 @@ struct router {
     size_t slow_reader_capacity;
     uint64_t idle_swept_us;
     uint64_t departures_at_us; /* When router_departures_look has something to do. */
+
+    struct router_throttle throttle;
 
     /* The queue for room: admission.c. */
     struct router_connection *room_first, *room_last;
@@ -340,10 +378,15 @@ void router_connections_check(const struct router *router);
 
 /* ---- input.c ---- */
 
+enum { ROUTER_THROTTLED_INPUT_SIZE = 16 << 10 };
+
 /* Whether the next command of the connection may be run now. */
 bool router_input_may_run(const struct router *router, const struct router_connection *connection);
-/* Updates the connection's part of router->under_way_size. */
-void router_input_count(struct router *router, struct router_connection *connection);
+/* Whether a connection that is held back may be read. A client with little input is, so that its end shows. */
+static inline bool router_input_has_room(const struct router_connection *connection)
+{
+    return connection->input.size + connection->backlog.size < ROUTER_THROTTLED_INPUT_SIZE;
+}
 /* Runs the commands in the connection's input until one has to wait. */
 void router_input_run(struct router *router, struct router_connection *connection);
 /* Has the connection go on with its commands in the next turn. */

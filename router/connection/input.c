@@ -7,6 +7,7 @@
 
 #include "lib/base/assert.h"
 #include "router/connection/call.h"
+#include "router/connection/throttle.h"
 #include "router/resp/reply.h"
 
 enum {
@@ -16,10 +17,7 @@ enum {
      * writes than that. Further bytes would only wait in the router, in memory that is new to the process
      * and has left the processor's caches when it is used. */
     UNDER_WAY_SIZE_MAX = 4 << 20,
-    /* While the other clients together have so much under way, a client gets only the smaller size. */
-    CROWD_SIZE = 2 * UNDER_WAY_SIZE_MAX,
-    IN_CROWD_SIZE_MAX = 256 << 10,
-    /* So many calls may pass these sizes: large values should keep several shards busy, and nothing is known
+    /* So many calls may pass that size: large values should keep several shards busy, and nothing is known
      * of a new client's replies. */
     CALLS_MIN = 16,
 };
@@ -36,30 +34,13 @@ static bool expects_large_replies(const struct router *router,
            (connection->call_count + 1) * connection->reply_size_mean > size_max;
 }
 
-static size_t under_way_size(const struct router_connection *connection)
-{
-    return connection->commands_size + connection->call_count * connection->reply_size_mean;
-}
-
-/* Shallow pipelines are left out: they never wait for this, and the replies that are expected for a new
- * client would make a crowd of it. */
-void router_input_count(struct router *router, struct router_connection *connection)
-{
-    size_t size = connection->call_count >= CALLS_MIN ? under_way_size(connection) : 0;
-    size = size < UNDER_WAY_SIZE_MAX ? size : UNDER_WAY_SIZE_MAX;
-    router->under_way_size += size - connection->under_way_size;
-    connection->under_way_size = size;
-}
-
 /* The answers to the client's own calls end this wait. So it waits neither for other clients, nor until it
  * reads its replies. */
-static bool has_enough_under_way(const struct router *router,
-                                 const struct router_connection *connection)
+static bool has_enough_under_way(const struct router_connection *connection)
 {
-    if (connection->call_count < CALLS_MIN)
-        return false;
-    bool is_in_crowd = router->under_way_size - connection->under_way_size >= CROWD_SIZE;
-    return under_way_size(connection) >= (is_in_crowd ? IN_CROWD_SIZE_MAX : UNDER_WAY_SIZE_MAX);
+    return connection->call_count >= CALLS_MIN &&
+           connection->commands_size + connection->call_count * connection->reply_size_mean >=
+               UNDER_WAY_SIZE_MAX;
 }
 
 bool router_input_may_run(const struct router *router, const struct router_connection *connection)
@@ -68,8 +49,7 @@ bool router_input_may_run(const struct router *router, const struct router_conne
            !router_runs_alone(connection) && !router->draining &&
            !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
-           !expects_large_replies(router, connection) &&
-           !has_enough_under_way(router, connection) &&
+           !expects_large_replies(router, connection) && !has_enough_under_way(connection) &&
            (router_unread_size(connection) <= router->config.client_output_pause ||
             router_unread_has_room(router, connection));
 }
@@ -101,6 +81,22 @@ static void command_count(struct router_connection *connection, size_t size)
     connection->commands_size += size;
 }
 
+static bool command_run(struct router *router, struct router_connection *connection)
+{
+    return (router->throttle.turn_commands_max == 0 ||
+            router_throttle_ask_loop(router, connection)) &&
+           router->dispatcher->run(router, connection);
+}
+
+static void wait_end(const struct router *router, struct router_connection *connection)
+{
+    if (connection->first_call == NULL)
+        router_departure_note_progress(router, connection);
+    connection->waiting_us = connection->throttled.since_us = 0;
+    connection->throttled.cause = 0;
+    router_booking_end(&connection->throttled.booking);
+}
+
 /* Runs commands from the beginning of `input` until one has to wait. Returns how many bytes they
  * had. */
 static size_t commands_run(struct router *router, struct router_connection *connection,
@@ -122,20 +118,20 @@ static size_t commands_run(struct router *router, struct router_connection *conn
             connection->state = ROUTER_CONNECTION_KILLED;
             break;
         }
-        if (connection->resp.arg_count > 0 && !router->dispatcher->run(router, connection)) {
+        router->throttle.command_size = used;
+        router->throttle.input_size = rest.size;
+        if (connection->resp.arg_count > 0 && !command_run(router, connection)) {
             if (connection->wait == ROUTER_WAIT_PAUSE)
                 router_list_append(&router->paused, &connection->in_paused, connection);
             if (connection->waiting_us == 0)
                 connection->waiting_us = router->now_us;
             break;
         }
-        if (connection->waiting_us != 0 && connection->first_call == NULL)
-            router_departure_note_progress(router, connection);
-        connection->waiting_us = 0;
+        if (connection->waiting_us != 0)
+            wait_end(router, connection);
         command_count(connection, used);
         at += used;
     }
-    router_input_count(router, connection);
     return at;
 }
 
@@ -191,6 +187,19 @@ void router_input_resume(struct router *router)
 }
 
 /* ---- Bytes from the driver ---- */
+
+size_t router_connection_read_max(const struct router *router, uint32_t slot)
+{
+    enum { FEW_CONNECTIONS = 16 };
+    if (router->throttle.count == 0)
+        return SIZE_MAX;
+    const struct router_connection *connection = router_connection_at(router, slot);
+    if (connection->wait == ROUTER_WAIT_THROTTLE && !router_unread_reads_on(router, connection))
+        return router_input_has_room(connection) ? ROUTER_THROTTLED_INPUT_SIZE : 0;
+    return router->throttle.count > FEW_CONNECTIONS && router_input_has_room(connection)
+               ? ROUTER_THROTTLED_INPUT_SIZE
+               : SIZE_MAX;
+}
 
 struct router_room router_connection_room(struct router *router, uint32_t slot)
 {

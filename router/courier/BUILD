@@ -23,6 +23,7 @@ cc_library(
     hdrs = [
         "courier.h",
         "covered.h",
+        "lane.h",
         "map.h",
         "cluster_choice.h",
         "notifications.h",
@@ -31,6 +32,7 @@ cc_library(
         "seed_answers.h",
         "sweep.h",
         "users.h",
+        "window.h",
     ],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["router_courier_counters.inc"],

@@ -97,6 +97,30 @@ static uint64_t deadline_of(const struct router_courier *courier, const struct w
     return from_us + timeout_us(courier);
 }
 
+/* A request that waits for an earlier one on its key is work for the shard too. */
+static void held_book(struct router_courier *courier, const struct router_request *head,
+                      struct router_request *held)
+{
+    if (head->group != NULL)
+        router_booking_begin(courier, &held->booking,
+                             router_group_lane(head->group, held->lane_kind),
+                             router_request_work(courier, held), false /* is_light */);
+}
+
+static void join(struct router_courier *courier, const struct router_request *head,
+                 struct router_request *tail, const struct wire_op *op,
+                 struct router_recipient recipient)
+{
+    uint8_t lane_kind = tail->lane_kind;
+    router_request_append(courier, tail, op, recipient);
+    if (tail != head)
+        held_book(courier, head, tail);
+    else if (tail->counted_in != NULL && tail->lane_kind != lane_kind)
+        router_lane_add(courier, router_group_lane(tail->group, tail->lane_kind), tail);
+    else if (tail->counted_in != NULL)
+        router_lane_recount(courier, tail);
+}
+
 void router_courier_add(struct router_courier *courier, uint64_t owner, const struct wire_op *op,
                         void *call, uint32_t part)
 {
@@ -108,7 +132,7 @@ void router_courier_add(struct router_courier *courier, uint64_t owner, const st
     while (tail != NULL && tail->held != NULL)
         tail = tail->held;
     if (tail != NULL && may_join(courier, tail, op)) {
-        router_request_append(courier, tail, op, recipient);
+        join(courier, head, tail, op, recipient);
         return;
     }
     uint64_t deadline_us = deadline_of(courier, op);
@@ -124,6 +148,7 @@ void router_courier_add(struct router_courier *courier, uint64_t owner, const st
     if (tail != NULL) {
         router_request_enter(courier, request, ROUTER_REQUEST_HELD, NULL);
         tail->held = request;
+        held_book(courier, head, request);
     } else {
         router_request_insert_by_key(courier, request);
         router_request_route(courier, request);

@@ -14,6 +14,25 @@ enum {
     LARGE_ROUNDS_US = 1000 * 1000,
 };
 
+static void lane_note(struct router_courier *courier, const struct router_request *request,
+                      const struct wire_answer *answer)
+{
+    struct router_lane *lane = request->lane;
+    lane->busy_rounds = 0;
+    lane->answered_us = courier->now_us;
+    /* The answer may be to an earlier copy, or come from the record, so its latency is unknown. */
+    if (request->state != ROUTER_REQUEST_SENT || request->in_doubt)
+        return;
+    if (request->sent_at_us > lane->answered_sent_us)
+        lane->answered_sent_us = request->sent_at_us;
+    /* A check may fail without a round, so it says nothing about the base. */
+    if (!router_window_ignores(&lane->window, request->sent_at_us, courier->now_us) &&
+        (answer->status == WIRE_DONE ||
+         courier->now_us - request->sent_at_us >= lane->window.least_us) &&
+        !router_trace_has_lock(courier, request))
+        router_lane_measure(courier, request);
+}
+
 /* Ends a request with an answer to any of its copies. */
 static void request_answered(struct router_courier *courier, struct router_group *group,
                              struct router_request *request, const struct wire_answer *answer)
@@ -28,7 +47,7 @@ static void request_answered(struct router_courier *courier, struct router_group
     };
     courier->counters.answered++;
     router_waits_answered(courier, request, answer);
-    group->busy_rounds = 0;
+    lane_note(courier, request, answer);
     size_t fitting = router_request_fitting(request, answer);
     if (fitting > 0 && fitting < request->recipient_count)
         router_request_shorten(courier, request, &outcome, answer, fitting);
@@ -191,8 +210,7 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
     if (index == ROUTER_NO_LEADER)
         return;
     struct router_replica *replica = &group->replicas[index];
-    if (reply->credit > replica->credit)
-        replica->credit = reply->credit;
+    router_replica_take_credit(replica, reply->credit);
     replica->copied_us = 0;
     router_group_note_clock(courier, group, reply->clock,
                             group->leader == index ? reply->stamp : 0);

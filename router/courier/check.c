@@ -37,6 +37,27 @@ static void check_request(const struct router_courier *courier,
     TORC_ASSERT(router_request_by_number(courier, request->number) == request);
 }
 
+static size_t work_in(const struct router_request_list *list, const size_t *sum)
+{
+    size_t work = 0;
+    for (const struct router_request *at = list->first; at != NULL; at = at->next)
+        work += at->counted_in == sum ? at->work : 0;
+    return work;
+}
+
+/* Returns the number of its THROTTLED requests. */
+static size_t check_lane(const struct router_courier *courier, const struct router_lane *lane)
+{
+    const struct router_group *group = lane->group;
+    TORC_ASSERT(lane->work ==
+                work_in(&group->waiting, &lane->work) + work_in(&group->sent, &lane->work));
+    TORC_ASSERT(lane->queued_work == work_in(&lane->queues[false], &lane->queued_work) +
+                                         work_in(&lane->queues[true], &lane->queued_work));
+    TORC_ASSERT(lane->queued_work == 0 || (group->has_full_lane && courier->has_full_lane));
+    return check_list(&lane->queues[false], ROUTER_REQUEST_THROTTLED) +
+           check_list(&lane->queues[true], ROUTER_REQUEST_THROTTLED);
+}
+
 void router_courier_check(const struct router_courier *courier)
 {
     size_t listed = check_list(&courier->unrouted, ROUTER_REQUEST_UNROUTED);
@@ -44,6 +65,9 @@ void router_courier_check(const struct router_courier *courier)
         const struct router_group *group = courier->groups[i];
         listed += check_list(&group->waiting, ROUTER_REQUEST_WAITING);
         listed += check_list(&group->sent, ROUTER_REQUEST_SENT);
+        for (const struct router_lane *lane = group->lanes; lane < group->lanes + ROUTER_LANE_COUNT;
+             lane++)
+            listed += lane->work + lane->queued_work > 0 ? check_lane(courier, lane) : 0;
         TORC_ASSERT(group->leader != ROUTER_NO_LEADER || group->sent.count == 0);
         TORC_ASSERT(group->leader == ROUTER_NO_LEADER || group->leader < group->replica_count);
     }

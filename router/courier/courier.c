@@ -116,6 +116,10 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
     while (courier->request_count > 0 && (courier->deadlines[0]->deadline_us <= now_us ||
                                           courier->choice.stopped || courier->users.holds_map))
         router_request_fail(courier, courier->deadlines[0]);
+    for (size_t i = 0; courier->has_full_lane && i < courier->group_count; i++) {
+        if (courier->groups[i]->has_full_lane)
+            router_lanes_turn(courier, courier->groups[i]);
+    }
     router_courier_adopt_first_map(courier);
 }
 
@@ -252,6 +256,15 @@ void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
 
 /* ---- Sending ---- */
 
+static void lanes_release(struct router_courier *courier)
+{
+    courier->has_full_lane = false;
+    for (size_t i = 0; i < courier->group_count; i++) {
+        if (courier->groups[i]->has_full_lane)
+            router_lanes_release(courier, courier->groups[i]);
+    }
+}
+
 size_t router_courier_messages(struct router_courier *courier,
                                const struct router_message **ret_messages)
 {
@@ -270,6 +283,8 @@ size_t router_courier_messages(struct router_courier *courier,
             router_requests_reroute(courier, false /* all */);
         router_courier_wake(courier, courier->unrouted_at_us);
     }
+    if (courier->has_full_lane)
+        lanes_release(courier);
     for (size_t i = 0; i < courier->group_count; i++)
         router_requests_withdraw(courier, courier->groups[i]);
     courier->lingers = router_linger(courier);
@@ -312,6 +327,14 @@ size_t router_courier_inflight_size(const struct router_courier *courier)
     return courier->bytes_size;
 }
 
+static size_t unsent_count(const struct router_group *group)
+{
+    size_t count = group->waiting.count;
+    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++)
+        count += group->lanes[kind].queues[false].count + group->lanes[kind].queues[true].count;
+    return count;
+}
+
 /* Only a request shows whether a known leader answers again. So without requests a timeout counts only for
  * a while. */
 static bool is_unreachable(const struct router_courier *courier, const struct router_group *group)
@@ -319,7 +342,7 @@ static bool is_unreachable(const struct router_courier *courier, const struct ro
     const uint64_t remembered_us = UINT64_C(10) * 1000 * 1000;
     if (group->leader == ROUTER_NO_LEADER)
         return true;
-    return group->given_up_us != 0 && (group->waiting.count + group->sent.count > 0 ||
+    return group->given_up_us != 0 && (unsent_count(group) + group->sent.count > 0 ||
                                        courier->now_us - group->given_up_us < remembered_us);
 }
 
@@ -333,7 +356,7 @@ bool router_courier_group_info(const struct router_courier *courier, size_t inde
         .group = group->id,
         .leader_node = group->leader == ROUTER_NO_LEADER ? 0 : group->replicas[group->leader].node,
         .timeouts = group->timeouts,
-        .waiting = group->waiting.count,
+        .waiting = unsent_count(group),
         .sent = group->sent.count,
         .is_unreachable = is_unreachable(courier, group),
     };

@@ -51,11 +51,12 @@ _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
 
 #define ROUTER_NEEDS_UPGRADE "this needs feature level 5: run `torc-admin upgrade`"
+#define ROUTER_OVERLOADED    "the shard is overloaded, and the command could not be sent"
 
 /* Each operation, and each request that was added as a whole, has exactly one outcome. */
 enum router_outcome_type {
     ROUTER_ANSWERED = 1, /* The operation ran: see `result`. */
-    ROUTER_NOTHING_DONE, /* The deadline has passed. No copy has run, and none will. */
+    ROUTER_NOTHING_DONE, /* The deadline has passed or is too near. No copy has run, and none will. */
     ROUTER_UNKNOWN,      /* The deadline has passed. A copy may have run, or may run until the last
                             time of the request. */
     ROUTER_REFUSED,      /* Nothing was done, and a retry would not help now: see `status`. */
@@ -136,6 +137,7 @@ struct router_courier_config {
     uint32_t probe_max_ms;
     uint32_t resend_ms; /* The first pause before the same leader gets another copy. It doubles. */
     size_t message_size_max; /* Payload of a REQUEST message. A larger request is sent alone. */
+    uint32_t op_work_extra;  /* For tests, else 0: each operation takes so much more of a window. */
     bool has_key;            /* The process has an access key, with this public half: */
     uint8_t public_key[ROUTER_PUBLIC_KEY_SIZE];
     /* For the simulator, else NULL. It is told of confirmed answers before they are used. */

@@ -12,12 +12,14 @@
 #include "lib/base/delay.h"
 #include "lib/base/hash_table.h"
 #include "lib/base/long_turns.h"
+#include "lib/base/mutant.h"
 #include "lib/base/prng.h"
 #include "ring/cluster/addresses.h"
 #include "lib/base/builder.h"
 #include "router/courier/courier.h"
 #include "lib/value/cost.h"
 #include "router/courier/cluster_choice.h"
+#include "router/courier/lane.h"
 #include "router/courier/seed_answers.h"
 #include "router/courier/users.h"
 #include "lib/wire/body.h"
@@ -36,9 +38,10 @@ enum router_request_state {
     ROUTER_REQUEST_NEW = 0,  /* Is being made. In no list. */
     ROUTER_REQUEST_HELD,     /* Waits for an earlier request of its owner on its key. In no list. */
     ROUTER_REQUEST_UNROUTED, /* Waits for a map, or until route_at_us, in courier->unrouted. */
-    ROUTER_REQUEST_WAITING,  /* Waits to be sent, in group->waiting. */
-    ROUTER_REQUEST_SENT,     /* Was sent to the leader, and is in group->sent. */
-    ROUTER_REQUEST_ENDED,    /* Its recipients get their outcomes, or it is spare. */
+    ROUTER_REQUEST_THROTTLED, /* Waits for room or for the end of a pause, in a queue of its lane. */
+    ROUTER_REQUEST_WAITING,   /* Waits to be sent, in group->waiting. */
+    ROUTER_REQUEST_SENT,      /* Was sent to the leader, and is in group->sent. */
+    ROUTER_REQUEST_ENDED,     /* Its recipients get their outcomes, or it is spare. */
 };
 
 /* `sink.done` gets `call` and `part` with the outcome of an operation. */
@@ -63,6 +66,8 @@ struct router_request {
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
      * the outcome. has_questions: the request waits for such questions (full_disk.c). */
     bool is_question, has_questions;
+    bool is_light;          /* See router_lanes_set_light. */
+    uint8_t lane_kind;      /* enum router_lane_kind, by its operations alone. */
     bool writes;            /* An operation may change something. */
     struct value_cost cost; /* The cost of its operations, if it is not whole. */
     /* The request was sent, and contains its last time (docs/understand/requests.md). Its bytes
@@ -84,12 +89,14 @@ struct router_request {
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
     uint32_t sent_node, sent_incarnation;
-    const char *reason;        /* Why the newest copy has failed; NULL: it has not. */
-    uint32_t pauses;           /* How often it has waited because no group owned its vnode. */
-    uint64_t route_at_us;      /* UNROUTED with a map: when to ask the owner again. */
-    struct router_share stuck; /* Its part of courier->stuck. */
-    size_t window_size;        /* SENT: its part of group->window. */
-    bool is_held_back;         /* WAITING: the window has seen it, and it needs room there. */
+    const char *reason; /* Why the newest copy has failed; NULL: it has not. */
+    uint32_t pauses;    /* How often it has waited because no group owned its vnode. */
+    uint32_t work;
+    uint64_t route_at_us;          /* UNROUTED with a map: when to ask the owner again. */
+    struct router_share stuck;     /* Its part of courier->stuck. */
+    struct router_lane *lane;      /* In `group`. NULL: it was never routed. */
+    size_t *counted_in;            /* The sum of that lane that includes `work`. NULL: none does. */
+    struct router_booking booking; /* While it is HELD. */
     struct base_builder bytes;
     struct router_recipient *recipients; /* One for each operation, or one for a whole request. */
     size_t recipient_count, recipient_capacity;
@@ -128,9 +135,10 @@ struct router_replica {
     uint32_t node, peer;
     /* The highest incarnation in the node's messages. 0: there was no message. */
     uint32_t incarnation;
-    uint64_t sequence;    /* The number of requests that were sent to that incarnation. */
-    uint64_t credit;      /* `sequence` may rise up to this. */
-    uint64_t hello_at_us; /* When the last HELLO was sent. */
+    uint64_t sequence;     /* The number of requests that were sent to that incarnation. */
+    uint64_t credit;       /* `sequence` may rise up to this. */
+    uint64_t write_credit; /* The same for writes that add data. */
+    uint64_t hello_at_us;  /* When the last HELLO was sent. */
     /* When the newest HELLO was sent that the node has answered. 0: the node is too old to say. */
     uint64_t echo_us;
     uint64_t copied_us; /* When it got copies of stale reads. 0: it has replied since. */
@@ -141,13 +149,46 @@ struct router_replica {
     bool explains; /* By its last WELCOME, the node explains slow requests. */
 };
 
+static inline void router_replica_take_credit(struct router_replica *replica, uint64_t credit)
+{
+    enum { RESERVED_SHARE = 32 };
+    if (credit <= replica->credit)
+        return;
+    replica->credit = credit;
+    replica->write_credit =
+        credit - (credit - base_earlier(credit, replica->sequence)) / RESERVED_SHARE;
+}
+
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
-/* The large writes that were sent to a leader and have no answer: window.c. */
-struct router_window {
-    size_t size, count;
-    uint64_t until_us; /* Until then their size is limited. */
+struct router_lane {
+    struct router_group *group;
+    enum router_lane_kind kind;
+    struct router_window window;
+    /* The work of its requests: in the window, past the window for light clients, and in the queues. */
+    size_t work, light_work, queued_work;
+    struct router_request_list
+        queues[2];      /* By whether a request was sent before. Those go first. */
+    uint64_t passed_us; /* When a request last entered the window. */
+    uint64_t answered_us,
+        answered_sent_us;    /* When the last result came, and when its request was sent. */
+    uint64_t stalled_us;     /* When work last timed out without any result in its time. */
+    uint64_t pause_until_us; /* The leader was busy. */
+    uint32_t busy_rounds;
+    size_t peak_work; /* The highest `work` since the limit last decayed. */
+    uint64_t decay_at_us;
+
+    size_t booked[2];       /* The work of this period's bookings, by is_light. */
+    size_t overbooking;     /* Bookings may exceed the window by so much. */
+    uint64_t booked_out_us; /* When they last took all their room. */
+    uint16_t period;
+    uint64_t period_us, period_end_us;
 };
+
+static inline struct router_request *router_lane_first(const struct router_lane *lane)
+{
+    return lane->queues[lane->queues[true].first != NULL].first;
+}
 
 struct router_group {
     uint32_t id;
@@ -168,9 +209,9 @@ struct router_group {
     uint32_t probe_rounds;
     bool is_handed_over; /* The last leader has said itself that it no longer leads. */
     bool is_refused; /* Since a leader was last found, a node has had no place for this courier. */
-    uint64_t pause_until_us; /* The leader was busy, and gets no request before this time. */
-    uint32_t busy_rounds;
-    struct router_window window;
+    struct router_lane lanes[ROUTER_LANE_COUNT];
+    bool has_full_lane;      /* False: no lane is nearly full, or has a queue. */
+    uint64_t overfull_us;    /* When a lane last had more than a window in its queues. */
     uint64_t resend_us;      /* A request is sent again after so long without an answer. */
     struct base_delay delay; /* The sum for the links to the leader and from it to other nodes. */
     uint64_t answered_us;    /* When the leader last sent an answer; 0: never. */
@@ -197,6 +238,14 @@ struct router_group {
     struct router_timeouts timeouts;
     struct router_group *removed_next;
 };
+
+static inline struct router_lane *router_group_lane(struct router_group *group,
+                                                    enum router_lane_kind kind)
+{
+    bool waits = (kind == ROUTER_LANE_READS && TORC_MUTANT(OVERLOAD_READS_WAIT)) ||
+                 (kind == ROUTER_LANE_DELETES && TORC_MUTANT(OVERLOAD_DELETES_WAIT));
+    return &group->lanes[waits ? ROUTER_LANE_WRITES : kind];
+}
 
 /* ---- The whole ---- */
 
@@ -295,6 +344,8 @@ struct router_courier {
     struct router_courier_config config;
     struct router_courier_sink sink;
     bool reports_writes;
+    bool adds_light;
+    bool has_full_lane; /* As in any group. */
     struct base_prng prng;
     uint64_t arrived_us; /* When the client sent the operations that are added now; 0: unknown. */
     uint64_t now_us, wake_at_us;
@@ -361,6 +412,13 @@ static inline void router_courier_large(struct router_courier *courier, size_t s
         courier->turn_large += size;
 }
 
+static inline uint32_t router_request_work(const struct router_courier *courier,
+                                           const struct router_request *request)
+{
+    size_t count = request->whole ? request->op_count : request->recipient_count;
+    return router_work_of(count, request->bytes.size + count * courier->config.op_work_extra);
+}
+
 /* ---- list.c ---- */
 
 /* Only for router_request_enter. */
@@ -388,6 +446,32 @@ uint32_t router_courier_node_peer(struct router_courier *courier,
 const char *router_courier_node_address(const struct router_courier *courier,
                                         const struct cluster_map_node *node);
 
+/* ---- lane.c ---- */
+
+void router_lanes_init(struct router_group *group);
+void router_lanes_change_leader(struct router_group *group);
+/* Makes the request WAITING if the lane has room for it, and otherwise THROTTLED. */
+void router_lane_add(struct router_courier *courier, struct router_lane *lane,
+                     struct router_request *request);
+/* Whether a request with so much work may enter the window now. router_lane_pass makes it WAITING. */
+bool router_lane_lets_pass(const struct router_courier *courier, const struct router_lane *lane,
+                           size_t work);
+void router_lane_pass(struct router_courier *courier, struct router_request *request);
+/* Call it when an operation has joined a request that its lane counts. */
+void router_lane_recount(struct router_courier *courier, struct router_request *request);
+/* Gives the window the latency of a request whose result has come now. */
+void router_lane_measure(struct router_courier *courier, const struct router_request *request);
+/* Puts a request that the leader has refused into the queue, and pauses its lane. */
+void router_lane_pause(struct router_courier *courier, struct router_request *request);
+/* Makes all THROTTLED requests WAITING, for a caller that will route or end each of them. */
+void router_lanes_flush(struct router_courier *courier, struct router_group *group);
+/* Returns why work fails that has waited for the lane since then, and counts an overload. */
+const char *router_lane_note_failure(struct router_courier *courier, const struct router_lane *lane,
+                                     uint64_t since_us);
+/* Call these at the beginning and end of a turn, if group->has_full_lane. The second returns when to wake. */
+void router_lanes_turn(const struct router_courier *courier, struct router_group *group);
+uint64_t router_lane_end_turn(struct router_courier *courier, struct router_lane *lane);
+
 /* ---- group.c ---- */
 
 struct router_group *router_group_new(struct router_courier *courier, uint32_t id);
@@ -413,15 +497,6 @@ void router_courier_wake(struct router_courier *courier, uint64_t at_us);
 struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
                                            uint32_t node, enum wire_type type,
                                            const ProtobufCMessage *body);
-
-/* ---- window.c ---- */
-
-/* Call these when a request joins group->sent, when it leaves that list, and when the leader is too busy for it. */
-void router_window_enter(struct router_request *request);
-void router_window_leave(const struct router_request *request);
-void router_window_busy(const struct router_courier *courier, const struct router_request *request);
-/* Returns the part of the leader's credit that may be used now. May reorder the waiting requests. */
-uint64_t router_window_credit(struct router_courier *courier, struct router_group *group);
 
 /* ---- request.c ---- */
 
@@ -613,6 +688,11 @@ void router_stale_reads_turn(struct router_courier *courier, struct router_group
 
 /* Returns true if the waiting requests stay for more to join them, and then lowers courier->wake_at_us. */
 bool router_linger(struct router_courier *courier);
+
+/* ---- release.c ---- */
+
+/* Makes THROTTLED requests WAITING as far as their lanes have room, and renews has_full_lane. */
+void router_lanes_release(struct router_courier *courier, struct router_group *group);
 
 /* ---- send.c ---- */
 

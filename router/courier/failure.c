@@ -41,8 +41,7 @@ static const char *held_reason(const struct router_courier *courier,
     return NULL;
 }
 
-static const char *fail_reason(const struct router_courier *courier,
-                               const struct router_request *request)
+static const char *fail_reason(struct router_courier *courier, const struct router_request *request)
 {
     if (courier->choice.stopped)
         return router_cluster_choice_text(&courier->choice);
@@ -66,6 +65,8 @@ static const char *fail_reason(const struct router_courier *courier,
     if (request->reason != NULL)
         return request->reason;
     TORC_ASSERT(request->group != NULL); /* The map has routed the request. */
+    if (request->state == ROUTER_REQUEST_THROTTLED)
+        return router_lane_note_failure(courier, request->lane, request->created_us);
     return request->group->leader == ROUTER_NO_LEADER
                ? "no leader was found"
                : "the leader takes no more requests at present";
@@ -76,6 +77,9 @@ void router_request_fail(struct router_courier *courier, struct router_request *
     if (request->group != NULL && request->deadline_us <= courier->now_us &&
         request->group->answered_us < request->created_us)
         request->group->given_up_us = courier->now_us;
+    if (request->lane != NULL && request->deadline_us <= courier->now_us &&
+        request->lane->answered_us <= request->created_us)
+        request->lane->stalled_us = courier->now_us;
     bool may_happen = request->writes &&
                       (request->in_doubt || request->state == ROUTER_REQUEST_SENT) &&
                       !TORC_MUTANT(NOTHING_DONE_EARLY);

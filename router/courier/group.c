@@ -12,6 +12,7 @@ struct router_group *router_group_new(struct router_courier *courier, uint32_t i
     group->id = id;
     group->leader = ROUTER_NO_LEADER;
     group->resend_us = (uint64_t)courier->config.resend_ms * 1000;
+    router_lanes_init(group);
     return group;
 }
 
@@ -19,6 +20,13 @@ struct router_group *router_courier_group(const struct router_courier *courier, 
 {
     size_t at = BASE_LOWER_BOUND(i, courier->group_count, courier->groups[i]->id < id);
     return at < courier->group_count && courier->groups[at]->id == id ? courier->groups[at] : NULL;
+}
+
+struct router_lane *router_lane_of(const struct router_courier *courier, uint32_t group,
+                                   enum router_lane_kind kind)
+{
+    struct router_group *found = router_courier_group(courier, group);
+    return found != NULL ? router_group_lane(found, kind) : NULL;
 }
 
 uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key)

@@ -49,8 +49,7 @@ static void leader_set(struct router_courier *courier, struct router_group *grou
     group->probe_rounds = 0;
     group->is_handed_over = false;
     group->probe_at_us = group->probed_us == 0 ? 0 : group->probed_us + HINT_PAUSE_US;
-    group->pause_until_us = 0;
-    group->busy_rounds = 0;
+    router_lanes_change_leader(group);
     group->delay = (struct base_delay){0};
     group->resend_us = (uint64_t)courier->config.resend_ms * 1000;
     group->silent_since_us = courier->now_us;
@@ -95,7 +94,7 @@ static bool incarnation_note(struct router_courier *courier, struct router_group
     if (incarnation > replica->incarnation) {
         replica->incarnation = incarnation;
         replica->sequence = 0;
-        replica->credit = 0;
+        replica->credit = replica->write_credit = 0;
         replica->echo_us = 0;
         if (group->leader == index)
             leader_set(courier, group, ROUTER_NO_LEADER);
@@ -159,6 +158,7 @@ static void deny_waiting(struct router_courier *courier, struct router_group *gr
 {
     const struct router_outcome outcome = {
         .type = ROUTER_REFUSED, .status = TORC_DENIED, .group = group->id};
+    router_lanes_flush(courier, group);
     while (group->waiting.first != NULL && !group->waiting.first->in_doubt) {
         courier->counters.refused++;
         router_request_finish(courier, group->waiting.first, &outcome, NULL);
@@ -186,8 +186,7 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     if (index == ROUTER_NO_LEADER)
         return;
     struct router_replica *replica = &group->replicas[index];
-    if (welcome->credit > replica->credit)
-        replica->credit = welcome->credit;
+    router_replica_take_credit(replica, welcome->credit);
     echo_take(courier, group, index, welcome);
     router_waits_welcome(courier, group, replica, welcome->waits);
     group->is_refused |= welcome->status == TORC_FULL;

@@ -8,7 +8,6 @@
 void router_request_list_append(struct router_request_list *list, struct router_request *request)
 {
     TORC_ASSERT(request->next == NULL && request->previous == NULL);
-    request->is_held_back = false;
     request->previous = list->last;
     if (list->last != NULL)
         list->last->next = request;

@@ -81,6 +81,7 @@ static void map_adopt(struct router_courier *courier, struct router_map *map)
  * the next map. Steps of a walk fail, because they were planned with the ring of this map. */
 static void requests_withdraw(struct router_courier *courier, struct router_group *group)
 {
+    router_lanes_flush(courier, group);
     for (size_t left = group->waiting.count; left > 0; left--) {
         struct router_request *request = group->waiting.first;
         if (!request->ordered && !request->whole) {

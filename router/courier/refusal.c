@@ -8,8 +8,6 @@
 #include "router/courier/waits.h"
 
 enum {
-    BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
-    BUSY_ROUNDS_MAX = 6,
     MOVE_PAUSE_US = 1000, /* The first pause while no group owns a vnode. It doubles. */
     CLOCK_JUMP_MS = 1000, /* A group's clock that differs by more from the estimate has jumped. */
 };
@@ -35,9 +33,10 @@ enum doubt {
 };
 
 enum step {
-    RESEND,      /* The request goes to whichever node leads next. */
-    PAUSE_GROUP, /* All requests to the group wait. The pause doubles. */
+    RESEND,     /* The request goes to whichever node leads next. */
+    PAUSE_LANE, /* All requests of its lane wait. The pause doubles. */
     AWAIT_DISK, /* The same, until the disk has room. The answer then says whether an earlier copy ran. */
+    SLOW_LANE,   /* As PAUSE_LANE, and the window shrinks. */
     AWAIT_KEY,   /* Only this request waits: locked_keys.c. */
     AWAIT_TIME,  /* Only this request waits, and may then be refused: no_time.c. */
     FOLLOW_KEY,  /* The request goes to the key's new owner, once the courier knows one. */
@@ -78,14 +77,16 @@ static const struct refusal refusals[] = {
      "a key is locked by transactions, or is moving to another group"},
     {WIRE_BUSY,       WIRE_BUSY_STUCK,     ALWAYS,                  AWAIT_KEY,     AS_BEFORE, WIRE_CAUSE_LOCK,
      "a transaction keeps a key locked; `torc-admin txn list` shows it"},
-    {WIRE_BUSY,       ANY,                 ALWAYS,                  PAUSE_GROUP,   AS_BEFORE, WIRE_CAUSE_RETRIES,
+    {WIRE_BUSY,       WIRE_BUSY_PACED,     ALWAYS,                  SLOW_LANE,     AS_BEFORE, WIRE_CAUSE_PACED,
+     "the shard is overloaded, and its leader did not take the write"},
+    {WIRE_BUSY,       ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the leader is overloaded"},
 
     {WIRE_TOO_EARLY,  WIRE_NO_TIME,        NO_DOUBT | SHARED,       SEND_SINGLY,   AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_EARLY,  WIRE_NO_TIME,        ALWAYS,                  AWAIT_TIME,    AS_BEFORE, WIRE_CAUSE_RETRIES,
      "a node does not know the time, and sets no expiry"},
     {WIRE_TOO_EARLY,  ANY,                 NO_DOUBT | JUMPED_BACK,  RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
-    {WIRE_TOO_EARLY,  ANY,                 ALWAYS,                  PAUSE_GROUP,   AS_BEFORE, WIRE_CAUSE_RETRIES,
+    {WIRE_TOO_EARLY,  ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the leader's clock did not catch up"},
     {WIRE_TOO_LATE,   ANY,                 NO_DOUBT | JUMPED_AHEAD, RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_LATE,   ANY,                 ALWAYS,                  END_LATE,      AS_BEFORE, WIRE_CAUSE_RETRIES,
@@ -158,17 +159,10 @@ static void follow_key(struct router_courier *courier, struct router_request *re
     router_request_postpone(courier, request, courier->now_us + move_pause_us(courier, request));
 }
 
-static void pause_group(struct router_courier *courier, struct router_request *request)
+static void pause_lane(struct router_courier *courier, struct router_request *request)
 {
-    struct router_group *group = request->group;
     courier->counters.busy++;
-    router_window_busy(courier, request);
-    router_request_enter(courier, request, ROUTER_REQUEST_WAITING, group);
-    if (group->pause_until_us > courier->now_us)
-        return;
-    group->pause_until_us = courier->now_us + ((uint64_t)BUSY_PAUSE_US << group->busy_rounds);
-    if (group->busy_rounds < BUSY_ROUNDS_MAX)
-        group->busy_rounds++;
+    router_lane_pause(courier, request);
 }
 
 /* Only the shard knows the sizes of elements. Each refusal costs it the limit of work, so the commands
@@ -195,12 +189,17 @@ static void step_take(struct router_courier *courier, struct router_request *req
     case RESEND:
         router_request_enter(courier, request, ROUTER_REQUEST_WAITING, request->group);
         break;
-    case PAUSE_GROUP:
-        pause_group(courier, request);
+    case SLOW_LANE:
+        router_window_shrink(&request->lane->window, request->work);
+        request->lane->window.late_us = courier->now_us;
+        pause_lane(courier, request);
+        break;
+    case PAUSE_LANE:
+        pause_lane(courier, request);
         break;
     case AWAIT_DISK:
         request->reason = router_request_shortage(courier, request);
-        pause_group(courier, request);
+        pause_lane(courier, request);
         break;
     case AWAIT_KEY:
         router_request_locked(courier, request, (enum wire_busy_detail)detail);

@@ -162,6 +162,7 @@ struct router_request *router_request_new(struct router_courier *courier, uint64
     expect_next_request(courier);
     request->cost = router_cost_begin(courier);
     request->created_us = courier->now_us;
+    request->is_light = courier->adds_light;
     request->slow_at_us = router_waits_slow_at_us(courier);
     request->deadline_us = deadline_us;
     request->serial = ++courier->serial_last;
@@ -222,6 +223,8 @@ void router_request_append(struct router_courier *courier, struct router_request
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
     router_cost_add(courier, &request->cost, op);
+    if (recipient.writes && request->lane_kind != ROUTER_LANE_WRITES)
+        request->lane_kind = (uint8_t)router_lane_kind_of(op, true /* writes */);
 }
 
 /* The offset of the first operation that writes, or of the first one if none does. Its group keeps
@@ -236,6 +239,19 @@ static size_t find_route(const struct router_request *request)
             return WIRE_REQUEST_HEADER_SIZE + at;
     }
     return WIRE_REQUEST_HEADER_SIZE;
+}
+
+/* Other clients wait for the end of a long transaction, and for subscriptions. A stale read needs no leader. */
+static enum router_lane_kind whole_lane_kind(const struct router_request *request)
+{
+    struct wire_request ops = router_request_encoded(request);
+    uint8_t type = ops.ops.data[0];
+    if (request->stale || type == WIRE_OP_LISTEN || type == WIRE_OP_SUBSCRIBE ||
+        type == WIRE_OP_STAGE_RENEW || type == WIRE_OP_STAGE_COMMIT || type == WIRE_OP_STAGE_ABORT)
+        return ROUTER_LANE_EXEMPT;
+    if (!request->writes)
+        return ROUTER_LANE_READS;
+    return wire_request_growth(&ops) == WIRE_GROWTH_NONE ? ROUTER_LANE_DELETES : ROUTER_LANE_WRITES;
 }
 
 struct router_request *router_request_new_whole(struct router_courier *courier,
@@ -256,6 +272,7 @@ struct router_request *router_request_new_whole(struct router_courier *courier,
     enum wire_op_type type = (enum wire_op_type)request->bytes.data[request->route_at];
     recipient_append(courier, request,
                      (struct router_recipient){added->call, added->part, wire_op_writes(type)});
+    request->lane_kind = (uint8_t)whole_lane_kind(request);
     return request;
 }
 
@@ -313,6 +330,7 @@ struct router_request *router_request_remove(struct router_courier *courier,
     router_deadlines_remove(courier, request);
     router_request_unstick(courier, request);
     if (request->ordered && was_held) {
+        router_booking_end(&request->booking);
         struct router_request *before =
             router_request_by_key(courier, request->owner, request->key_hash);
         while (before->held != request)

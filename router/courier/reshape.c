@@ -74,9 +74,12 @@ void router_request_split(struct router_courier *courier, struct router_request 
     size_t cursor = 0;
     TORC_ASSERT(request->ordered && ops_max > 0 && ops_max < request->recipient_count);
     request->writes = false;
+    request->lane_kind = ROUTER_LANE_READS;
     request->cost = router_cost_begin(courier);
     for (size_t i = 0; i < ops_max && wire_op_next(&ops, &cursor, &op); i++) {
         request->writes |= request->recipients[i].writes;
+        if (request->recipients[i].writes && request->lane_kind != ROUTER_LANE_WRITES)
+            request->lane_kind = (uint8_t)router_lane_kind_of(&op, true /* writes */);
         router_cost_add(courier, &request->cost, &op);
     }
     size_t size = WIRE_REQUEST_HEADER_SIZE + cursor;

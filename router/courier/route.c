@@ -209,7 +209,11 @@ void router_request_route(struct router_courier *courier, struct router_request 
     struct router_group *owner = router_request_owner(courier, request);
     if (owner != request->group)
         request->reason = NULL; /* The reason was about the other group. */
-    router_request_enter(courier, request, ROUTER_REQUEST_WAITING, owner);
+    enum router_lane_kind kind = request->lane_kind;
+    if (request->op_count > 1 && kind == ROUTER_LANE_WRITES &&
+        router_request_spans_groups(courier, request))
+        kind = ROUTER_LANE_SPANNING;
+    router_lane_add(courier, router_group_lane(owner, kind), request);
 }
 
 void router_request_postpone(struct router_courier *courier, struct router_request *request,
@@ -234,6 +238,7 @@ void router_requests_reroute(struct router_courier *courier, bool all)
 
 void router_courier_reroute(struct router_courier *courier, struct router_group *group)
 {
+    router_lanes_flush(courier, group);
     for (size_t left = group->waiting.count; left > 0; left--)
         router_request_route(courier, group->waiting.first);
 }

@@ -79,6 +79,15 @@ static void part_send(struct router_courier *courier, struct router_group *group
     courier->large_delayed &= !is_large;
 }
 
+/* The answers to repeated requests have no known latency. So the repeat itself halves a full window. */
+static void windows_shrink(const struct router_group *group, const struct router_request *last)
+{
+    for (const struct router_request *at = group->sent.first; at != last->next; at = at->next) {
+        if (at->counted_in != NULL && at->lane->window.full_us >= at->sent_at_us)
+            router_window_shrink(&at->lane->window, at->work / 2);
+    }
+}
+
 /* Sends requests to the same leader again if it has not answered them for too long. A connection keeps the
  * order of messages. So until the leader answers a later HELLO, the request or its answer may only be queued,
  * and another copy would lengthen that queue. */
@@ -101,6 +110,7 @@ static void resend_overdue(struct router_courier *courier, struct router_group *
     } else {
         while (at->next != NULL && router_overdue_at_us(group, at->next) <= known_us)
             at = at->next;
+        windows_shrink(group, at);
         router_leader_give_up_copies(courier, group, at->sent_at_us);
         if (group->resend_us < (uint64_t)courier->config.resend_ms * 1000 * RESEND_GROWTH_MAX)
             group->resend_us *= 2;
@@ -111,10 +121,7 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
 {
     struct router_replica *leader = &group->replicas[group->leader];
     resend_overdue(courier, group);
-    bool paused = courier->lingers || courier->now_us < group->pause_until_us;
-    if (paused && !courier->lingers && group->waiting.first != NULL)
-        router_courier_wake(courier, group->pause_until_us);
-    uint64_t credit = paused ? 0 : router_window_credit(courier, group);
+    uint64_t credit = courier->lingers ? 0 : leader->credit;
     while (group->waiting.first != NULL && leader->sequence < credit) {
         if (courier->turn_large > 0 && router_request_is_large(group->waiting.first)) {
             courier->large_delayed = true;
@@ -130,7 +137,9 @@ static void leader_turn(struct router_courier *courier, struct router_group *gro
             router_leader_probe(courier, group);
         else
             router_courier_wake(courier, silent_at_us);
-    } else if (!paused && group->waiting.first != NULL) {
+    } else if (!courier->lingers &&
+               (group->waiting.first != NULL ||
+                (group->has_full_lane && leader->sequence >= leader->write_credit))) {
         /* There is no credit, and no answer is under way that could bring some. */
         router_leader_probe(courier, group);
     }

@@ -54,6 +54,12 @@ static uint32_t stale_copy(struct router_courier *courier, const struct router_g
     return count;
 }
 
+/* Stale reads are in this queue while they pause after BUSY. */
+static struct router_request *first_paused(const struct router_group *group)
+{
+    return router_lane_first(&group->lanes[ROUTER_LANE_EXEMPT]);
+}
+
 /* When the first stale read may be copied, or an earlier time. Only the first request of each list
  * is looked at: it is the oldest. */
 static uint64_t first_stale_copy_at_us(const struct router_courier *courier,
@@ -64,6 +70,8 @@ static uint64_t first_stale_copy_at_us(const struct router_courier *courier,
         at_us = stale_copy_at_us(courier, group, group->waiting.first);
     if (group->sent.first != NULL && stale_copy_at_us(courier, group, group->sent.first) < at_us)
         at_us = stale_copy_at_us(courier, group, group->sent.first);
+    if (first_paused(group) != NULL)
+        at_us = base_earlier(at_us, stale_copy_at_us(courier, group, first_paused(group)));
     return at_us < group->stale_at_us ? group->stale_at_us : at_us;
 }
 
@@ -83,6 +91,7 @@ void router_stale_reads_turn(struct router_courier *courier, struct router_group
     size_t start = courier->payloads.size;
     head.request_count = stale_copy(courier, group, group->waiting.first, replica, start);
     head.request_count += stale_copy(courier, group, group->sent.first, replica, start);
+    head.request_count += stale_copy(courier, group, first_paused(group), replica, start);
     if (head.request_count == 0)
         return;
     replica->copied_us = courier->now_us;

@@ -16,6 +16,7 @@ static inline bool router_request_may_enter(enum router_request_state from,
         [ROUTER_REQUEST_NEW] = 0,
         [ROUTER_REQUEST_HELD] = FROM(NEW) | FROM(SENT),
         [ROUTER_REQUEST_UNROUTED] = ~FROM(ENDED),
+        [ROUTER_REQUEST_THROTTLED] = ~FROM(ENDED),
         [ROUTER_REQUEST_WAITING] = ~FROM(ENDED),
         [ROUTER_REQUEST_SENT] = FROM(WAITING),
         [ROUTER_REQUEST_ENDED] = ~FROM(ENDED),
@@ -24,9 +25,28 @@ static inline bool router_request_may_enter(enum router_request_state from,
     return (transitions[to] >> from & 1) != 0;
 }
 
+static inline void router_request_count(struct router_request *request, size_t *sum)
+{
+    request->counted_in = sum;
+    *sum += request->work;
+}
+
+static inline void router_request_uncount(struct router_request *request)
+{
+    if (request->counted_in != NULL)
+        *request->counted_in -= request->work;
+    request->counted_in = NULL;
+}
+
+static inline struct router_request_list *router_request_queue(const struct router_request *request)
+{
+    return &request->lane->queues[request->sent_node != 0];
+}
+
 /*
  * Takes the request out of its list, and appends it to the list of `state`, even if that is the same list.
- * `group` becomes the request's group. WAITING and SENT need one.
+ * `group` becomes the request's group. WAITING and SENT need one. Only between these two states
+ * does a request keep its part of the window.
  *
  * Each request passes here at least three times. Inlining leaves only the branches for the caller's `state`.
  */
@@ -36,24 +56,29 @@ router_request_enter(struct router_courier *courier, struct router_request *requ
 {
     TORC_ASSERT(router_request_may_enter(request->state, state));
     if (request->state == ROUTER_REQUEST_SENT) {
-        router_window_leave(request);
         router_request_list_remove(&request->group->sent, request);
     } else if (request->state == ROUTER_REQUEST_WAITING) {
         router_request_list_remove(&request->group->waiting, request);
     } else if (request->state == ROUTER_REQUEST_UNROUTED) {
         router_request_list_remove(&courier->unrouted, request);
+    } else if (request->state == ROUTER_REQUEST_THROTTLED) {
+        router_request_list_remove(router_request_queue(request), request);
+        router_request_uncount(request);
     }
+    if (state != ROUTER_REQUEST_WAITING && state != ROUTER_REQUEST_SENT)
+        router_request_uncount(request);
     request->state = state;
     request->group = group;
     if (state == ROUTER_REQUEST_SENT) {
         TORC_ASSERT(request->stamped);
         request->sent_at_us = courier->now_us; /* The list is in the order of these times. */
         router_request_list_append(&group->sent, request);
-        router_window_enter(request);
     } else if (state == ROUTER_REQUEST_WAITING) {
         router_request_list_append(&group->waiting, request);
     } else if (state == ROUTER_REQUEST_UNROUTED) {
         router_request_list_append(&courier->unrouted, request);
+    } else if (state == ROUTER_REQUEST_THROTTLED) {
+        router_request_list_append(router_request_queue(request), request);
     } else if (state == ROUTER_REQUEST_HELD) {
         TORC_ASSERT(!request->stamped); /* No answer may find a request that waits for its key. */
     }

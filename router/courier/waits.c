@@ -124,6 +124,22 @@ void router_trace_send(struct router_courier *courier, struct router_request *re
     trace->said_us = 0;
 }
 
+void router_trace_throttled(struct router_courier *courier, struct router_request *request)
+{
+    if (request->sent_node == 0 &&
+        courier->now_us - request->created_us >= courier->waits.slow_us / 4)
+        trace_of(courier, request)->next = WIRE_CAUSE_OVERLOAD;
+}
+
+bool router_trace_has_lock(const struct router_courier *courier,
+                           const struct router_request *request)
+{
+    const struct router_trace *trace = request->trace;
+    return trace != NULL &&
+           2 * (trace->waits.us[WIRE_CAUSE_LOCK] + trace->waits.us[WIRE_CAUSE_MOVE]) >
+               courier->now_us - request->sent_at_us;
+}
+
 /* ---- What nodes say ---- */
 
 void router_waits_welcome(struct router_courier *courier, const struct router_group *group,

@@ -39,7 +39,8 @@ static inline void router_waits_sending(struct router_courier *courier,
                                         struct router_request *request,
                                         const struct router_replica *leader)
 {
-    if (request->sent_at_us != 0 || request->group->led_us > request->created_us)
+    if (request->sent_at_us != 0 || request->trace != NULL ||
+        request->group->led_us > request->created_us)
         router_trace_send(courier, request, leader->node, leader->incarnation);
 }
 
@@ -66,6 +67,12 @@ static inline void router_waits_answered(struct router_courier *courier,
 /* Call it when the copy under way has failed for this cause. The time until the next copy counts for it too. */
 void router_trace_failure(struct router_courier *courier, struct router_request *request,
                           enum wire_cause cause);
+
+/* Call it when a request leaves the queue of its lane. */
+void router_trace_throttled(struct router_courier *courier, struct router_request *request);
+/* Whether the answered request is known to have spent most of its time on a locked or moving key. */
+bool router_trace_has_lock(const struct router_courier *courier,
+                           const struct router_request *request);
 
 /* Call it before the first `count` recipients get their outcomes.
  * A command may have many requests that are not ordered, so these are reported even if they are fast. */

@@ -1,90 +1,123 @@
-/*
- * router/courier/window -- holds back large writes that a busy leader would refuse.
- *
- * A leader queues 4 MiB of writes, and answers BUSY to the rest. Its credit counts requests and not
- * bytes. So a router with more bytes would send them all again after each pause, and the CPU time of a
- * value would grow with the number of values that wait. After such a BUSY, the router therefore keeps
- * only 4 MiB under way to that leader. Reads and small writes pass the writes that it holds back.
- */
-#include "router/courier/courier_int.h"
+#include "router/courier/window.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/deadline.h"
+#include "lib/base/mutant.h"
 
 enum {
-    WINDOW_SIZE = 4 << 20,
-    SMALL_SIZE_MAX = 1024, /* The credit alone keeps smaller writes within the leader's queue. */
-    COUNT_MIN = 2,         /* A leader takes one write of any size while it decides another. */
-    /* The window ends when it has held nothing back for so long, or let nothing through. Otherwise writes
-     * that wait for a lock could keep all later ones from the leader. */
-    WINDOW_US = 1000 * 1000,
+    GROWTH_MAX = 3, /* An answer adds at most so many times its work. */
+    DRAIN_TRIPS = 2,
+    /* The period of drains is a power of two, so routers at different distances still share some drains. */
+    DRAIN_PERIOD_US_MIN = 1 << 21,
+    DRAIN_PERIOD_US_MAX = 1 << 24,
+    DRAIN_PERIOD_TRIPS = 64, /* So drains leave the leader idle for 3 % of the time at most. */
 };
 
-static bool needs_room(const struct router_request *request)
+static void limit_set(struct router_window *window, size_t limit)
 {
-    return request->writes && request->bytes.size > SMALL_SIZE_MAX;
+    TORC_ASSERT(limit >= ROUTER_WINDOW_MIN);
+    window->limit = limit < ROUTER_WINDOW_MAX ? limit : ROUTER_WINDOW_MAX;
+    window->allowed = window->drain_trips > 0 ? ROUTER_WINDOW_MIN : window->limit;
 }
 
-void router_window_busy(const struct router_courier *courier, const struct router_request *request)
+struct router_window router_window_new(uint64_t queue_us)
 {
-    if (needs_room(request))
-        request->group->window.until_us = courier->now_us + WINDOW_US;
+    struct router_window window = {.limit = ROUTER_WINDOW_FIRST, .queue_us = queue_us};
+    router_window_forget_base(&window);
+    return window;
 }
 
-void router_window_enter(struct router_request *request)
+void router_window_forget_base(struct router_window *window)
 {
-    struct router_window *window = &request->group->window;
-    request->window_size = needs_room(request) ? request->bytes.size : 0;
-    window->size += request->window_size;
-    window->count += request->window_size > 0;
+    window->least_us = window->earlier_us = BASE_NEVER;
+    window->drain_at_us = window->drain_trips = 0;
+    limit_set(window, window->limit);
 }
 
-void router_window_leave(const struct router_request *request)
+static uint64_t base_us(const struct router_window *window)
 {
-    struct router_window *window = &request->group->window;
-    TORC_ASSERT(window->size >= request->window_size);
-    window->size -= request->window_size;
-    window->count -= request->window_size > 0;
+    uint64_t least_us = base_earlier(window->least_us, window->earlier_us);
+    return least_us == BASE_NEVER ? 0 : least_us;
 }
 
-/* Moves the requests behind `held` that need no room to the front, in their order, and returns their
- * number. It looks only at those that have come since the last call, which are at the end of the list. */
-static uint64_t others_pass(struct router_request_list *waiting, const struct router_request *held)
+/* A write waits for the entry before its own, so it takes twice the base even without overload.
+ * Before the first drain the base may include a queue, so less is added for it.
+ *
+ * A small window accepts a longer queue than a large one. Routers that share a queue see the same latency, so
+ * the small windows among them grow and the large ones shrink, until all are equal. */
+uint64_t router_window_target_us(const struct router_window *window, uint64_t timeout_us)
 {
-    uint64_t count = 0;
-    struct router_request *at = waiting->last;
-    while (at != held && !at->is_held_back) {
-        struct router_request *request = at;
-        at = at->previous;
-        request->is_held_back = needs_room(request);
-        if (request->is_held_back)
-            continue;
-        router_request_list_put_first(waiting, request);
-        count++;
+    uint64_t small_us = window->queue_us * ROUTER_WINDOW_FIRST / window->limit;
+    uint64_t most_us = timeout_us / (window->earlier_us != BASE_NEVER ? 4 : 40);
+    return base_us(window) + base_earlier(2 * base_us(window), most_us) + window->queue_us +
+           base_earlier(small_us, timeout_us / 10);
+}
+
+void router_window_shrink(struct router_window *window, size_t work)
+{
+    limit_set(window,
+              window->limit > ROUTER_WINDOW_MIN + work ? window->limit - work : ROUTER_WINDOW_MIN);
+}
+
+/* Whether the last two periods had about the same shortest latency. */
+static bool base_is_steady(const struct router_window *window)
+{
+    uint64_t most_us = base_us(window) + base_us(window) / 4;
+    return window->least_us <= most_us && window->earlier_us <= most_us;
+}
+
+static void drain_plan(struct router_window *window, const struct router_window_answer *answer)
+{
+    uint64_t period_us = DRAIN_PERIOD_US_MIN;
+    while (base_is_steady(window) && period_us < DRAIN_PERIOD_TRIPS * base_us(window) &&
+           period_us < DRAIN_PERIOD_US_MAX)
+        period_us *= 2;
+    window->drain_at_us = answer->now_us + period_us - answer->clock_us % period_us;
+}
+
+static void drain_advance(struct router_window *window, const struct router_window_answer *answer)
+{
+    if (window->drain_trips > 0) {
+        if (answer->sent_us >= window->drain_at_us)
+            window->drain_at_us = --window->drain_trips > 0 ? answer->now_us : 0;
+    } else if (answer->sent_us > window->drain_at_us || answer->sent_us > window->full_us) {
+        window->drain_at_us = 0; /* The overload has ended before the planned time. */
+    } else {
+        window->earlier_us = window->least_us;
+        window->least_us = BASE_NEVER;
+        window->drain_trips = DRAIN_TRIPS;
+        window->drain_at_us = answer->now_us;
     }
-    return count;
+    limit_set(window, window->limit);
 }
 
-uint64_t router_window_credit(struct router_courier *courier, struct router_group *group)
+/* A limit that holds nothing back is untested, so it must not grow. And quick answers beside very late ones
+ * have only passed the queue, as reads from memory pass reads from the disk. */
+static bool may_grow(const struct router_window *window, const struct router_window_answer *answer)
 {
-    const struct router_replica *leader = &group->replicas[group->leader];
-    struct router_window *window = &group->window, after = *window;
-    if (courier->now_us >= window->until_us)
-        return leader->credit;
-    uint64_t credit = leader->sequence;
-    const struct router_request *at = group->waiting.first;
-    for (; at != NULL && credit < leader->credit; at = at->next, credit++) {
-        if (!needs_room(at))
-            continue;
-        if (after.count >= COUNT_MIN && after.size + at->bytes.size > WINDOW_SIZE)
-            break;
-        after.size += at->bytes.size;
-        after.count++;
+    return (answer->sent_us <= window->full_us || window->limit < ROUTER_WINDOW_FIRST) &&
+           window->drain_trips == 0 && answer->now_us >= window->late_us + window->queue_us &&
+           !TORC_MUTANT(OVERLOAD_WINDOW_STAYS);
+}
+
+/* The answers of one round trip together multiply the limit by target / latency. */
+void router_window_answer(struct router_window *window, const struct router_window_answer *answer)
+{
+    TORC_ASSERT(answer->now_us >= answer->sent_us);
+    uint64_t took_us = answer->now_us - answer->sent_us;
+    if (window->drain_at_us != 0 && answer->now_us >= window->drain_at_us)
+        drain_advance(window, answer);
+    window->least_us = base_earlier(window->least_us, took_us);
+    uint64_t target_us = router_window_target_us(window, answer->timeout_us);
+    if (took_us > target_us) {
+        router_window_shrink(window, answer->work * (took_us - target_us) / took_us);
+        if (took_us > 2 * target_us)
+            window->late_us = answer->now_us;
+        if (window->drain_at_us == 0 && answer->sent_us <= window->full_us)
+            drain_plan(window, answer);
+    } else if (may_grow(window, answer)) {
+        size_t growth = answer->work * (target_us - took_us) / (took_us + 1);
+        size_t most = GROWTH_MAX * (answer->work < window->limit ? answer->work : window->limit);
+        limit_set(window, window->limit + (growth < most ? growth : most));
     }
-    if (at == NULL || credit >= leader->credit)
-        return leader->credit;
-    if (after.count > window->count)
-        window->until_us = courier->now_us + WINDOW_US;
-    router_courier_wake(courier, window->until_us);
-    credit += others_pass(&group->waiting, at);
-    return credit < leader->credit ? credit : leader->credit;
 }

@@ -80,6 +80,8 @@ static void ops_withdraw(struct router_courier *courier, struct router_request *
     courier->recipient_count -= count;
     request->bytes.size -= ops.ops.size - size;
     courier->bytes_size -= ops.ops.size - size;
+    if (!request->writes)
+        request->lane_kind = ROUTER_LANE_READS;
     router_request_renew(courier, request);
     for (size_t i = 0; i < count; i++)
         courier->sink.done(courier->sink.context, removed[i].call, removed[i].part, &withdrawn);
@@ -109,8 +111,7 @@ static bool request_withdraw(struct router_courier *courier, struct router_reque
 
 void router_requests_withdraw(struct router_courier *courier, struct router_group *group)
 {
-    if (courier->sink.is_unwanted == NULL || group->leader == ROUTER_NO_LEADER ||
-        courier->now_us < group->pause_until_us)
+    if (courier->sink.is_unwanted == NULL || group->leader == ROUTER_NO_LEADER)
         return;
     const struct router_replica *leader = &group->replicas[group->leader];
     const struct router_request *kept = NULL;

@@ -24,6 +24,11 @@ static bool is_exec(const struct router_command *command)
     return command->begin == router_exec_begin;
 }
 
+static bool exec_runs(const struct router_connection *connection)
+{
+    return connection->multi.open && !connection->multi.failed && !connection->watch_failed;
+}
+
 static bool is_paused(const struct router *router, const struct router_connection *connection,
                       const struct router_command *command)
 {
@@ -120,6 +125,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
     if ((command->begin == NULL || is_exec(command)) &&
         !router_order_admit(connection, command, true /* is_transaction */))
         return ROUTER_BEGUN_LATER;
+    if ((command->begin == NULL || (is_exec(command) && exec_runs(connection))) &&
+        router_lanes_intercept_transaction(router, connection, command, &begun))
+        return begun;
     if (command->begin != NULL)
         return command->begin(router, connection, command);
     if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))

@@ -5,6 +5,7 @@
 #define TORC_ROUTER_DISPATCH_DISPATCH_INT_H
 
 #include "router/command/command_int.h"
+#include "router/command/key/plan.h"
 
 /* ---- router.c ---- */
 
@@ -23,6 +24,16 @@ bool router_order_admit(struct router_connection *connection, const struct route
 
 /* Whether the connection's next write must go as a transaction, to stay behind its earlier ones. */
 bool router_order_joins(const struct router_connection *connection);
+
+/* ---- lanes.c ---- */
+
+/* Both return true if the command does not begin, because its shard is overloaded. It then waits, or has its error. */
+bool router_lanes_intercept_plan(struct router *router, struct router_connection *connection,
+                                 const struct router_command *command,
+                                 const struct router_plan *plan, enum router_begun *ret_begun);
+bool router_lanes_intercept_transaction(struct router *router, struct router_connection *connection,
+                                        const struct router_command *command,
+                                        enum router_begun *ret_begun);
 
 /* ---- changes.c ---- */
 

@@ -8,6 +8,7 @@
 #include "router/cache/cache.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"
+#include "router/connection/throttle.h"
 #include "router/transaction/scheduler.h"
 
 enum { CACHED_WORDS_SIZE_MAX = 4096 };
@@ -146,6 +147,11 @@ static void operations_begin(struct router *router, struct router_connection *co
     if (call->tracks)
         router_track_keys(router, call, command, connection->resp.args, connection->resp.arg_count);
     router_courier_set_arrival(router->courier, connection->heard_us);
+    bool is_light = call->booking.is_light;
+    if (is_light)
+        router_lanes_set_light(router->courier, true);
+    else if (call->booking.lane != NULL) /* The courier counts the operations from here on. */
+        router_booking_end(&call->booking);
     struct router_steps steps = {router, plan, connection->resp.args, connection->database, 0};
     for (struct router_step step; router_steps_next(&steps, &step);) {
         if (step.known != NULL)
@@ -157,6 +163,8 @@ static void operations_begin(struct router *router, struct router_connection *co
         else
             router_courier_add(router->courier, connection->id, &step.op, call, step.key_index);
     }
+    if (is_light)
+        router_lanes_set_light(router->courier, false);
 }
 
 /* Whether the command runs as a transaction. */
@@ -216,8 +224,14 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
                           router_transactions_use(router, connection->database, args[1]))));
     if (!could_fit(router, plan.op_count, plan.size))
         return router_fail(router, connection);
-    if (!router_order_admit(connection, command, atomic) ||
-        !router_admit(router, connection, plan.op_count, plan.size))
+    if (!router_order_admit(connection, command, atomic))
+        return ROUTER_BEGUN_LATER;
+    enum router_begun begun;
+    if (atomic ? router_lanes_intercept_transaction(router, connection, command, &begun)
+               : router_throttle_is_on(router) &&
+                     router_lanes_intercept_plan(router, connection, command, &plan, &begun))
+        return begun;
+    if (!router_admit(router, connection, plan.op_count, plan.size))
         return ROUTER_BEGUN_LATER;
     if (atomic)
         return router_transaction_of_command(router, connection, command);

@@ -43,6 +43,7 @@ static void write_courier(const struct router_courier *courier, struct monitor_p
     monitor_page_add_by(page, MONITOR_retries_total, "not_leader", counters->not_leader);
     monitor_page_add_by(page, MONITOR_retries_total, "moved", counters->moved);
     monitor_page_add_by(page, MONITOR_retries_total, "busy", counters->busy);
+    monitor_page_add(page, MONITOR_overload_refusals_total, counters->overload_refusals);
     monitor_page_add_by(page, MONITOR_messages_dropped_total, "rejected",
                         counters->messages_rejected);
     monitor_page_add_by(page, MONITOR_memory_bytes, "inflight",
@@ -74,6 +75,7 @@ static void write_caches(const struct router *router, struct monitor_page *page)
 struct router_load router_load(const struct router *router)
 {
     return (struct router_load){.clients = (uint32_t)router->connection_count,
+                                .throttled_clients = router->throttle.count,
                                 .commands = router->stats.commands};
 }
 
@@ -85,6 +87,11 @@ void router_metrics(const struct router *router, struct monitor_page *page)
     write_transactions(router, page);
     write_caches(router, page);
     monitor_page_add(page, MONITOR_clients, router->connection_count);
+    monitor_page_add(page, MONITOR_throttled_clients, router->throttle.count);
+    monitor_page_add_by(page, MONITOR_throttled_commands_total, "shard",
+                        router->stats.throttled_for_shard);
+    monitor_page_add_by(page, MONITOR_throttled_commands_total, "loop",
+                        router->stats.throttled_for_loop);
     monitor_page_add(page, MONITOR_clients_max, router->config.clients_max);
     monitor_page_add_by(page, MONITOR_client_bytes_total, "in", router->stats.bytes_in);
     monitor_page_add_by(page, MONITOR_client_bytes_total, "out", router->stats.bytes_out);

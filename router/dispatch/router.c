@@ -14,6 +14,7 @@
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
+#include "router/connection/throttle.h"
 #include "router/connection/waits.h"
 #include "router/dispatch/dispatch.h"
 #include "router/dispatch/dispatch_int.h"
@@ -80,6 +81,7 @@ void router_init(struct router *router, const struct base_allocator *allocator,
     router->command_state = router_command_state_new(allocator, &router->config);
     router->scratch = base_builder_empty(allocator);
     router->discarded = base_builder_empty(allocator);
+    router->throttle.by_lane = base_hash_table_empty(allocator);
     router->by_id = base_hash_table_empty(allocator);
     fit_limits(router);
     router_timing_follow_slowlog(router);
@@ -104,6 +106,7 @@ void router_fini(struct router *router)
         router_call_free(router, call);
     }
     base_hash_table_fini(&router->by_id);
+    router_throttle_fini(router);
     base_free(allocator, router->slots, router->slot_count * sizeof(*router->slots));
     base_free(allocator, router->slots_free, router->slot_count * sizeof(*router->slots_free));
     base_array_free(allocator, router->actions, &router->action_capacity, sizeof(*router->actions));
@@ -202,6 +205,9 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     if (router->logins_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = router->logins_at_us;
     ret_ready->wake_at_us = base_earlier(ret_ready->wake_at_us, router->departures_at_us);
+    if (router->throttle.is_on)
+        ret_ready->wake_at_us =
+            base_earlier(ret_ready->wake_at_us, router_throttle_wake_at_us(router));
     if (pubsub_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = pubsub_at_us;
     ret_ready->warning = router_courier_warning(router->courier);
@@ -217,6 +223,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
 void router_was_busy(struct router *router, uint64_t from_us, uint64_t until_us)
 {
     router_courier_note_busy(router->courier, from_us, until_us);
+    router_throttle_note_turn(router, until_us - from_us);
 }
 
 void router_leave(struct router *router)

@@ -136,7 +136,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
         client->turn_read = 0;
     client->turn = clients->turn;
     *buffer = uv_buf_init(NULL, 0); /* Reads nothing now. libuv calls again in the next turn. */
-    if (client->turn_read >= PIECE_SIZE ||
+    size_t read_max = router_connection_read_max(clients->router, client->connection);
+    if (read_max == 0 || client->turn_read >= PIECE_SIZE ||
         (client->turn_read > 0 && clients->turn_read >= TURN_SIZE))
         return;
     struct router_room room = router_connection_room(clients->router, client->connection);
@@ -144,7 +145,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     if (room.size > READ_SIZE && client->tls == NULL)
         *buffer = uv_buf_init((char *)room.data, (unsigned)(room.size < most ? room.size : most));
     else
-        *buffer = uv_buf_init((char *)clients->read_buffer, READ_SIZE);
+        *buffer = uv_buf_init((char *)clients->read_buffer,
+                              read_max < READ_SIZE ? (unsigned)read_max : READ_SIZE);
 }
 
 static void log_tls_failure(const struct client *client)

@@ -1,6 +1,7 @@
 #include "router/libtorc/client.h"
 
 #include "lib/base/assert.h"
+#include "router/courier/lane.h"
 #include "router/libtorc/engine.h"
 #include "router/libtorc/events.h"
 #include "router/libtorc/reply.h"
@@ -167,7 +168,10 @@ static void request_begin(struct libtorc_client *client, struct libtorc_call *ca
     };
     if (libtorc_events_are_on(router_courier_map(client->courier), call))
         libtorc_events_probe(router_courier_map(client->courier), call, &probed, &request);
+    /* A thread that waits has only this call, so it passes the asynchronous calls of others. */
+    router_lanes_set_light(client->courier, call->waiter != NULL);
     router_courier_add_request(client->courier, &request);
+    router_lanes_set_light(client->courier, false);
     base_builder_fini(&probed);
 }
 

@@ -38,6 +38,7 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
                          const struct router_outcome *outcome)
 {
     (void)router;
+    call->connection->throttled.answered_group = outcome->group;
     router_phase_take(((struct router_transaction *)call->work)->batch, part, outcome);
 }
 
@@ -204,6 +205,7 @@ static void begin(struct router_batch *batch)
         at->deferred.size = at->monitored.size = at->called.size = 0;
         at->lookups = (struct router_lookups){0};
         batch->traits |= at->traits;
+        batch->is_light |= at->call->booking.is_light;
         batch->deadline_us =
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
     }

@@ -168,7 +168,9 @@ static void ops_send(struct router *router, struct base_builder *ops, uint16_t o
                                                    .part = part};
     if (call != NULL)
         call->pending++;
+    router_lanes_set_light(router->courier, true); /* All scripts may wait for this request. */
     router_courier_add_request(router->courier, &request);
+    router_lanes_set_light(router->courier, false);
     base_builder_fini(ops);
 }
 

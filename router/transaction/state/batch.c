@@ -199,7 +199,9 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
     if (!batch->overflows) {
         batch->pending++;
         batch->first->call->pending++;
+        router_lanes_set_light(batch->router->courier, batch->is_light);
         router_courier_add_request(batch->router->courier, &request);
+        router_lanes_set_light(batch->router->courier, false);
     }
     base_builder_clear(ops);
 }

@@ -70,6 +70,7 @@ struct router_batch {
     struct router_batch *merged_into; /* While it is FORMING. */
     size_t waiting_count;             /* Transactions that wait for its keys or its connections. */
     enum router_phase phase;
+    bool is_light; /* It has a transaction of a light client (router/connection/throttle.h). */
     unsigned traits;
     struct wire_limits limits; /* As they were when it began. */
     uint64_t began_us, deadline_us;

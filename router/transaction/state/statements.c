@@ -21,6 +21,29 @@ void router_statement_append(const struct router_command_table *table, struct ba
     }
 }
 
+bool router_statement_peek(const struct router_command_table *table,
+                           const struct base_builder *bytes, size_t *cursor,
+                           struct base_bytes *words, size_t words_max,
+                           struct router_statement *ret_statement)
+{
+    size_t offset = *cursor == 0 ? TOTALS_SIZE : *cursor;
+    if (offset >= bytes->size)
+        return false;
+    const uint8_t *at = bytes->data + offset;
+    size_t count = base_get_le32(at + 3);
+    *ret_statement = (struct router_statement){.command = &table->rows[base_get_le16(at)],
+                                               .args = words,
+                                               .arg_count = count < words_max ? count : words_max,
+                                               .database = at[2]};
+    at += HEAD_SIZE;
+    for (size_t i = 0; i < count; i++, at += 4 + base_get_le32(at)) {
+        if (i < words_max)
+            words[i] = base_bytes_of(at + 4, base_get_le32(at));
+    }
+    *cursor = (size_t)(at - bytes->data);
+    return true;
+}
+
 struct router_statements router_statements_take(const struct router_command_table *table,
                                                 struct base_builder *bytes)
 {
@@ -31,18 +54,9 @@ struct router_statements router_statements_take(const struct router_command_tabl
         all.count * sizeof(*all.list) + base_get_le32(bytes->data + 4) * sizeof(struct base_bytes);
     all.list = base_alloc(bytes->allocator, all.list_size);
     struct base_bytes *arg = (struct base_bytes *)(void *)(all.list + all.count);
-    const uint8_t *at = bytes->data + TOTALS_SIZE;
-    for (size_t i = 0; i < all.count; i++) {
-        all.list[i] = (struct router_statement){.command = &table->rows[base_get_le16(at)],
-                                                .args = arg,
-                                                .arg_count = base_get_le32(at + 3),
-                                                .database = at[2]};
-        at += HEAD_SIZE;
-        for (size_t left = all.list[i].arg_count; left > 0; left--, arg++) {
-            *arg = base_bytes_of(at + 4, base_get_le32(at));
-            at += 4 + arg->size;
-        }
-    }
+    for (size_t i = 0, cursor = 0;
+         router_statement_peek(table, bytes, &cursor, arg, SIZE_MAX, &all.list[i]); i++)
+        arg += all.list[i].arg_count;
     *bytes = base_builder_empty(bytes->allocator);
     return all;
 }

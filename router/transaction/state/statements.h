@@ -33,5 +33,10 @@ void router_statement_append(const struct router_command_table *table, struct ba
 struct router_statements router_statements_take(const struct router_command_table *table,
                                                 struct base_builder *bytes);
 void router_statements_fini(struct router_statements *statements);
+/* Reads the next appended statement, with at most `words_max` of its words. `*cursor` is 0 at first. */
+bool router_statement_peek(const struct router_command_table *table,
+                           const struct base_builder *bytes, size_t *cursor,
+                           struct base_bytes *words, size_t words_max,
+                           struct router_statement *ret_statement);
 
 #endif /* TORC_ROUTER_TRANSACTION_STATE_STATEMENTS_H */

@@ -42,6 +42,7 @@ package(default_visibility = ["//visibility:private"])
         "courier/roster_test",
         "courier/seed_answers_test",
         "courier/sweep_test",
+        "courier/window_test",
         "resp/empty_key_test",
         "resp/reply_test",
         "resp/resp_test",
@@ -99,6 +100,7 @@ cc_library(
     for name in [
         "courier/claims_test",
         "courier/group_test",
+        "courier/lane_test",
         "courier/linger_test",
         "courier/outbox_test",
         "courier/refusal_test",
@@ -259,6 +261,21 @@ cc_library(
         "transaction/state/workspace_test",
     ]
 ]
+
+torc_unit_test(
+    name = "connection/throttle_test",
+    srcs = [
+        "connection/throttle_test.c",
+        "slow_shards.c",
+        "slow_shards.h",
+    ],
+    deps = [
+        ":small_router",
+        "//lib/wire:body",
+        "//router/connection",
+        "//tests/lib:simple_map",
+    ],
+)
 
 cc_library(
     name = "talk",

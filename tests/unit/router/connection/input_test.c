@@ -54,26 +54,6 @@ Test(input, a_pipeline_has_4_mib_of_replies_under_way)
     counting_fini(&counting);
 }
 
-/* Two clients make a crowd. Further ones get 16 commands each, or 256 KiB. */
-Test(input, many_pipelines_have_little_more_under_way_than_two)
-{
-    static const struct {
-        size_t reply_size, count;
-    } clients[] = {{32 << 10, 128}, {32 << 10, 128}, {32 << 10, 16}, {1 << 10, 256}};
-    struct counting counting;
-    uint32_t client;
-    struct router *router = roomy_router(&counting, 0 /* bytes of a reply */, &client);
-    for (size_t i = 0; i < sizeof(clients) / sizeof(clients[0]); i++) {
-        struct router_connection *connection = router_connection_at(router, small_open(router));
-        connection->reply_size_mean = clients[i].reply_size - strlen("GET a\r\n");
-        for (int command = 0; command < 1000; command++)
-            small_send(router, connection->slot, "GET a\r\n");
-        cr_assert_eq(connection->call_count, clients[i].count);
-    }
-    router_free(router);
-    counting_fini(&counting);
-}
-
 /* The client reads nothing, and the calls end at their deadlines. Each time the next 4 MiB begin. */
 Test(input, a_pipeline_has_4_mib_of_commands_under_way)
 {

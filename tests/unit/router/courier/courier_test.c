@@ -3,6 +3,7 @@
 
 #include "lib/base/hlc.h"
 #include "ring/token.h"
+#include "router/courier/courier_int.h"
 #include "tests/unit/router/courier/courier_world.h"
 
 enum { BATCHES = 200 };
@@ -562,6 +563,11 @@ Test(router_courier, large_requests_are_sent_without_a_copy)
     world.calm = true;
     world_add(&world, 0, 0, (struct wire_op){.type = WIRE_OP_ADD, .a = 1});
     world_turn_until(&world, 0);
+    for (size_t i = 0; i < world.courier->group_count; i++) {
+        struct router_window *window = &world.courier->groups[i]->lanes[ROUTER_LANE_WRITES].window;
+        window->limit = window->allowed = ROUTER_WINDOW_MAX;
+        world.courier->groups[i]->lanes[ROUTER_LANE_WRITES].decay_at_us = BASE_NEVER;
+    }
     router_courier_turn(world.courier, world.now_us);
     for (uint32_t i = 0; i < COUNT; i++)
         world_add(&world, i, i, (struct wire_op){.type = WIRE_OP_PUT, .value = {value, LARGE}});

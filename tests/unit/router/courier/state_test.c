@@ -8,19 +8,21 @@ static struct router_group group, other;
 
 Test(courier_state, lists_and_the_window_follow_the_state)
 {
-    struct router_request request = {.writes = true, .stamped = true, .bytes.size = 5000};
+    struct router_request request = {.writes = true, .stamped = true, .work = 5000};
+    size_t work = 0;
     router_request_enter(&courier, &request, ROUTER_REQUEST_UNROUTED, NULL);
     cr_assert_eq(courier.unrouted.first, &request);
     router_request_enter(&courier, &request, ROUTER_REQUEST_WAITING, &group);
     cr_assert(courier.unrouted.count == 0 && group.waiting.first == &request);
+    router_request_count(&request, &work);
     router_request_enter(&courier, &request, ROUTER_REQUEST_SENT, &group);
     cr_assert(group.waiting.count == 0 && group.sent.first == &request);
-    cr_assert_eq(group.window.size, 5000);
+    cr_assert_eq(work, 5000);
     router_request_enter(&courier, &request, ROUTER_REQUEST_WAITING, &other);
     cr_assert(group.sent.count == 0 && other.waiting.first == &request);
-    cr_assert_eq(group.window.size, 0);
     router_request_enter(&courier, &request, ROUTER_REQUEST_ENDED, &other);
     cr_assert_eq(other.waiting.count, 0);
+    cr_assert_eq(work, 0);
 }
 
 /* Such a request would pass the earlier one on its key. */

@@ -1,0 +1,280 @@
+#include "router/connection/throttle.h"
+
+#include "lib/base/assert.h"
+#include "lib/wire/waits.h"
+
+enum {
+    LIGHT_COMMANDS_MAX = 8,
+    /* The pauses of a client between a reply and its next command. */
+    SHORT_PAUSE_US = 2000,
+    LONG_PAUSE_US = 20000,
+    /* All connections of a queue get a turn within so many windows. Shorter turns would cost a write to a
+     * socket for each few replies. */
+    ROUND_WINDOWS = 4,
+    TURN_US = 5000, /* The aim for a turn of the loop. A command needs two or three turns. */
+    TURN_COMMANDS_MIN = 256,
+    TURN_COMMANDS_MAX = 1 << 16,
+};
+
+struct router_lane_queue {
+    struct router_lane *lane;
+    struct router_list connections;
+    struct router_link in_all;
+};
+
+/* ---- Queues ---- */
+
+static struct router_lane_queue *queue_find(const struct router *router,
+                                            const struct router_lane *lane)
+{
+    struct base_hash_search search =
+        base_hash_table_search(&router->throttle.by_lane, router_lane_id(lane));
+    while (base_hash_search_next(&search)) {
+        struct router_lane_queue *queue = search.item.pointer;
+        if (queue->lane == lane)
+            return queue;
+    }
+    return NULL;
+}
+
+static struct router_lane_queue *queue_new(struct router *router, struct router_lane *lane)
+{
+    struct router_lane_queue *queue = base_alloc_zero(router->allocator, sizeof(*queue));
+    queue->lane = lane;
+    router_list_append(&router->throttle.queues, &queue->in_all, queue);
+    base_hash_table_add(&router->throttle.by_lane, router_lane_id(lane), base_hash_pointer(queue));
+    return queue;
+}
+
+static void queue_free(struct router *router, struct router_lane_queue *queue)
+{
+    router_list_remove(&router->throttle.queues, &queue->in_all);
+    base_free(router->allocator, queue, sizeof(*queue));
+}
+
+void router_throttle_fini(struct router *router)
+{
+    while (router->throttle.queues.first != NULL)
+        queue_free(router, router->throttle.queues.first->item);
+    base_hash_table_fini(&router->throttle.by_lane);
+}
+
+/* `queue` NULL: the connection waits for the loop. */
+static void join(struct router *router, struct router_connection *connection,
+                 struct router_lane_queue *queue)
+{
+    TORC_ASSERT(connection->wait == ROUTER_WAIT_NOTHING);
+    connection->wait = ROUTER_WAIT_THROTTLE;
+    connection->throttled.queue = queue;
+    connection->throttled.cause = queue != NULL ? WIRE_CAUSE_OVERLOAD : WIRE_CAUSE_ROUTER_LOOP;
+    router_list_append(queue != NULL ? &queue->connections : &router->throttle.for_loop,
+                       &connection->throttled.link, connection);
+    router->throttle.count++;
+    router->throttle.is_on = true;
+}
+
+void router_throttle_leave(struct router *router, struct router_connection *connection)
+{
+    struct router_lane_queue *queue = connection->throttled.queue;
+    TORC_ASSERT(connection->wait == ROUTER_WAIT_THROTTLE);
+    connection->wait = ROUTER_WAIT_NOTHING;
+    router->throttle.count--;
+    router_list_remove(queue != NULL ? &queue->connections : &router->throttle.for_loop,
+                       &connection->throttled.link);
+    if (queue == NULL || queue->connections.count > 0)
+        return;
+    bool was_known = base_hash_table_remove(&router->throttle.by_lane, router_lane_id(queue->lane),
+                                            base_hash_pointer(queue));
+    TORC_ASSERT(was_known);
+    queue_free(router, queue);
+}
+
+/* ---- Commands ---- */
+
+/* Returns the divisor of the room that light clients may take, or 0 if the client is not light. Thousands of
+ * clients without pipelines can use up that room. So a client that pauses between its commands gets more. */
+static size_t light_divisor(const struct router *router, const struct router_connection *connection)
+{
+    enum { SHORT_INPUT_SIZE = 256 };
+    const struct router_throttle *throttle = &router->throttle;
+    if (connection->call_count >= LIGHT_COMMANDS_MAX || connection->backlog.size > 0 ||
+        throttle->served == connection ||
+        throttle->input_size > SHORT_INPUT_SIZE + LIGHT_COMMANDS_MAX * throttle->command_size)
+        return 0;
+    uint64_t pause_us = router->now_us - connection->advanced_us;
+    return pause_us >= LONG_PAUSE_US ? 2 : pause_us >= SHORT_PAUSE_US ? 4 : 8;
+}
+
+static uint64_t refusal_at_us(const struct router *router,
+                              const struct router_connection *connection)
+{
+    return connection->throttled.since_us +
+           (uint64_t)router->config.courier.request_timeout_ms * 1000;
+}
+
+/* A pipeline has keys of many shards. So during its turn a connection passes the queues of all lanes. */
+static bool has_turn(struct router *router, const struct router_connection *connection,
+                     const struct router_lane *lane, uint32_t work)
+{
+    struct router_throttle *throttle = &router->throttle;
+    enum router_lane_room room = router_lane_room(router->courier, lane);
+    const struct router_lane *booked = connection->throttled.booking.lane;
+    if (booked != NULL)
+        return booked == lane || room != ROUTER_LANE_OVERFULL;
+    if (throttle->served == connection && room <= ROUTER_LANE_NEARLY_FULL &&
+        throttle->served_work >= work) {
+        throttle->served_work -= work;
+        return true;
+    }
+    return room == ROUTER_LANE_OPEN && queue_find(router, lane) == NULL;
+}
+
+BASE_COUNTER(router_stats, throttled_for_shard, "commands_throttled_for_shard", TOTAL, "commands",
+             "Commands that waited because their shard had enough work under way.");
+
+enum router_throttle_verdict router_throttle_ask(struct router *router,
+                                                 struct router_connection *connection,
+                                                 struct router_lane *lane, uint32_t work)
+{
+    struct router_throttled *own = &connection->throttled;
+    if (own->since_us != 0 && own->booking.lane == NULL &&
+        router->now_us >= refusal_at_us(router, connection))
+        return ROUTER_THROTTLE_REFUSES;
+    bool begins = !router_throttle_is_on(router) || has_turn(router, connection, lane, work) ||
+                  router_lane_is_stalled(router->courier, lane);
+    size_t divisor = !router_throttle_is_on(router) ? 0 : light_divisor(router, connection);
+    bool is_light = divisor != 0 && router_lane_takes_light(lane, work, divisor);
+    if (begins || is_light) {
+        if (own->booking.lane == NULL)
+            router_booking_begin(router->courier, &own->booking, lane, work, is_light);
+        return ROUTER_THROTTLE_BEGINS;
+    }
+    struct router_lane_queue *queue = queue_find(router, lane);
+    router_booking_end(&own->booking);
+    join(router, connection, queue != NULL ? queue : queue_new(router, lane));
+    own->work = work;
+    if (own->since_us == 0) {
+        own->since_us = router->now_us;
+        router->stats.throttled_for_shard++;
+    }
+    return ROUTER_THROTTLE_WAITS;
+}
+
+/* ---- The loop ---- */
+
+static uint64_t turn_commands(const struct router *router)
+{
+    uint64_t before = router->throttle.commands_before_turn;
+    /* CONFIG RESETSTAT sets the count back. */
+    return router->stats.commands - (router->stats.commands >= before ? before : 0);
+}
+
+static bool loop_has_time(const struct router *router)
+{
+    uint64_t most = router->throttle.turn_commands_max;
+    return most == 0 || turn_commands(router) < most;
+}
+
+BASE_COUNTER(router_stats, throttled_for_loop, "commands_throttled_for_loop", TOTAL, "commands",
+             "Commands that waited because the router's loop had enough work for its turn.");
+
+bool router_throttle_ask_loop(struct router *router, struct router_connection *connection)
+{
+    const struct router_throttle *throttle = &router->throttle;
+    if (connection->throttled.since_us != 0 || connection->multi.open)
+        return true;
+    if (throttle->served == connection ? loop_has_time(router)
+                                       : loop_has_time(router) && throttle->for_loop.count == 0)
+        return true;
+    if (light_divisor(router, connection) != 0)
+        return true;
+    router->stats.throttled_for_loop++;
+    join(router, connection, NULL /* queue */);
+    return false;
+}
+
+/* A long turn with few commands had another cause, such as a large value or a pause of the process. */
+void router_throttle_note_turn(struct router *router, uint64_t took_us)
+{
+    struct router_throttle *throttle = &router->throttle;
+    uint64_t count = turn_commands(router), most = throttle->turn_commands_max;
+    throttle->has_served = false;
+    throttle->commands_before_turn = router->stats.commands;
+    if (took_us > 2 * (uint64_t)TURN_US && count > TURN_COMMANDS_MIN)
+        most = TURN_COMMANDS_MIN + count * TURN_US / took_us;
+    else if (most != 0 && took_us < TURN_US)
+        most += most / (count >= most ? 4 : 64);
+    throttle->turn_commands_max = most < TURN_COMMANDS_MAX ? most : 0;
+}
+
+/* ---- Turns of connections ---- */
+
+static bool queue_may_move(const struct router *router, const struct router_lane_queue *queue)
+{
+    return router_lane_room(router->courier, queue->lane) == ROUTER_LANE_OPEN &&
+           !router_lane_is_stalled(router->courier, queue->lane);
+}
+
+/* Returns the first connection of the queue if it may begin its command, or must be refused. */
+static struct router_connection *queue_serve(struct router *router,
+                                             const struct router_lane_queue *queue)
+{
+    struct router_connection *first = queue->connections.first->item;
+    struct router_throttled *own = &first->throttled;
+    if (router->now_us >= refusal_at_us(router, first))
+        return first;
+    if (!queue_may_move(router, queue))
+        return NULL;
+    router_booking_begin(router->courier, &own->booking, queue->lane, own->work, false /* light */);
+    router->throttle.served_work =
+        ROUND_WINDOWS * router_lane_limit(queue->lane) / queue->connections.count;
+    return first;
+}
+
+static struct router_connection *lanes_serve(struct router *router)
+{
+    struct router_list *queues = &router->throttle.queues;
+    struct router_connection *next = NULL;
+    for (size_t left = queues->count; left > 0 && next == NULL; left--) {
+        struct router_lane_queue *queue = queues->first->item;
+        router_list_remove(queues, &queue->in_all);
+        router_list_append(queues, &queue->in_all, queue);
+        next = queue_serve(router, queue);
+    }
+    return next;
+}
+
+struct router_connection *router_throttle_next(struct router *router)
+{
+    struct router_throttle *throttle = &router->throttle;
+    struct router_connection *next = NULL;
+    /* The connections that wait get half of a turn, however many commands have passed them. */
+    if (!throttle->has_served && throttle->turn_commands_max != 0 &&
+        turn_commands(router) > throttle->turn_commands_max / 2)
+        throttle->commands_before_turn = router->stats.commands - throttle->turn_commands_max / 2;
+    throttle->has_served = true;
+    throttle->served_work = 0;
+    if (loop_has_time(router)) {
+        throttle->prefers_loop = !throttle->prefers_loop;
+        if (!throttle->prefers_loop || throttle->for_loop.count == 0)
+            next = lanes_serve(router);
+        if (next == NULL && throttle->for_loop.count > 0)
+            next = throttle->for_loop.first->item;
+    }
+    throttle->is_on = throttle->count > 0;
+    if (next != NULL)
+        router_throttle_leave(router, next);
+    return throttle->served = next;
+}
+
+uint64_t router_throttle_wake_at_us(const struct router *router)
+{
+    uint64_t at_us = router->throttle.for_loop.count > 0 ? router->now_us : BASE_NEVER;
+    for (const struct router_link *at = router->throttle.queues.first; at != NULL; at = at->next) {
+        const struct router_lane_queue *queue = at->item;
+        at_us = base_earlier(at_us, queue_may_move(router, queue)
+                                        ? router->now_us
+                                        : refusal_at_us(router, queue->connections.first->item));
+    }
+    return at_us;
+}

@@ -1,0 +1,371 @@
+#include "router/courier/lane.h"
+
+#include "lib/base/assert.h"
+#include "lib/base/hlc.h"
+#include "lib/base/mutant.h"
+#include "router/courier/courier_int.h"
+#include "router/courier/state.h"
+
+enum {
+    /* The time for queueing. Writes need more than reads, since large entries share a sync. */
+    READS_QUEUE_US = 10 * 1000,
+    WRITES_QUEUE_US = 40 * 1000,
+    NEARLY_FULL_MAX =
+        256 << 10, /* A lane is nearly full in its last quarter, or with so little room. */
+    DECAY_US = 5 * 1000 * 1000,
+    TRICKLE_US_PER_BYTE = 4,   /* 250 KB/s, which even a slow shard takes. */
+    BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
+    BUSY_ROUNDS_MAX = 6,
+};
+
+void router_lanes_init(struct router_group *group)
+{
+    for (enum router_lane_kind kind = 0; kind < ROUTER_LANE_COUNT; kind++)
+        group->lanes[kind] =
+            (struct router_lane){.group = group,
+                                 .kind = kind,
+                                 .window = router_window_new(
+                                     kind == ROUTER_LANE_READS ? READS_QUEUE_US : WRITES_QUEUE_US)};
+}
+
+void router_lanes_change_leader(struct router_group *group)
+{
+    for (struct router_lane *lane = group->lanes; lane < group->lanes + ROUTER_LANE_COUNT; lane++) {
+        router_window_forget_base(&lane->window);
+        lane->pause_until_us = lane->busy_rounds = 0;
+    }
+}
+
+uint64_t router_lane_id(const struct router_lane *lane)
+{
+    return (uint64_t)lane->group->id * ROUTER_LANE_COUNT + lane->kind;
+}
+
+size_t router_lane_limit(const struct router_lane *lane)
+{
+    return lane->window.limit;
+}
+
+static uint64_t timeout_us(const struct router_courier *courier)
+{
+    return (uint64_t)courier->config.request_timeout_ms * 1000;
+}
+
+static uint64_t target_us(const struct router_courier *courier, const struct router_lane *lane)
+{
+    return router_window_target_us(&lane->window, timeout_us(courier));
+}
+
+/* ---- Room ---- */
+
+bool router_lanes_may_be_full(const struct router_courier *courier)
+{
+    return courier->has_full_lane;
+}
+
+static enum router_lane_room room_within(size_t work, size_t allowed)
+{
+    size_t last = allowed / 4 < NEARLY_FULL_MAX ? allowed / 4 : NEARLY_FULL_MAX;
+    return work + last < allowed || TORC_MUTANT(OVERLOAD_NO_WINDOW) ? ROUTER_LANE_OPEN
+           : work < allowed                                         ? ROUTER_LANE_NEARLY_FULL
+                                                                    : ROUTER_LANE_FULL;
+}
+
+static enum router_lane_room room_for_requests(const struct router_lane *lane)
+{
+    enum router_lane_room room = room_within(lane->work + lane->queued_work, lane->window.allowed);
+    return room == ROUTER_LANE_FULL && lane->queued_work > 0 ? ROUTER_LANE_OVERFULL : room;
+}
+
+static enum router_lane_room room_for_bookings(const struct router_lane *lane)
+{
+    return room_within(lane->booked[false], lane->window.allowed + lane->overbooking);
+}
+
+/* Requests that wait for locks may fill a window, and only the answer to a later request shows that. So a
+ * lane that has been idle for its target sends one more request. */
+static uint64_t trickle_at_us(const struct router_courier *courier, const struct router_lane *lane,
+                              size_t work)
+{
+    uint64_t since_us = lane->passed_us > lane->answered_us ? lane->passed_us : lane->answered_us;
+    return lane->group->leader == ROUTER_NO_LEADER
+               ? BASE_NEVER
+               : since_us + target_us(courier, lane) + work * TRICKLE_US_PER_BYTE;
+}
+
+enum router_lane_room router_lane_room(const struct router_courier *courier,
+                                       const struct router_lane *lane)
+{
+    enum router_lane_room requests = room_for_requests(lane), bookings = room_for_bookings(lane);
+    if (requests != ROUTER_LANE_OPEN && lane->queued_work == 0 && lane->booked[false] == 0 &&
+        courier->now_us >= trickle_at_us(courier, lane, 0 /* work */))
+        return ROUTER_LANE_OPEN;
+    return requests > bookings ? requests : bookings;
+}
+
+static void watch(struct router_courier *courier, struct router_lane *lane)
+{
+    courier->has_full_lane = lane->group->has_full_lane = true;
+}
+
+bool router_lane_takes_light(const struct router_lane *lane, size_t work, size_t divisor)
+{
+    return lane->booked[true] + work <= lane->window.limit / divisor &&
+           lane->light_work + work <= 2 * lane->window.limit / divisor;
+}
+
+void router_lanes_set_light(struct router_courier *courier, bool is_light)
+{
+    courier->adds_light = is_light;
+}
+
+/* ---- Requests ---- */
+
+/* A shard may have become slower while its window was unused. So the limit falls to twice the recent use. */
+static void decay(const struct router_courier *courier, struct router_lane *lane)
+{
+    size_t kept = courier->now_us < lane->decay_at_us + DECAY_US ? 2 * lane->peak_work : 0;
+    kept = kept > ROUTER_WINDOW_FIRST ? kept : ROUTER_WINDOW_FIRST;
+    if (lane->window.limit > kept)
+        router_window_shrink(&lane->window, lane->window.limit - kept);
+    lane->peak_work = 0;
+    lane->decay_at_us = courier->now_us + DECAY_US;
+}
+
+/* Writes that add data leave the last part of the leader's credit to the other requests. */
+static bool has_credit(const struct router_lane *lane, bool is_light)
+{
+    const struct router_group *group = lane->group;
+    if (lane->kind < ROUTER_LANE_WRITES || group->leader == ROUTER_NO_LEADER)
+        return true;
+    const struct router_replica *leader = &group->replicas[group->leader];
+    return leader->sequence + group->waiting.count <
+           (is_light ? leader->credit : leader->write_credit);
+}
+
+bool router_lane_lets_pass(const struct router_courier *courier, const struct router_lane *lane,
+                           size_t work)
+{
+    if (courier->now_us < lane->pause_until_us)
+        return false;
+    if (lane->kind == ROUTER_LANE_EXEMPT || TORC_MUTANT(OVERLOAD_NO_WINDOW))
+        return true;
+    return has_credit(lane, false /* is_light */) &&
+           ((lane->work < lane->window.allowed && lane->work + work <= ROUTER_WINDOW_MAX) ||
+            courier->now_us >= trickle_at_us(courier, lane, work));
+}
+
+void router_lane_pass(struct router_courier *courier, struct router_request *request)
+{
+    struct router_lane *lane = request->lane;
+    router_request_enter(courier, request, ROUTER_REQUEST_WAITING, lane->group);
+    router_request_count(request, &lane->work);
+    lane->passed_us = courier->now_us;
+    if (lane->work < ROUTER_WINDOW_MIN / 2)
+        return;
+    if (courier->now_us >= lane->decay_at_us)
+        decay(courier, lane);
+    if (lane->work > lane->peak_work)
+        lane->peak_work = lane->work;
+    if (2 * lane->work >= lane->window.allowed)
+        watch(courier, lane);
+}
+
+static void enqueue(struct router_courier *courier, struct router_request *request)
+{
+    router_request_enter(courier, request, ROUTER_REQUEST_THROTTLED, request->lane->group);
+    router_request_count(request, &request->lane->queued_work);
+    watch(courier, request->lane);
+}
+
+void router_lane_add(struct router_courier *courier, struct router_lane *lane,
+                     struct router_request *request)
+{
+    /* A new map routes all requests again, and must not cost a request its place in the window. */
+    bool has_passed = request->counted_in == &lane->work;
+    if (request->state != ROUTER_REQUEST_NEW) {
+        router_booking_end(&request->booking);
+        router_request_enter(courier, request, ROUTER_REQUEST_UNROUTED, lane->group);
+    }
+    request->lane = lane;
+    request->work = router_request_work(courier, request);
+    if (has_passed ||
+        (lane->queued_work == 0 && router_lane_lets_pass(courier, lane, request->work))) {
+        router_lane_pass(courier, request);
+    } else if (request->is_light && has_credit(lane, true /* is_light */) &&
+               lane->light_work + request->work <= lane->window.limit) {
+        router_request_enter(courier, request, ROUTER_REQUEST_WAITING, lane->group);
+        router_request_count(request, &lane->light_work);
+    } else {
+        enqueue(courier, request);
+    }
+}
+
+void router_lane_recount(struct router_courier *courier, struct router_request *request)
+{
+    size_t *sum = request->counted_in;
+    router_request_uncount(request);
+    request->work = router_request_work(courier, request);
+    router_request_count(request, sum);
+    if (2 * *sum >= request->lane->window.allowed)
+        watch(courier, request->lane);
+}
+
+void router_lane_measure(struct router_courier *courier, const struct router_request *request)
+{
+    const struct router_group *group = request->group;
+    struct router_lane *lane = request->lane;
+    const struct router_window_answer answer = {.work = request->work,
+                                                .sent_us = request->sent_at_us,
+                                                .now_us = courier->now_us,
+                                                .clock_us = base_hlc_to_ms(group->stamp) * 1000 +
+                                                            courier->now_us - group->stamp_at_us,
+                                                .timeout_us = timeout_us(courier)};
+    router_window_answer(&lane->window, &answer);
+    if (2 * lane->work >= lane->window.allowed)
+        watch(courier, lane);
+}
+
+void router_lane_pause(struct router_courier *courier, struct router_request *request)
+{
+    struct router_lane *lane = request->lane;
+    request->is_light = false;
+    enqueue(courier, request);
+    if (lane->pause_until_us > courier->now_us)
+        return;
+    lane->pause_until_us = courier->now_us + ((uint64_t)BUSY_PAUSE_US << lane->busy_rounds);
+    lane->busy_rounds += lane->busy_rounds < BUSY_ROUNDS_MAX;
+}
+
+void router_lanes_flush(struct router_courier *courier, struct router_group *group)
+{
+    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
+        for (struct router_request *at; (at = router_lane_first(&group->lanes[kind])) != NULL;)
+            router_request_enter(courier, at, ROUTER_REQUEST_WAITING, group);
+    }
+}
+
+/* ---- Failures ---- */
+
+bool router_lane_is_stalled(const struct router_courier *courier, const struct router_lane *lane)
+{
+    /* Requests that are added during a stall renew it when they time out. */
+    return lane->stalled_us > lane->answered_us &&
+           courier->now_us - lane->stalled_us <= 2 * timeout_us(courier);
+}
+
+BASE_COUNTER(router_courier_counters, overload_refusals, "overload_refusals", TOTAL, "requests",
+             "Commands and requests that were not sent, because their shard was overloaded.");
+
+const char *router_lane_note_failure(struct router_courier *courier, const struct router_lane *lane,
+                                     uint64_t since_us)
+{
+    if (lane->group->leader == ROUTER_NO_LEADER)
+        return "no leader was found";
+    if (lane->answered_us <= since_us && lane->pause_until_us <= since_us)
+        return has_credit(lane, false /* is_light */) || lane->group->sent.count > 0
+                   ? "the leader did not answer"
+                   : "the leader takes no more requests at present";
+    courier->counters.overload_refusals++;
+    return ROUTER_OVERLOADED;
+}
+
+struct router_outcome router_lane_refuse(struct router_courier *courier, struct router_lane *lane)
+{
+    struct router_group *group = lane->group;
+    uint64_t since_us = courier->now_us - base_earlier(courier->now_us, timeout_us(courier));
+    if (lane->answered_us <= since_us)
+        lane->stalled_us = courier->now_us;
+    group->timeouts.nothing_done++;
+    group->timeouts.reason = router_lane_note_failure(courier, lane, since_us);
+    return (struct router_outcome){
+        .type = ROUTER_NOTHING_DONE, .reason = group->timeouts.reason, .group = group->id};
+}
+
+/* ---- Periods ---- */
+
+/* A request that much later ones have overtaken waits for something else than the queue, mostly for a lock. */
+static void uncount_overtaken(struct router_lane *lane)
+{
+    for (struct router_request *at = lane->group->sent.first;
+         at != NULL && at->sent_at_us + lane->window.queue_us <= lane->answered_sent_us;
+         at = at->next) {
+        if (at->lane == lane)
+            router_request_uncount(at);
+    }
+}
+
+/* Booked work may send less than it has booked, or use another lane, as a script does that only reads. The window
+ * then gets no answers from which it could grow. So the room for bookings doubles while the shard has room. */
+static void overbooking_adjust(const struct router_courier *courier, struct router_lane *lane)
+{
+    if (courier->now_us >= lane->period_end_us + DECAY_US)
+        lane->overbooking = 0;
+    else if (lane->group->overfull_us >= lane->period_us)
+        lane->overbooking /= 2;
+    else if (lane->booked_out_us >= lane->period_us && lane->window.full_us < lane->period_us &&
+             lane->overbooking < ROUTER_WINDOW_MAX)
+        lane->overbooking = 2 * lane->overbooking + lane->window.limit;
+}
+
+static void period_advance(const struct router_courier *courier, struct router_lane *lane)
+{
+    if (courier->now_us < lane->period_end_us)
+        return;
+    if (courier->now_us >= lane->decay_at_us)
+        decay(courier, lane);
+    uncount_overtaken(lane);
+    overbooking_adjust(courier, lane);
+    lane->booked[false] = lane->booked[true] = 0;
+    lane->period++;
+    lane->period_us = courier->now_us;
+    lane->period_end_us = courier->now_us + target_us(courier, lane);
+}
+
+void router_lanes_turn(const struct router_courier *courier, struct router_group *group)
+{
+    for (size_t kind = 0; kind < ROUTER_LANE_EXEMPT; kind++)
+        period_advance(courier, &group->lanes[kind]);
+}
+
+uint64_t router_lane_end_turn(struct router_courier *courier, struct router_lane *lane)
+{
+    bool is_limited = lane->kind != ROUTER_LANE_EXEMPT;
+    bool is_full = is_limited && room_for_requests(lane) != ROUTER_LANE_OPEN;
+    bool is_booked_out = is_limited && room_for_bookings(lane) != ROUTER_LANE_OPEN;
+    if (is_full)
+        lane->window.full_us = courier->now_us;
+    if (is_full && lane->queued_work > lane->window.limit)
+        lane->group->overfull_us = courier->now_us;
+    if (is_booked_out)
+        lane->booked_out_us = courier->now_us;
+    if (is_full || is_booked_out || lane->queued_work > 0)
+        watch(courier, lane);
+    uint64_t at_us = is_full || is_booked_out ? lane->period_end_us : BASE_NEVER;
+    return lane->queued_work > 0 && lane->pause_until_us > courier->now_us
+               ? base_earlier(at_us, lane->pause_until_us)
+               : at_us;
+}
+
+/* ---- Bookings ---- */
+
+void router_booking_begin(struct router_courier *courier, struct router_booking *booking,
+                          struct router_lane *lane, uint32_t work, bool is_light)
+{
+    router_booking_end(booking);
+    period_advance(courier, lane);
+    *booking = (struct router_booking){lane, work, lane->period, is_light};
+    lane->booked[is_light] += work;
+    if (room_for_bookings(lane) != ROUTER_LANE_OPEN)
+        watch(courier, lane);
+}
+
+void router_booking_end(struct router_booking *booking)
+{
+    struct router_lane *lane = booking->lane;
+    /* The number of a period repeats after many minutes, so the sum may lack a very old booking. */
+    if (lane != NULL && booking->period == lane->period &&
+        lane->booked[booking->is_light] >= booking->work)
+        lane->booked[booking->is_light] -= booking->work;
+    booking->lane = NULL;
+}

@@ -1,0 +1,49 @@
+/*
+ * router/courier/release -- takes requests from the queues of lanes: to be sent, or to be refused if they
+ * cannot finish in time.
+ */
+#include "router/courier/courier_int.h"
+
+#include "lib/base/mutant.h"
+#include "router/courier/waits.h"
+
+/* The first request of a long queue is always close to its deadline. If it were sent, the shard would spend its
+ * capacity on requests whose outcomes nobody learns. So a request needs twice the present latency, and a quarter
+ * of its time as a margin. Half of its time is always enough. The time without a leader is no sign of overload. */
+static bool is_too_late(const struct router_courier *courier, const struct router_request *request)
+{
+    const struct router_lane *lane = request->lane;
+    uint64_t led_us = request->group->led_us;
+    uint64_t since_us = led_us > request->created_us ? led_us : request->created_us;
+    if ((request->in_doubt && request->writes) || lane->window.full_us < since_us ||
+        lane->answered_sent_us < since_us || TORC_MUTANT(OVERLOAD_LATE_SENT))
+        return false;
+    uint64_t waited_us = courier->now_us - since_us;
+    uint64_t needed_us = 2 * (lane->answered_us - lane->answered_sent_us);
+    needed_us = base_earlier(needed_us > waited_us / 3 ? needed_us : waited_us / 3, waited_us);
+    return courier->now_us + needed_us > request->deadline_us;
+}
+
+static void lane_release(struct router_courier *courier, struct router_lane *lane)
+{
+    for (struct router_request *first; (first = router_lane_first(lane)) != NULL &&
+                                       router_lane_lets_pass(courier, lane, first->work);) {
+        router_trace_throttled(courier, first);
+        if (is_too_late(courier, first)) {
+            router_request_fail(courier, first);
+            /* The caller has an outcome to act on, and room for more. */
+            router_courier_wake(courier, courier->now_us);
+        } else {
+            router_lane_pass(courier, first);
+        }
+    }
+}
+
+void router_lanes_release(struct router_courier *courier, struct router_group *group)
+{
+    group->has_full_lane = false;
+    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
+        lane_release(courier, &group->lanes[kind]);
+        router_courier_wake(courier, router_lane_end_turn(courier, &group->lanes[kind]));
+    }
+}

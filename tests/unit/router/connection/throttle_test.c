@@ -1,0 +1,211 @@
+#include "router/connection/throttle.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "tests/unit/router/slow_shards.h"
+#include "tests/unit/router/small_router.h"
+
+/* A write has about 1 KB, so kb_per_s is also the rate of writes. */
+static const struct slow_shard slow = {.kb_per_s = 1000, .trip_ms = 1};
+
+static struct slow_load *add(const char *command, uint32_t clients, uint32_t depth)
+{
+    return slow_add((struct slow_load){command, .shard = 1, .clients = clients, .depth = depth});
+}
+
+static struct slow_load *add_light(const char *command)
+{
+    return slow_add(
+        (struct slow_load){command, .shard = 1, .clients = 1, .depth = 1, .pause_ms = 100});
+}
+
+static void expect_rate(const struct slow_load *load, uint32_t seconds, uint32_t per_s)
+{
+    slow_run(seconds * 1000);
+    cr_expect_eq(load->errors, 0, "%s", load->error);
+    cr_expect_geq(load->replies / seconds, per_s, "%u per second", load->replies / seconds);
+}
+
+static void expect_quick(const struct slow_load *load, uint32_t ms)
+{
+    cr_expect(load->replies > 0 && load->errors == 0 && load->slowest_ms <= ms, "%s: %u ms",
+              load->command, load->slowest_ms);
+}
+
+static void burst(struct slow_load bulk)
+{
+    slow_begin(slow);
+    bulk.shard = 1;
+    const struct slow_load *load = slow_add(bulk);
+    expect_rate(load, 3, 800);
+    const struct slow_load *reader = add_light("get K"), *deleter = add_light("del K"),
+                           *writer = add_light("set K V");
+    expect_rate(load, 6, 900);
+    expect_quick(reader, 2);
+    expect_quick(deleter, 2);
+    expect_quick(writer, 300);
+    cr_expect_gt(router_load(slow_routers[0]).throttled_clients, bulk.clients / 2);
+    slow_end();
+}
+
+Test(throttle, light_clients_pass_a_burst_of_pipelines)
+{
+    burst((struct slow_load){"set K V", .clients = 300, .depth = 200});
+}
+
+Test(throttle, light_clients_pass_a_burst_of_connections)
+{
+    burst((struct slow_load){"set K V", .clients = 2000, .depth = 1});
+}
+
+Test(throttle, light_clients_pass_a_burst_on_one_key)
+{
+    burst((struct slow_load){"set H V", .clients = 100, .depth = 200});
+}
+
+Test(throttle, light_clients_pass_a_burst_of_transactions)
+{
+    burst((struct slow_load){"multi\nset K V\nexec", .clients = 300, .depth = 200, .lines = 4});
+}
+
+Test(throttle, light_clients_pass_a_burst_of_scripts)
+{
+    burst((struct slow_load){"eval \"redis.call('set',_G['\\x4bEYS'][1],_G['ARG\\x56'][1])\" 1 K V",
+                             .clients = 300, .depth = 200});
+}
+
+Test(throttle, a_light_reader_passes_other_readers)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 1000, .trip_ms = 1, .queues_reads = true});
+    const struct slow_load *load = add("get K", 100, 200);
+    slow_run(1500); /* The first drain finds the base. */
+    const struct slow_load *reader = add_light("get K");
+    expect_rate(load, 3, 9000);
+    expect_quick(reader, 50);
+    slow_end();
+}
+
+Test(throttle, a_slow_shard_does_not_hold_back_the_clients_of_another)
+{
+    slow_begin(slow);
+    slow_shards[2].kb_per_s = 100000;
+    add("set K V", 100, 200);
+    const struct slow_load *other = slow_add(
+        (struct slow_load){"set K V", .shard = 2, .clients = 1, .depth = 50, .pause_ms = 50});
+    slow_run(2000);
+    expect_quick(other, 5);
+    slow_end();
+}
+
+/* Each pipeline takes one round trip, as it would without a window. */
+Test(throttle, distance_is_no_overload)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200});
+    const struct slow_load *load = add("set K V", 1, 500);
+    slow_run(5000);
+    slow_run(7000);
+    expect_quick(load, 210);
+    slow_end();
+}
+
+Test(throttle, the_rate_returns_after_the_distance_has_grown)
+{
+    slow_begin(slow);
+    const struct slow_load *load = add("set K V", 1, 500);
+    slow_run(1000);
+    slow_shards[1] = (struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200};
+    slow_run(8000);
+    expect_rate(load, 2, 2000);
+    slow_end();
+}
+
+Test(throttle, the_rate_follows_the_shard)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 15000, .trip_ms = 1});
+    const struct slow_load *load = add("set K V", 64, 200);
+    expect_rate(load, 1, 13000);
+    slow_shards[1].kb_per_s = 300;
+    expect_rate(load, 10, 270);
+    slow_shards[1].kb_per_s = 15000;
+    slow_run(500);
+    expect_rate(load, 1, 13000);
+    slow_end();
+}
+
+/* The later routers have never seen the shard without a queue. */
+Test(throttle, routers_share_a_shard)
+{
+    const struct slow_load *loads[SLOW_ROUTERS];
+    slow_begin(slow);
+    for (uint32_t i = 0; i < SLOW_ROUTERS; i++) {
+        loads[i] = slow_add(
+            (struct slow_load){"set K V", .router = i, .shard = 1, .clients = 50, .depth = 200});
+        expect_rate(loads[0], 2, 1);
+    }
+    expect_rate(loads[0], 8, 100);
+    const struct slow_load *writer = add_light("set K V");
+    slow_run(5000);
+    for (uint32_t i = 0; i < SLOW_ROUTERS; i++)
+        cr_expect_geq(loads[i]->replies, 5 * 200);
+    expect_quick(writer, 400);
+    slow_end();
+}
+
+Test(throttle, a_command_that_waits_for_a_whole_timeout_is_refused)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 200, .trip_ms = 1});
+    const struct slow_load *load = add("set K V", 2000, 1);
+    slow_run(12000);
+    cr_expect_geq(load->replies, 12 * 180);
+    cr_expect_not_null(strstr(load->error, "-TIMEOUT nothing was done: the shard is overloaded"));
+    cr_expect_eq(router_courier_counters(router_courier(slow_routers[0]))->overload_refusals,
+                 load->errors);
+    slow_end();
+}
+
+Test(throttle, a_pipeline_to_a_dead_shard_does_not_time_out_in_series)
+{
+    slow_begin(slow);
+    const struct slow_load *load = add("set K V", 1, 3000);
+    slow_run(200);
+    uint32_t left = 3000 - load->replies;
+    slow_shards[1].is_down = true;
+    slow_run(2 * SLOW_TIMEOUT_MS + 1000);
+    cr_expect_geq(load->errors + load->replies, left);
+    cr_expect_eq(router_courier_counters(router_courier(slow_routers[0]))->overload_refusals, 0);
+    slow_end();
+}
+
+Test(throttle, nothing_fails_in_a_failover)
+{
+    slow_begin(slow);
+    const struct slow_load *load = add("set K V", 100, 200);
+    slow_run(1000);
+    slow_shards[1].is_down = true;
+    expect_rate(load, 2, 0);
+    slow_shards[1].is_down = false;
+    for (uint32_t peer = 0; peer < router_courier_peer_count(router_courier(slow_routers[0]));
+         peer++)
+        router_peer_lost(slow_routers[0], peer);
+    expect_rate(load, 1, 800);
+    expect_rate(load, 5, 900);
+    slow_end();
+}
+
+/* Each command takes the loop 10 microseconds. */
+Test(throttle, a_saturated_loop_keeps_its_turns_short)
+{
+    slow_begin(slow);
+    const struct slow_load *load = add("ping", 20, 1000);
+    const struct slow_load *light = slow_add((struct slow_load){"ping", .clients = 1, .depth = 1});
+    for (int turn = 0; turn < 50; turn++) {
+        slow_run(1);
+        cr_assert(turn == 0 || (load->replies >= 256 && load->replies <= 1000), "%u",
+                  load->replies);
+        cr_assert_eq(light->replies, 1);
+        uint64_t from_us = (uint64_t)turn * 1000000;
+        router_was_busy(slow_routers[0], from_us, from_us + (uint64_t)load->replies * 10);
+    }
+    slow_end();
+}

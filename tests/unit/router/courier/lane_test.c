@@ -1,0 +1,110 @@
+#include "router/courier/lane.h"
+
+#include <criterion/criterion.h>
+
+#include "tests/unit/router/courier/courier_rig.h"
+
+enum { LARGE = 16 << 10, IN_WINDOW = ROUTER_WINDOW_FIRST / LARGE };
+
+static struct rig rig;
+
+static void start(void)
+{
+    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_DATABASES,
+                                       .shard_count = 1,
+                                       .allows_failures = true});
+}
+
+static void end(void)
+{
+    rig_end(&rig);
+}
+
+TestSuite(lane, .init = start, .fini = end);
+
+static void put(size_t count, size_t size)
+{
+    static const uint8_t value[LARGE];
+    while (count-- > 0)
+        rig_add(&rig, 1, (struct wire_op){.type = WIRE_OP_PUT, .value = {value, size}});
+}
+
+/* Ends the turn, begins the next one after so long, and returns the number of requests that were sent. */
+static uint64_t sent(uint64_t then_ms)
+{
+    uint64_t before = router_courier_counters(rig.courier)->copies;
+    (void)rig_send(&rig);
+    rig_turn(&rig, then_ms * 1000);
+    return router_courier_counters(rig.courier)->copies - before;
+}
+
+static void answer(enum wire_answer_status status, uint64_t number)
+{
+    struct base_builder payload = base_builder_empty(base_allocator_system());
+    Torc__Wire__Reply reply = rig_reply(1);
+    rig_answer(&payload, status, number);
+    rig_receive(&rig, 1, WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&payload));
+    base_builder_fini(&payload);
+}
+
+static void expect_that_others_pass(void)
+{
+    put(1, 1);
+    cr_assert_eq(sent(0), 0);
+    rig_get(&rig, 1);
+    rig_add(&rig, 1, (struct wire_op){.type = WIRE_OP_DELETE});
+    router_lanes_set_light(rig.courier, true);
+    put(1, 1);
+    cr_assert_eq(sent(0), 3);
+}
+
+Test(lane, others_pass_a_full_window)
+{
+    put(100, LARGE);
+    cr_assert_eq(sent(1), IN_WINDOW);
+    expect_that_others_pass();
+}
+
+Test(lane, others_pass_the_pause_after_busy)
+{
+    put(1, 1);
+    cr_assert_eq(sent(1), 1);
+    answer(WIRE_BUSY, 1);
+    expect_that_others_pass();
+}
+
+Test(lane, others_pass_writes_that_lack_credit)
+{
+    put(RIG_CREDIT, 1);
+    for (uint64_t number = sent(1); number > 0; number--)
+        answer(WIRE_DONE, number);
+    cr_assert_gt(sent(1), 0);
+    expect_that_others_pass();
+}
+
+Test(lane, writes_that_wait_for_a_lock_leave_the_window)
+{
+    put(IN_WINDOW, LARGE);
+    put(100, 1);
+    cr_assert_eq(sent(100), IN_WINDOW);
+    cr_assert_eq(sent(1), 1);
+    answer(WIRE_DONE, IN_WINDOW + 1);
+    uint64_t count = sent(100);
+    cr_assert_eq(count + sent(0), 99);
+}
+
+/* The leader does ten writes per second, so it would need 20 seconds. */
+Test(lane, an_overloaded_leader_gets_no_repeats_and_nothing_too_late)
+{
+    const struct router_courier_counters *counters = router_courier_counters(rig.courier);
+    put(200, LARGE);
+    while (router_courier_inflight(rig.courier) > 0) {
+        (void)sent(100);
+        if (rig.answered_count < counters->copies)
+            answer(WIRE_DONE, rig.answered_count + 1);
+    }
+    cr_assert_eq(counters->unknown, 0);
+    cr_assert_eq(counters->copies, rig.answered_count);
+    cr_assert_geq(rig.answered_count, 35);
+    cr_assert_eq(counters->overload_refusals, 200 - rig.answered_count);
+}

@@ -1,0 +1,48 @@
+#include "router/courier/window.h"
+
+#include <criterion/criterion.h>
+
+enum { QUEUE_US = 40000, TIMEOUT_US = 5000000, WORK = 1024 };
+
+static uint64_t now_us = 1000000;
+
+/* Answers a whole window of requests after so long. */
+static void round_trip(struct router_window *window, uint64_t took_us, bool is_full)
+{
+    const struct router_window_answer answer = {WORK, now_us, now_us + took_us, now_us + took_us,
+                                                TIMEOUT_US};
+    if (is_full)
+        window->full_us = now_us;
+    for (size_t left = window->allowed / WORK; left > 0; left--)
+        router_window_answer(window, &answer);
+    now_us += took_us;
+}
+
+Test(courier_window, only_a_full_window_grows)
+{
+    struct router_window window = router_window_new(QUEUE_US);
+    round_trip(&window, 1000, false);
+    cr_assert_eq(window.limit, ROUTER_WINDOW_FIRST);
+    for (int i = 0; i < 3; i++)
+        round_trip(&window, 1000, true);
+    cr_assert_eq(window.limit, ROUTER_WINDOW_MAX);
+}
+
+Test(courier_window, late_answers_shrink_it_to_the_minimum)
+{
+    struct router_window window = router_window_new(QUEUE_US);
+    round_trip(&window, 1000, false);
+    for (int i = 0; i < 3; i++)
+        round_trip(&window, 2000000, false);
+    cr_assert_eq(window.limit, ROUTER_WINDOW_MIN);
+}
+
+/* The shard does 5 bytes in a microsecond. */
+Test(courier_window, a_lasting_queue_does_not_become_the_base)
+{
+    struct router_window window = router_window_new(QUEUE_US);
+    while (now_us < 60000000)
+        round_trip(&window, 1000 + window.allowed / 5, true);
+    cr_assert_lt(router_window_target_us(&window, TIMEOUT_US), 70000);
+    cr_assert_gt(window.limit / 5, QUEUE_US);
+}

@@ -22,7 +22,7 @@ enum { PATIENCE_MS = 10000, VALUE_SIZE = 1000 };
 
 static struct store_kv *kv;
 static pthread_t loop;
-static atomic_bool is_watched, has_stalled;
+static atomic_bool is_watched, has_stalled, holds_only_counted;
 static atomic_uint turns, matching_syncs;
 static const char *_Atomic counted_name = "OPTIONS";
 static char stalled_path[PATH_MAX];
@@ -38,7 +38,10 @@ static void sync_watch(int fd)
         return;
     unsigned enough = turns + 2; /* The first turn may have begun before the sync. */
     uint64_t until_ms = store_background_now_ms() + PATIENCE_MS;
-    matching_syncs += strstr(strrchr(path, '/'), counted_name) != NULL;
+    bool is_counted = strstr(strrchr(path, '/'), counted_name) != NULL;
+    if (holds_only_counted && !is_counted)
+        return;
+    matching_syncs += is_counted;
     while (!is_loop && is_watched && !has_stalled && turns < enough &&
            store_background_now_ms() < until_ms)
         nanosleep(&(struct timespec){.tv_nsec = 200000}, NULL);
@@ -144,6 +147,7 @@ Test(store_slow_sync, a_flushed_write_waits_while_options_are_saved)
 {
     struct store_value value;
     pthread_t later;
+    holds_only_counted = true; /* No turn would end the earlier sync of the MANIFEST. */
     store_rocks_expect_bulk(kv, true);
     for (uint64_t began_ms = store_background_now_ms(); matching_syncs == 0;)
         rig_pause(began_ms, "the sync of the options begins");

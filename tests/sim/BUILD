@@ -416,6 +416,21 @@ sh_test(
     ],
 )
 
+# More writes than the disks take.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = [":sim"],
+        args = ["--overload --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, size, seeds, tags in [
+        ("overload_test", "medium", "1..10", []),
+        ("overload_long_test", "large", "1..60", ["long"]),
+    ]
+]
+
 # One machine's monotonic clock jumps or runs fast. Few runs of other batches have that fault.
 sh_test(
     name = "clocks_test",

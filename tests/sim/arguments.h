@@ -12,12 +12,13 @@ struct sim_arguments {
     uint64_t first, last;
     bool one; /* One seed: its options are printed first, and its hash at the end. */
     bool trace, twice, shrink, keep_going;
-    uint32_t jobs, minutes; /* 0: until the last seed. */
-    const char *replay;     /* A file with seeds. */
-    const char *report;     /* The file to which the batch adds a line. */
-    const char *sum;        /* A report to add up. */
-    const char *known;      /* Replaces the built-in list of known failures. */
-    const char *commit;     /* From the environment. */
+    uint32_t jobs, minutes;      /* 0: until the last seed. */
+    const char *replay;          /* A file with seeds. */
+    const char *report;          /* The file to which the batch adds a line. */
+    const char *sum;             /* A report to add up. */
+    const char *known;           /* Replaces the built-in list of known failures. */
+    const char *commit;          /* From the environment. */
+    const char *sought_checkers; /* See struct sim. */
     struct sim_narrowing narrowing;
 };
 

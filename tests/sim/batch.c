@@ -104,6 +104,7 @@ uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
     sim.is_alone = arguments->one;
     sim.trace = arguments->trace;
     sim.commit = arguments->commit;
+    sim.sought_checkers = arguments->sought_checkers;
     sim.keeps_going = arguments->keep_going;
     sim.known_checker = sim_known_checker(&arguments->narrowing, seed);
     uint64_t hash = sim_run(&sim);

@@ -30,7 +30,8 @@ void check_scan_ask(struct sim *sim, struct resp_out *out)
     resp_arg_text(out, "SCAN");
     resp_arg_number(out, (int64_t)sim->scan.cursor);
     resp_arg_text(out, "COUNT");
-    resp_arg_number(out, (int64_t)sim_draw(sim, 1, 20));
+    /* The writers of an overload leave thousands of keys. */
+    resp_arg_number(out, sim->options.narrowing.overload ? 2000 : (int64_t)sim_draw(sim, 1, 20));
 }
 
 void check_scan_given_up(struct sim *sim)

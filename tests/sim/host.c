@@ -22,6 +22,7 @@ enum {
     HOST_PPM = 1000000,
     /* Checks whose cost grows with the log run only once in so many turns. */
     HOST_CHECK_TURNS = 50,
+    HOST_OVERLOAD_CHECK_TURNS = 500,
 };
 
 void host_init(struct sim *sim, uint32_t index)
@@ -583,7 +584,9 @@ void host_turn(struct sim *sim, struct sim_host *host)
     note_info(sim, host);
     check_node_map(sim, host);
     faults_meet_stages(sim, host);
-    if (host->turns++ % HOST_CHECK_TURNS == 0)
+    if (host->turns++ %
+            (sim->options.narrowing.overload ? HOST_OVERLOAD_CHECK_TURNS : HOST_CHECK_TURNS) ==
+        0)
         shard_node_check(host->node);
     if (has_stepped)
         repairs_crash_at_step(sim, host);

@@ -260,7 +260,10 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                 const struct sim_mutants *options, FILE *errors)
 {
     static struct sim_tally tally;
+    /* One bug of overload breaks several bounds, and the first would hide the others. */
+    const char *sought = is_of_overload(mutant) ? checkers_of(options, mutant->name) : NULL;
     const struct sim_arguments arguments = {.commit = "a mutant",
+                                            .sought_checkers = sought,
                                             .narrowing.consensus = options->consensus,
                                             .narrowing.zones = is_of_zones(mutant),
                                             .narrowing.recover = is_of_recovery(mutant),

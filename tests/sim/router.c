@@ -51,6 +51,8 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
         config.inflight_max = sim->options.inflight_max;
         config.inflight_size_max = ROUTER_OVERLOAD_SIZE;
     }
+    if (sim_has(sim, SIM_FAULT_backlog)) /* A few requests then fill a window. */
+        config.op_work_extra = 4096u << sim->options.seed % 5;
     config.message_size_max = sim->options.router_message_max;
     config.confirm_reads = sim->options.confirm_reads;
     config.read_linger_us = sim->options.narrowing.confirm ? 5000 : 0;

@@ -156,7 +156,8 @@ struct sim {
     uint64_t trace_count;
     const char *commit; /* The commit of the program. */
     /* See sim_miss. */
-    const char *known_checker; /* From the list of known failures, or NULL. */
+    const char *known_checker;   /* From the list of known failures, or NULL. */
+    const char *sought_checkers; /* Not NULL: only these bounds of efficiency count. */
     bool keeps_going, has_missed, has_missed_known;
 };
 

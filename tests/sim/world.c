@@ -54,7 +54,8 @@ void sim_miss(struct sim *sim, const char *checker, const char *format, ...)
 {
     bool is_known = sim->known_checker != NULL && strcmp(checker, sim->known_checker) == 0;
     sim->has_missed_known |= is_known;
-    if (is_known || sim->has_missed)
+    bool counts = sim->sought_checkers == NULL || strstr(sim->sought_checkers, checker) != NULL;
+    if (is_known || sim->has_missed || !counts)
         return;
     va_list arguments;
     va_start(arguments, format);

@@ -22,7 +22,7 @@ static struct overload_plan draw_plan(struct base_prng *prng, uint64_t seed)
     plan.factor = draw(prng, 0, 3) == 0 ? 3 : 10;
     plan.has_library = draw(prng, 0, 1) == 0;
     plan.volume.disk_rate = draw(prng, 500, 900) << 10;
-    if (plan.limit != OVERLOAD_LOG) {
+    if (plan.limit == OVERLOAD_COMPACTIONS || (plan.limit == OVERLOAD_FOLLOWER && seed % 9 != 0)) {
         plan.volume.disk_rate *= 4;
         plan.volume.amplification = draw(prng, 2, 4);
     }
@@ -66,7 +66,9 @@ static void set_limits(struct sim_options *options)
     options->sector_size = 512;
     options->batch_size_max = 256 << 10;
     options->segment_size = UINT64_C(2) * options->batch_size_max;
-    options->small_log_size = 0;
+    /* A slow follower falls out of this log, unless the leaders wait for it. */
+    options->small_log_size =
+        options->overload.limit == OVERLOAD_FOLLOWER ? 16 * options->segment_size : 0;
     *node = presets_node(PRESETS_MEMORY_SIZE);
     node->leader_balance = false;
     node->entry_bytes_max = options->batch_size_max - STORE_RECORD_HEADER_SIZE;
@@ -75,9 +77,10 @@ static void set_limits(struct sim_options *options)
     node->log_size_max = 1024 * options->segment_size;
     if (options->overload.event != OVERLOAD_REBUILD)
         return;
-    /* The copy takes ten seconds or more, in which the clients fill the log several times. */
-    options->small_log_size = 2 * options->segment_size;
-    node->rebuild_rate_max = OVERLOAD_DATA_SIZE / options->groups / 10;
+    /* The copy takes six seconds or more, in which the clients fill the log several times. A much longer
+     * copy would reach the bound of the kept log, where leaders slow the writers on purpose. */
+    options->small_log_size = 3 * options->segment_size;
+    node->rebuild_rate_max = OVERLOAD_DATA_SIZE / options->groups / 6;
 }
 
 void overload_plan_draw(struct sim_options *options)
@@ -89,7 +92,7 @@ void overload_plan_draw(struct sim_options *options)
     options->faults = 0;
     options->wrong_clock_node = 0;
     /* Level 0 fills and empties in a cycle, and a rate is only fair over a whole one. */
-    options->chaos_us = options->overload.limit == OVERLOAD_LOG ? 15000000 : 40000000;
+    options->chaos_us = options->overload.limit == OVERLOAD_LOG ? 10000000 : 30000000;
     options->clients = 3; /* The usual clients bring their checkers of safety, and little load. */
     options->think_us_mean = 300000;
     options->value_size_max = 100;

@@ -17,7 +17,7 @@ enum {
 enum overload_limit {
     OVERLOAD_LOG,         /* Only the log uses the disk. */
     OVERLOAD_COMPACTIONS, /* They lack the disk's time, or the CPU's. */
-    OVERLOAD_FOLLOWER,    /* The same, and one node that leads no shard compacts more slowly. */
+    OVERLOAD_FOLLOWER,    /* One of these two, and a node that leads no shard is slower. */
     OVERLOAD_LIMIT_COUNT,
 };
 

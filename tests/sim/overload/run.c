@@ -8,7 +8,7 @@
  *   debt      Level 0 stays within its bound on every node.
  *   reader    A light client's reads wait only briefly, ...
  *   deleter   ... and so do its deletes.
- *   copy      A move or a rebuild ends during the overload, and a rebuild needs one snapshot.
+ *   copy      A move or a rebuild ends during the overload, and a rebuild needs one snapshot. A slow follower needs none.
  */
 #include "tests/sim/overload/run.h"
 
@@ -21,7 +21,7 @@ enum {
     SECOND_US = 1000000,
     CALM_WRITES =
         48, /* Under way in the calm. They keep a disk busy, and none comes near its timeout. */
-    CALM_SECONDS = 4,
+    CALM_SECONDS = 3,
     SETTLE_SECONDS = 6, /* Longer than a request's timeout, so that a collapse has begun by then. */
     TROUBLE_SECONDS = 3,
     WAIT_SECONDS_MAX = 180,
@@ -32,15 +32,21 @@ enum {
     UNKNOWN_PER_MILLE_MAX = 5,
     READ_US_MAX = 250000,
     DELETE_US_MAX = 1000000,
+    /* Every control needs some round trips to follow a sudden change, and the work under way has to pass first. */
+    CHANGE_US_MAX = 4000000,
+    CHANGE_UNKNOWN_MAX = 100,
 };
 
 struct run {
     struct sim *sim;
     struct load_offer offer;
-    uint64_t calm_rate; /* Writes per second. */
+    /* Writes per second: as measured in the calm, and what the volumes can keep up of that. */
+    uint64_t brief_rate, calm_rate;
+    bool is_changing; /* The load or the cluster has just changed. */
     uint64_t acknowledged, unknown;
-    struct cluster_map_replica rebuilt; /* The replica of group 1 that is replaced. */
-    uint32_t snapshots;
+    struct cluster_map_replica follower; /* The replica of group 1 that is slow, or is rebuilt. */
+    uint64_t rebuilt;                    /* Its id, once a rebuild is ordered. */
+    uint32_t snapshots;                  /* That its node has begun to receive. */
     bool is_receiving;
 };
 
@@ -62,7 +68,7 @@ static void watch_nodes(struct run *run, struct phase *phase)
     struct sim *sim = run->sim;
     for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
         phase->files_most = greater(phase->files_most, volume_level0_files(&host->volume));
-        if (host->id != run->rebuilt.node)
+        if (host->id != run->follower.node)
             continue;
         bool is_receiving = host->stages[1] == SNAPSHOT_RECEIVING;
         run->snapshots += is_receiving && !run->is_receiving;
@@ -83,6 +89,23 @@ static void print_second(const struct sim *sim, const char *name, const struct l
                i + 1 < sim->options.nodes ? '/' : '\n');
 }
 
+static void check_second(const struct run *run, const struct phase *phase,
+                         const struct load_counts *counts)
+{
+    struct sim *sim = run->sim;
+    unsigned read_us = (unsigned)counts->longest_us[LOAD_READER];
+    unsigned delete_us = (unsigned)counts->longest_us[LOAD_DELETER];
+    if (phase->files_most >= STORE_INTAKE_FILES_MAX)
+        sim_miss(sim, "debt", "level 0 has %u files", (unsigned)phase->files_most);
+    if (run->snapshots > (run->rebuilt != 0 ? 1 : 0))
+        sim_miss(sim, "copy", "node %u needs snapshot number %u", run->follower.node,
+                 run->snapshots);
+    if (read_us > (run->is_changing ? CHANGE_US_MAX : READ_US_MAX))
+        sim_miss(sim, "reader", "a read waits %u us in phase %s", read_us, phase->name);
+    if (delete_us > (run->is_changing ? CHANGE_US_MAX : DELETE_US_MAX))
+        sim_miss(sim, "deleter", "a delete waits %u us in phase %s", delete_us, phase->name);
+}
+
 static void run_second(struct run *run, struct phase *phase)
 {
     struct sim *sim = run->sim;
@@ -96,6 +119,7 @@ static void run_second(struct run *run, struct phase *phase)
         print_second(sim, phase->name, &counts);
     run->acknowledged += counts.acknowledged;
     run->unknown += counts.unknown;
+    check_second(run, phase, &counts);
     phase->seconds++;
     phase->counts.acknowledged += counts.acknowledged;
     for (enum load_role role = 0; role < LOAD_WRITER; role++)
@@ -111,32 +135,19 @@ static struct phase run_phase(struct run *run, const char *name, uint64_t second
     return phase;
 }
 
-/* ---- Demands ---- */
-
-static void judge(const struct run *run, const struct phase *phase, const char *rate_checker)
+static void check_rate(const struct run *run, const struct phase *phase, uint64_t calm_rate,
+                       const char *checker)
 {
-    struct sim *sim = run->sim;
-    unsigned percent =
-        (unsigned)(100 * phase->counts.acknowledged / phase->seconds / run->calm_rate);
-    unsigned read_us = (unsigned)phase->counts.longest_us[LOAD_READER];
-    unsigned delete_us = (unsigned)phase->counts.longest_us[LOAD_DELETER];
-    if (sim->is_alone)
+    unsigned percent = (unsigned)(100 * phase->counts.acknowledged / phase->seconds / calm_rate);
+    if (run->sim->is_alone)
         printf("phase %s: %u %% of %u writes per second, unknown=%u read_ms=%u delete_ms=%u "
                "level0=%u\n",
-               phase->name, percent, (unsigned)run->calm_rate, (unsigned)run->unknown,
-               read_us / 1000, delete_us / 1000, (unsigned)phase->files_most);
+               phase->name, percent, (unsigned)calm_rate, (unsigned)run->unknown,
+               (unsigned)(phase->counts.longest_us[LOAD_READER] / 1000),
+               (unsigned)(phase->counts.longest_us[LOAD_DELETER] / 1000),
+               (unsigned)phase->files_most);
     if (percent < RATE_PERCENT_MIN)
-        sim_miss(sim, rate_checker, "phase %s has %u %% of the calm rate", phase->name, percent);
-    if (run->unknown * 1000 > run->acknowledged * UNKNOWN_PER_MILLE_MAX)
-        sim_miss(sim, "unknown", "%u writes have an unknown outcome, and %u are acknowledged",
-                 (unsigned)run->unknown, (unsigned)run->acknowledged);
-    if (phase->files_most >= STORE_INTAKE_FILES_MAX)
-        sim_miss(sim, "debt", "level 0 has %u files in phase %s", (unsigned)phase->files_most,
-                 phase->name);
-    if (read_us > READ_US_MAX)
-        sim_miss(sim, "reader", "a read waits %u us in phase %s", read_us, phase->name);
-    if (delete_us > DELETE_US_MAX)
-        sim_miss(sim, "deleter", "a delete waits %u us in phase %s", delete_us, phase->name);
+        sim_miss(run->sim, checker, "phase %s has %u %% of the calm rate", phase->name, percent);
 }
 
 /* ---- The calm ---- */
@@ -156,14 +167,17 @@ static struct cluster_map_replica choose_follower(const struct sim *sim)
     return chosen;
 }
 
-static void mount_volumes(struct sim *sim)
+static void mount_volumes(struct sim *sim, uint32_t slowdown, uint32_t follower)
 {
     const struct overload_plan *plan = &sim->options.overload;
-    for (uint32_t i = 0; i < sim->options.nodes; i++)
-        sim->hosts[i].volume.config = plan->volume;
-    if (plan->limit == OVERLOAD_FOLLOWER)
-        sim->hosts[choose_follower(sim).node - 1].volume.config.compaction_rate =
-            plan->volume.compaction_rate * FOLLOWER_PERCENT / 100;
+    for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        uint64_t percent =
+            plan->limit == OVERLOAD_FOLLOWER && host->id == follower ? FOLLOWER_PERCENT : 100;
+        host->volume.config =
+            (struct volume_config){.disk_rate = plan->volume.disk_rate * percent / 100 / slowdown,
+                                   .compaction_rate = plan->volume.compaction_rate * percent / 100,
+                                   .amplification = plan->volume.amplification};
+    }
 }
 
 /* A short calm leaves work for later compactions. So its writes count for as long as the busiest volume
@@ -179,6 +193,7 @@ static void measure_calm(struct run *run)
         cost_us = greater(
             cost_us, volume_cost_us(&volume->config, volume->logged_bytes, volume->written_bytes));
     }
+    run->brief_rate = greater(calm.counts.acknowledged / calm.seconds, 1);
     run->calm_rate = greater(calm.counts.acknowledged * SECOND_US / cost_us, 1);
 }
 
@@ -193,32 +208,25 @@ static void fail_over(struct run *run)
     host_start(sim, leader);
 }
 
-static void set_disk_rates(struct sim *sim, uint64_t rate)
-{
-    for (uint32_t i = 0; i < sim->options.nodes; i++)
-        sim->hosts[i].volume.config.disk_rate = rate;
-}
-
 static void slow_down(struct run *run)
 {
-    uint64_t rate = run->sim->options.overload.volume.disk_rate;
-    set_disk_rates(run->sim, rate / SLOWDOWN);
+    mount_volumes(run->sim, SLOWDOWN, run->follower.node);
     run_phase(run, "slowdown", TROUBLE_SECONDS);
-    set_disk_rates(run->sim, rate);
+    mount_volumes(run->sim, 1 /* slowdown */, run->follower.node);
 }
 
 static void order_rebuild(struct run *run)
 {
     struct sim *sim = run->sim;
-    run->rebuilt = choose_follower(sim);
-    repairs_replace(sim, 1 /* group */, run->rebuilt.id, run->rebuilt.node);
+    run->rebuilt = run->follower.id;
+    repairs_replace(sim, 1 /* group */, run->rebuilt, run->follower.node);
 }
 
 static bool is_copying(const struct run *run)
 {
     const struct cluster_map_group *group = &run->sim->groups[1];
     for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (group->replicas[i].id == run->rebuilt.id || !group->replicas[i].voter)
+        if (group->replicas[i].id == run->rebuilt || !group->replicas[i].voter)
             return true;
     }
     return !check_moves_at_rest(run->sim);
@@ -234,6 +242,7 @@ static void overload(struct run *run)
     run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
     if (event == OVERLOAD_REBUILD)
         order_rebuild(run); /* Now, while the plan knows the size of the shard. */
+    run->is_changing = true;
     run_phase(run, "onset", SETTLE_SECONDS);
     if (event == OVERLOAD_FAILOVER)
         fail_over(run);
@@ -243,12 +252,15 @@ static void overload(struct run *run)
         moves_order(sim, 0 /* vnode */, sim->group_last);
     if (has_trouble)
         run_phase(run, "settling", TROUBLE_SECONDS);
+    if (run->unknown > CHANGE_UNKNOWN_MAX)
+        sim_miss(sim, "unknown", "%u writes have an unknown outcome before the load is steady",
+                 (unsigned)run->unknown);
+    run->is_changing = false;
+    run->acknowledged = run->unknown = 0;
     struct phase phase = run_phase(run, "overload", sim->options.chaos_us / SECOND_US);
     while (is_copying(run) && run->snapshots <= 1 && phase.seconds < WAIT_SECONDS_MAX)
         run_second(run, &phase);
-    if (run->snapshots > 1)
-        sim_miss(sim, "copy", "node %u needs a second snapshot", run->rebuilt.node);
-    judge(run, &phase, has_trouble ? "rebound" : "goodput");
+    check_rate(run, &phase, run->calm_rate, has_trouble ? "rebound" : "goodput");
     if (is_copying(run))
         sim_miss(sim, "copy", "a move or rebuild has not ended in %d s", WAIT_SECONDS_MAX);
 }
@@ -265,17 +277,34 @@ static void drain(struct run *run)
     }
 }
 
+/* Once the stores have no debt and the logs have caught up, no limit may be left of the overload. */
+static void calm_again(struct run *run)
+{
+    struct sim *sim = run->sim;
+    for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        while (host->volume.free_us > sim->now_us + SECOND_US / 10)
+            run_phase(run, "idle", 1);
+        volume_drop_debt(&host->volume);
+    }
+    run_phase(run, "idle", 1);
+    run->offer = (struct load_offer){.under_way = CALM_WRITES};
+    struct phase after = run_phase(run, "after", CALM_SECONDS);
+    check_rate(run, &after, run->brief_rate, "rebound");
+}
+
 void overload_run(struct sim *sim)
 {
     struct run run = {.sim = sim};
     sim_run_until(sim, sim->now_us + SECOND_US); /* The routers find the leaders. */
-    mount_volumes(sim);
+    run.follower = choose_follower(sim);
+    mount_volumes(sim, 1 /* slowdown */, run.follower.node);
     load_begin(sim);
     measure_calm(&run);
     overload(&run);
     drain(&run);
-    run.offer = (struct load_offer){.under_way = CALM_WRITES};
-    struct phase after = run_phase(&run, "after", sim->options.chaos_us / SECOND_US / 3 + 1);
-    judge(&run, &after, "rebound");
+    calm_again(&run);
     drain(&run);
+    if (run.unknown * 1000 > run.acknowledged * UNKNOWN_PER_MILLE_MAX)
+        sim_miss(sim, "unknown", "%u writes have an unknown outcome, and %u are acknowledged",
+                 (unsigned)run.unknown, (unsigned)run.acknowledged);
 }

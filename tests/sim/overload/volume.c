@@ -5,8 +5,9 @@
 enum {
     SECOND_US = 1000000,
     CHUNK_SIZE = 16 << 10, /* One write of a flush or compaction. */
-    /* The proportions of shard/store/driver. */
-    UNFLUSHED_SIZE_MAX = 2 * VOLUME_FILE_SIZE,
+    /* The memtables hold about a second of the disk's writes, as 128 MiB do at 125 MB/s. Files are smaller than
+     * in that proportion, so that level 0 fills within seconds. */
+    UNFLUSHED_SIZE_MAX = 8 * VOLUME_FILE_SIZE,
     LEVEL_SIZE = 8 * VOLUME_FILE_SIZE, /* Level 1 has this size, and level 0 is compacted at it. */
 };
 
@@ -38,7 +39,8 @@ static void begin_due_work(struct volume *volume, uint64_t now_us)
 {
     if (volume->flush.size == 0 && volume->unflushed_bytes >= VOLUME_FILE_SIZE) {
         volume->flush_count++;
-        work_begin(&volume->flush, VOLUME_FILE_SIZE, VOLUME_FILE_SIZE, now_us);
+        uint64_t size = volume->unflushed_bytes / VOLUME_FILE_SIZE * VOLUME_FILE_SIZE;
+        work_begin(&volume->flush, size, size, now_us);
     }
     if (volume->compaction.size != 0)
         return;
@@ -108,6 +110,12 @@ void volume_write(struct volume *volume, uint64_t size, uint64_t now_us)
         return;
     volume->unflushed_bytes += size;
     begin_due_work(volume, now_us);
+}
+
+void volume_drop_debt(struct volume *volume)
+{
+    volume->unflushed_bytes = volume->flush.size = 0;
+    volume->level0_bytes = volume->level1_excess = volume->compaction.size = 0;
 }
 
 bool volume_is_crowded(const struct volume *volume)

@@ -42,6 +42,8 @@ void volume_advance(struct volume *volume, uint64_t now_us);
 uint64_t volume_append(struct volume *volume, uint64_t size, uint64_t now_us);
 /* The store has taken so many bytes. */
 void volume_write(struct volume *volume, uint64_t size, uint64_t now_us);
+/* Ends all due flushes and compactions at once. */
+void volume_drop_debt(struct volume *volume);
 /* Whether the memtables are full, so that the store refuses writes. */
 bool volume_is_crowded(const struct volume *volume);
 uint64_t volume_level0_files(const struct volume *volume);

@@ -13,20 +13,21 @@ void router_commit_add(struct router_commit *commit, const struct wire_op *op)
 
 void router_commit_check(struct router_commit *commit, const struct router_row *row)
 {
+    const struct router_row_extra *extra = router_row_extra(row);
     /* The version of an absent key also changes with deletions of other keys. */
     struct wire_op check = {.type = WIRE_OP_CHECK,
                             .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
                             .a = row->was_live ? row->version : 0,
                             .key = row->key};
     if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
-        (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
+        (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && extra->watch.size == 0))
         return;
     /* An earlier time than the first stored expiry is that of a field which the transaction has set itself. */
-    if (row->fields.first_ms != 0 && row->fields.until_ms != 0)
-        check.b = row->fields.until_ms > row->fields.first_ms ? row->fields.until_ms
-                                                              : row->fields.first_ms;
-    if (row->watch.size > 0)
-        (void)wire_op_next(&(struct wire_request){.ops = row->watch}, &(size_t){0}, &check);
+    if (extra->fields.first_ms != 0 && extra->fields.until_ms != 0)
+        check.b = extra->fields.until_ms > extra->fields.first_ms ? extra->fields.until_ms
+                                                                  : extra->fields.first_ms;
+    if (extra->watch.size > 0)
+        (void)wire_op_next(&(struct wire_request){.ops = extra->watch}, &(size_t){0}, &check);
     router_commit_add(commit, &check);
 }
 

@@ -358,7 +358,7 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
     uint64_t ahead = base_hlc_from_ms(ahead_ms);
     router_predictor_after_read(batch, row, result.bytes.size);
     if (row->read == ROUTER_DEPTH_NONE && !(row->written && row->clock != 0))
-        row->fields.ahead_ms = ahead_ms;
+        router_row_set_ahead(row, ahead_ms);
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
     if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
         return true;
@@ -451,7 +451,7 @@ void router_optimistic_conflict(struct router_batch *batch, const struct router_
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         router_transaction_claim(batch->router, at, row->key);
         for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
-            at->watch_failed |= base_bytes_equal(watch, row->watch);
+            at->watch_failed |= base_bytes_equal(watch, router_row_extra(row)->watch);
     }
 }
 
@@ -474,7 +474,7 @@ void router_optimistic_commit_answered(struct router_batch *batch, const struct 
 static bool has_timed_row(const struct router_batch *batch)
 {
     for (size_t i = 0; i < batch->space.count; i++) {
-        if (batch->space.rows[i]->fields.first_ms != 0)
+        if (router_row_extra(batch->space.rows[i])->fields.first_ms != 0)
             return true;
     }
     return false;

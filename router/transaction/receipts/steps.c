@@ -142,7 +142,7 @@ static void index_update(struct router_batch *batch, struct router_receipt *rece
         if (entry.id != own.id)
             router_receipt_entry_append(&index, entry);
     }
-    own.stamp_ms = base_hlc_to_ms(row->clock) + row->fields.ahead_ms;
+    own.stamp_ms = base_hlc_to_ms(row->clock) + router_row_extra(row)->fields.ahead_ms;
     if (stays)
         router_receipt_entry_append(&index, own);
     if (index.size > 0)

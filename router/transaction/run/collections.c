@@ -81,7 +81,7 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
     };
     *opened = (struct router_opened){.space = &batch->space, .row = row};
     if (row != NULL) {
-        const struct router_fields *fields = &row->fields;
+        const struct router_fields *fields = &router_row_extra(row)->fields;
         uint64_t now_ms = config.now_ms + fields->ahead_ms;
         opened->clock.now_ms = now_ms > fields->judged_ms ? now_ms : fields->judged_ms;
         opened->clock.judged_ms = fields->judged_ms;
@@ -234,8 +234,9 @@ static void clock_keep(const struct router_opened *opened, bool has_failed)
 {
     struct router_row *row = opened->row;
     uint64_t until_ms = opened->clock.until_ms;
-    if (until_ms != 0 && (row->fields.until_ms == 0 || until_ms < row->fields.until_ms))
-        row->fields.until_ms = until_ms;
+    uint64_t known_ms = router_row_extra(row)->fields.until_ms;
+    if (until_ms != 0 && (known_ms == 0 || until_ms < known_ms))
+        router_row_edit_extra(row)->fields.until_ms = until_ms;
     row->has_timed_field |= opened->clock.has_set_expiry && !has_failed;
 }
 

@@ -28,7 +28,7 @@ static void clock_borrow(struct router_batch *batch, struct base_bytes key)
         if (other->clock != 0 && router_courier_key_group(courier, other->key) ==
                                      router_courier_key_group(courier, key)) {
             row->clock = other->clock;
-            row->fields.ahead_ms = other->fields.ahead_ms;
+            router_row_set_ahead(row, router_row_extra(other)->fields.ahead_ms);
         }
     }
 }

@@ -37,6 +37,8 @@ void router_workspace_fini(struct router_workspace *space)
     router_workspace_free_values(space);
     for (size_t i = 0; i < space->count; i++) {
         struct router_row *row = space->rows[i];
+        if (row->extra != NULL)
+            base_free(space->allocator, row->extra, sizeof(*row->extra));
         base_free(space->allocator, row, sizeof(*row) + row->key.size);
     }
     base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
@@ -76,6 +78,21 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
     return row;
 }
 
+struct router_row_extra *router_row_edit_extra(struct router_row *row)
+{
+    if (row->extra == NULL) {
+        row->extra = base_alloc_zero(row->space->allocator, sizeof(*row->extra));
+        row->space->size += sizeof(*row->extra);
+    }
+    return row->extra;
+}
+
+void router_row_set_ahead(struct router_row *row, uint64_t ahead_ms)
+{
+    if (ahead_ms != router_row_extra(row)->fields.ahead_ms)
+        router_row_edit_extra(row)->fields.ahead_ms = ahead_ms;
+}
+
 /* Call it before the row is written. */
 static void write_note(struct router_row *row)
 {
@@ -93,6 +110,47 @@ void router_workspace_forget_writes(struct router_workspace *space)
 {
     for (; space->noted != NULL; space->noted = space->noted->next_noted)
         space->noted->is_noted = false;
+}
+
+/* ---- The buffers of values ---- */
+
+/* The whole buffer counts against transaction_size_max, so it must not double as other builders do. Eight steps
+ * between two powers of two still keep the cost of many small appends linear. */
+static size_t grown_capacity(size_t size)
+{
+    size_t step = 8;
+    while (step <= size / 16)
+        step *= 2;
+    return (size + step - 1) / step * step;
+}
+
+/* Most values never grow, so the first buffer has no room to spare. */
+static void buffer_reserve(struct base_builder *buffer, size_t size)
+{
+    if (size > buffer->capacity)
+        base_builder_reserve(buffer, buffer->capacity == 0 ? size : grown_capacity(size));
+}
+
+/* A command may have doubled the buffer that it has borrowed. */
+static void buffer_shrink(struct base_builder *buffer)
+{
+    const struct base_allocator *allocator = buffer->allocator;
+    size_t capacity = grown_capacity(buffer->size);
+    if (capacity == 0 || capacity >= buffer->capacity)
+        return;
+    buffer->data = allocator->resize(allocator->context, buffer->data, buffer->capacity, capacity);
+    buffer->capacity = capacity;
+}
+
+static void value_set(struct router_workspace *space, struct router_row *row,
+                      struct base_bytes bytes)
+{
+    space->size -= row->value.capacity;
+    row->value.size = 0;
+    buffer_reserve(&row->value, bytes.size);
+    base_builder_append(&row->value, bytes);
+    space->size += row->value.capacity;
+    row->now.value = base_builder_bytes(&row->value);
 }
 
 /* ---- Collections ---- */
@@ -120,11 +178,7 @@ enum torc_status router_workspace_page(struct router_workspace *space, struct ro
 
 static void head_set(struct router_workspace *space, struct router_row *row, struct base_bytes head)
 {
-    space->size -= row->value.capacity;
-    row->value.size = 0;
-    base_builder_append(&row->value, head);
-    space->size += row->value.capacity;
-    row->now.value = base_builder_bytes(&row->value);
+    value_set(space, row, head);
     row->now.summary = collection_head_summary(head);
 }
 
@@ -161,8 +215,9 @@ static bool collection_fill(struct router_workspace *space, struct router_row *r
     if (!has_head)
         head_set(space, row, bundle.head);
     if (!has_head && bundle.garbage.size == COLLECTION_FETCH_TIME_SIZE) {
-        row->fields.first_ms = collection_head_times(bundle.head).first_ms;
-        row->fields.judged_ms = base_get_le64(bundle.garbage.data);
+        struct router_fields *fields = &router_row_edit_extra(row)->fields;
+        fields->first_ms = collection_head_times(bundle.head).first_ms;
+        fields->judged_ms = base_get_le64(bundle.garbage.data);
     }
     if (bundle.pages.size == 0 && !has_head)
         return true;
@@ -187,7 +242,7 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
         *(space->wanted != NULL ? &space->wanted_last->next_wanted : &space->wanted) = row;
         space->wanted_last = row;
     }
-    row->wanted = depth;
+    row->wanted = (uint8_t)depth;
 }
 
 static enum router_depth depth_for(const struct wire_op *op)
@@ -243,9 +298,7 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
             row->now.summary = summary;
         return true;
     }
-    base_builder_append(&row->value, result->bytes);
-    row->now.value = base_builder_bytes(&row->value);
-    space->size += row->value.capacity;
+    value_set(space, row, result->bytes);
     return true;
 }
 
@@ -279,9 +332,10 @@ static bool implies(struct wire_op a, struct wire_op b)
 void router_workspace_watch(struct router_workspace *space, struct base_bytes watch)
 {
     struct router_row *row = router_workspace_find(space, check_of(watch).key);
+    struct router_row_extra *extra = router_row_edit_extra(row);
     row->observed = true;
-    if (row->watch.size == 0 || implies(check_of(watch), check_of(row->watch)))
-        row->watch = watch;
+    if (extra->watch.size == 0 || implies(check_of(watch), check_of(extra->watch)))
+        extra->watch = watch;
 }
 
 /* ---- Writing ---- */
@@ -307,6 +361,8 @@ struct base_builder router_workspace_lend(struct router_workspace *space, struct
 void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
                                 struct base_builder value, bool changed)
 {
+    if (changed)
+        buffer_shrink(&value);
     space->size += value.capacity;
     if (!changed)
         return;
@@ -363,6 +419,7 @@ static uint8_t *row_room(void *context, size_t size)
 {
     struct router_workspace *space = ((struct row_run *)context)->space;
     base_builder_clear(&space->spare);
+    buffer_reserve(&space->spare, size + 1);
     return base_builder_grow(&space->spare, size + 1);
 }
 
@@ -382,8 +439,7 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
         return;
     }
     if (change->kind == VALUE_CHANGE_RANGE) {
-        row->value.size = at->old_size;
-        (void)base_builder_grow(&row->value, change->size - at->old_size + 1);
+        buffer_reserve(&row->value, change->size > 0 ? change->size : 1); /* Never NULL. */
         value_patch(change, row->value.data, at->old_size);
     } else if (change->kind == VALUE_CHANGE_WHOLE) {
         row->value = space->spare;
@@ -442,7 +498,7 @@ void router_workspace_check(const struct router_workspace *space, bool has_all_a
         TORC_ASSERT(row->index == i && row->space == space);
         TORC_ASSERT(row->read <= row->wanted && row->read != ROUTER_DEPTH_PAGES);
         TORC_ASSERT(row->written || (!row->keeps_value && !row->was_put));
-        TORC_ASSERT(row->observed || row->watch.size == 0);
+        TORC_ASSERT(row->observed || router_row_extra(row)->watch.size == 0);
         unread_count += row->wanted != row->read;
     }
     for (const struct router_row *row = space->wanted; row != NULL; row = row->next_wanted) {

@@ -32,36 +32,43 @@ struct router_fields {
     uint64_t until_ms; /* Commands have seen a field that expires then. 0: none. */
 };
 
+/* What only few rows need. A row gets this part when one of its members is first set. */
+struct router_row_extra {
+    struct router_fields fields;
+    /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
+    struct base_bytes watch;
+};
+
+/* The small members come first, so that no padding lies between them. */
 struct router_row {
     uint32_t index;
-    enum router_depth wanted, read;
-    /* So much was wanted when predictor.c guessed that the key is absent. */
-    enum router_depth guessed;
-    bool was_live; /* These three are from the first read. */
-    uint64_t version, clock;
-    bool observed; /* A command depends on what was read, so the commit checks it. */
+    uint8_t wanted, read; /* Each is an enum router_depth. */
+    uint8_t guessed;      /* So much was wanted when predictor.c guessed that the key is absent. */
+    bool observed;        /* A command depends on what was read, so the commit checks it. */
     bool written;
     /* Only its expiry was written. The value is still the stored one, and may not have been read. */
     bool keeps_value;
-    uint64_t stored_expiry_ms; /* By the first read. */
-    bool was_put;              /* It got a value here, whether it still has one or not. */
-    struct value_row now;      /* If only STAT was read, the value has a size and no bytes. */
-    struct base_builder value;
-    struct router_fields fields;
-    struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
-    struct router_opened *opened; /* For collections.c. */
-    struct router_suffixes
-        *predicted_for; /* Not NULL: a pattern of predictor.c has named the row first. */
-    /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
-    struct base_bytes watch;
-    struct base_bytes key;
-    struct router_row *next_wanted, *next_staged;
-    struct router_workspace *space;
+    bool was_put;         /* It got a value here, whether it still has one or not. */
+    bool has_timed_field; /* A command has given a field an expiry. */
     /* For the list `noted`: whether the row is in it, and whether its key existed before. */
     bool is_noted, lived;
-    bool has_timed_field; /* A command has given a field an expiry. */
-    struct router_row *next_noted;
+    bool was_live; /* These four are from the first read. */
+    uint64_t version, clock, stored_expiry_ms;
+    struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
+    struct base_builder value;
+    struct router_row_extra *extra; /* NULL: all its members are zero. */
+    struct router_pages *pages;     /* NULL: none. They count only while `now` is a collection. */
+    struct router_opened *opened;   /* For collections.c. */
+    struct router_suffixes
+        *predicted_for; /* Not NULL: a pattern of predictor.c has named the row first. */
+    struct base_bytes key;
+    struct router_row *next_wanted, *next_staged, *next_noted;
+    struct router_workspace *space;
 };
+
+/* Each row counts against transaction_size_max, even that of an absent key. So with larger rows the router would
+ * refuse transactions that fit today. docs/use/limits.md gives this size. */
+_Static_assert(sizeof(struct router_row) <= 208, "put new members into struct router_row_extra");
 
 struct router_workspace {
     const struct base_allocator *allocator;
@@ -88,6 +95,17 @@ static inline bool router_row_is_replaced(const struct router_row *row)
 {
     return row->written && !row->keeps_value;
 }
+
+static inline const struct router_row_extra *router_row_extra(const struct router_row *row)
+{
+    static const struct router_row_extra none = {0};
+    return row->extra != NULL ? row->extra : &none;
+}
+
+/* The same for a change. Adds the part if the row has none. */
+struct router_row_extra *router_row_edit_extra(struct router_row *row);
+/* Sets fields.ahead_ms. The usual value, 0, takes no memory. */
+void router_row_set_ahead(struct router_row *row, uint64_t ahead_ms);
 
 /* NULL: no command has named the key. */
 struct router_row *router_workspace_find(const struct router_workspace *space,

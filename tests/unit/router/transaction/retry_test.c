@@ -1,5 +1,6 @@
 #include "router/transaction/retry.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/monitor/page.h"
@@ -115,6 +116,48 @@ TEST(a_script_does_not_need_the_value_of_each_declared_key)
     with_shard.router->config.transaction_size_max = 32 << 10;
     with_shard_expect(0, "EVAL \"return redis.call('STRLEN', KEYS[1])\" 1 large|", ":50001|");
     retries_expect("prefetch_too_large 1|");
+}
+
+/* ---- What fits ---- */
+
+/* Runs Lua code for each of 200 keys `k`. The size of `v` is just above a power of two. */
+static void each_key_run(const char *code)
+{
+    char line[512];
+    snprintf(line, sizeof(line),
+             "EVAL \"local v = string.rep('x', 600) for i = 1, 200 do "
+             "local k = 'bull:drain:old-' .. 10000 + i %s end return 1\" 0|",
+             code);
+    with_shard_expect(0, line, ":1|");
+}
+
+/* BullMQ's drain of 100,000 jobs, with the jobs and the limit both divided by 500. */
+TEST(a_script_that_removes_all_jobs_of_a_queue_fits)
+{
+    with_shard.router->config.page_size = 0; /* The default, with which a job has only a head. */
+    each_key_run("redis.call('HSET', k, 'data', v:sub(101), 'opts', v:sub(501))");
+    with_shard.router->config.transaction_size_max /= 500;
+    each_key_run("redis.call('HGET', k, 'parentKey') "
+                 "redis.call('DEL', k, k .. ':logs', k .. ':dependencies', k .. ':processed', "
+                 "k .. ':failed', k .. ':unsuccessful')");
+    with_shard_expect(0, "DBSIZE|", ":0|");
+}
+
+/* docs/use/limits.md promises these sizes. */
+TEST(a_key_takes_about_200_bytes_beside_its_name_and_value)
+{
+    with_shard.router->config.transaction_size_max = (size_t)200 * (220 + 20 + 600);
+    each_key_run("redis.call('SET', k, v)");
+    each_key_run("redis.call('GET', k)");
+}
+
+TEST(a_value_that_grows_takes_at_most_an_eighth_more)
+{
+    each_key_run("redis.call('SET', k, v)");
+    with_shard.router->config.transaction_size_max = (size_t)200 * (220 + 20 + 600 + 600 / 8);
+    each_key_run("redis.call('APPEND', k, 'y')");
+    each_key_run("redis.call('BITFIELD', k, 'SET', 'u8', '#601', 122)");
+    with_shard_expect(0, "GETRANGE bull:drain:old-10200 599 -1|", "$3|xyz|");
 }
 
 /* ---- The order of the table ---- */

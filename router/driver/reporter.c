@@ -99,6 +99,7 @@ size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, 
         reporter->rated_commands = load.commands;
     }
     report->clients = load.clients;
+    report->throttled_clients = load.throttled_clients;
     report->uptime_ms = now_ms - reporter->started_ms;
     report->certificate_expiry_s = router_clients_expiry_s(reporter->clients);
     report->stopping = is_stopping;

@@ -81,6 +81,7 @@ static struct monitor_pace period_judge(const struct monitor_pacing *pacing,
 {
     const struct monitor_pacing_facts *before = &pacing->before;
     uint64_t sync_ms = rise(before->sync_ms, now->sync_ms);
+    uint64_t wait_ms = rise(before->log_wait_ms, now->log_wait_ms);
     uint64_t syncs = rise(before->sync_count, now->sync_count);
     uint64_t bytes = rise(before->logged_bytes, now->logged_bytes);
     bool has_held = rise(before->held_ms, now->held_ms) * 100 >= span_ms * HELD_PERCENT;
@@ -92,10 +93,9 @@ static struct monitor_pace period_judge(const struct monitor_pacing *pacing,
     if (rise(before->loop_ms, now->loop_ms) * 100 >= span_ms * BUSY_PERCENT)
         return (struct monitor_pace){.limit = pacing->is_router ? MONITOR_LIMIT_ROUTER_LOOP
                                                                 : MONITOR_LIMIT_LOOP};
-    if (has_held) /* A sync counts only when it ends, so a period within a long one has none. */
-        whole_node.limit =
-            syncs == 0 || sync_ms >= span_ms / 2 ? MONITOR_LIMIT_DISK : MONITOR_LIMIT_FOLLOWER;
-    else if (sync_ms * 100 >= span_ms * BUSY_PERCENT && sync_ms >= syncs * SYNC_MS_MIN &&
+    if (has_held)
+        whole_node.limit = wait_ms >= span_ms / 2 ? MONITOR_LIMIT_DISK : MONITOR_LIMIT_FOLLOWER;
+    else if (wait_ms * 100 >= span_ms * BUSY_PERCENT && sync_ms >= syncs * SYNC_MS_MIN &&
              bytes >= syncs * SYNC_SIZE_MIN)
         whole_node.limit = MONITOR_LIMIT_DISK;
     return whole_node;

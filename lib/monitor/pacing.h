@@ -42,6 +42,8 @@ struct monitor_pacing_facts {
     struct monitor_pace held_by; /* Their latest reason. NONE: entries took too long. */
     uint64_t loop_ms;            /* The time in which the loop has run, or waited for a CPU. */
     uint64_t sync_ms, sync_count, logged_bytes; /* The writes of the log. */
+    /* The time in which a batch has waited for the log. Between two syncs the log also zeroes its next segment. */
+    uint64_t log_wait_ms;
 };
 
 struct monitor_pacing { /* Starts as all zero, but for `is_router`. */

@@ -471,7 +471,9 @@ const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
                                          .held_by = pace_of(&held),
                                          .loop_ms = monitor_thread_busy_ms(),
                                          .sync_ms = sync_times->sum_us / 1000,
-                                         .logged_bytes = logged_bytes};
+                                         .logged_bytes = logged_bytes,
+                                         .log_wait_ms =
+                                             shard_node_log_wait_ms(events->node, now_ms)};
     for (size_t i = 0; i < MONITOR_BUCKETS; i++)
         facts.sync_count += sync_times->counts[i];
     monitor_pacing_log_look(&events->pacing, events->process.name, &facts);

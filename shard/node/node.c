@@ -150,6 +150,12 @@ void shard_node_map_put(struct store_batch *batch, const struct cluster_map *map
 
 /* ---- News from the driver ---- */
 
+uint64_t shard_node_log_wait_ms(const struct shard_node *node, uint64_t now_ms)
+{
+    const struct node_log_wait *wait = &node->status.log_wait;
+    return wait->ended_ms + (wait->batches > 0 ? now_ms - wait->since_ms : 0);
+}
+
 void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uint64_t batch,
                        uint64_t now_ms)
 {
@@ -157,6 +163,8 @@ void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uin
     node_set_time(core, now_ms);
     node_log_stored(core, batch);
     node_pulse_stored(node->health, log);
+    if (--node->status.log_wait.batches == 0)
+        node->status.log_wait.ended_ms += core->now_ms - node->status.log_wait.since_ms;
     for (size_t i = 0; i < log->part_count; i++) {
         struct node_replica *replica = node_find_replica(core, log->parts[i].group);
         if (replica == NULL || replica->replica != log->parts[i].replica) {
@@ -394,6 +402,8 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
                                            .work_last = core->turn.work_last};
     if (ret_ready->log != NULL)
         node_pulse_submitted(node->health, ret_ready->log);
+    if (ret_ready->log != NULL && node->status.log_wait.batches++ == 0)
+        node->status.log_wait.since_ms = core->now_ms;
     ret_ready->send_count = node_finish_sends(core);
     ret_ready->sends = core->sends.list;
     ret_ready->audit_count = node_finish_audits(core);

@@ -187,6 +187,8 @@ enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint
 /* Why the node does not know the time, and so sets no expiry. Empty: it knows the time. */
 const char *shard_node_no_time(const struct shard_node *node);
 struct shard_speed shard_node_speed(const struct shard_node *node);
+/* The total time in which some batch has waited for the log. */
+uint64_t shard_node_log_wait_ms(const struct shard_node *node, uint64_t now_ms);
 /* What has held back the writes of the shards that this node leads. */
 struct shard_pacing shard_node_pacing(const struct shard_node *node);
 /* This node's wall clock minus the nodes' time. 0: the node does not know the time. */

@@ -28,6 +28,10 @@ struct node_status {
     const struct node_reports *reports;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
+    struct node_log_wait {          /* See shard_node_log_wait_ms. */
+        uint64_t batches, since_ms; /* The present wait. */
+        uint64_t ended_ms;          /* The sum of the earlier ones. */
+    } log_wait;
     struct shard_scrub_facts scrub;
     struct monitor_pacing pacing;
     struct node_status_parked parked;

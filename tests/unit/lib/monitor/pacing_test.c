@@ -22,6 +22,7 @@ static enum monitor_limit pass(unsigned seconds, struct monitor_pacing_facts sec
         totals.held_ms += second.held_ms;
         totals.loop_ms += second.loop_ms;
         totals.sync_ms += second.sync_ms;
+        totals.log_wait_ms += second.sync_ms + second.log_wait_ms;
         totals.sync_count += second.sync_count;
         totals.logged_bytes += second.logged_bytes;
         if (second.held_by.limit != MONITOR_LIMIT_NONE)
@@ -88,6 +89,18 @@ Test(pacing, the_log_is_a_limit_only_with_constant_long_and_large_syncs)
     cr_assert_eq(pass(10, syncs(10, 50 /* ms */, 100000)), MONITOR_LIMIT_NONE);
     cr_assert_eq(pass(10, syncs(20, 50 /* ms */, 100000)), MONITOR_LIMIT_DISK);
     cr_assert_eq(pacing.shown.bytes_per_s, 2000000);
+}
+
+Test(pacing, the_zeroes_between_two_syncs_keep_the_log_busy_too)
+{
+    struct monitor_pacing_facts second = syncs(10, 35 /* ms */, 128 << 10);
+    second.log_wait_ms = 600;
+    cr_assert_eq(pass(5, second), MONITOR_LIMIT_DISK);
+}
+
+Test(pacing, one_sync_that_lasts_for_seconds_counts_in_each_of_them)
+{
+    cr_assert_eq(pass(5, (struct monitor_pacing_facts){.log_wait_ms = 1000}), MONITOR_LIMIT_DISK);
 }
 
 Test(pacing, slow_entries_are_blamed_on_the_followers_if_the_disk_is_mostly_idle)

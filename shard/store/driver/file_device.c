@@ -32,6 +32,8 @@ struct segment_file {
     uint64_t size;
     int fd;        /* Uses the page cache. -1: not open yet. */
     int direct_fd; /* Bypasses the page cache, for writes. -1: not open yet. */
+    uint64_t used; /* The device's `uses` at the last access. */
+    ino_t inode;   /* Noted when the file is first closed. 0: it never was. */
 };
 
 struct store_file_device {
@@ -42,6 +44,7 @@ struct store_file_device {
     struct segment_file *segments;              /* Ascending by number. */
     size_t segment_count;
     size_t segment_capacity;
+    uint64_t uses;
     bool direct;    /* Direct writes have worked so far. */
     bool dsync;     /* RWF_DSYNC has worked so far. */
     int filling_fd; /* -1: no segment is being made. */
@@ -166,23 +169,52 @@ static struct segment_file segment_take(struct store_file_device *device, uint64
     return taken;
 }
 
-/* Opens the segment's file if necessary. -1, with errno set, after an error. */
-static int segment_fd(struct store_file_device *device, struct segment_file *file)
-{
-    if (file->fd < 0) {
-        char name[NAME_SIZE];
-        segment_name(name, file->segment);
-        file->fd = openat(device->log_fd, name, O_RDWR | O_CLOEXEC);
-    }
-    return file->fd;
-}
-
 static void segment_close(const struct segment_file *file)
 {
     if (file->fd >= 0)
         close(file->fd);
     if (file->direct_fd >= 0)
         close(file->direct_fd);
+}
+
+/* Returns the inode of the file that the device has used as this segment, or 0 if that is not known. */
+static ino_t segment_inode(const struct segment_file *file)
+{
+    struct stat open;
+    return file->inode == 0 && file->fd >= 0 && fstat(file->fd, &open) == 0 ? open.st_ino
+                                                                            : file->inode;
+}
+
+/* Closes the least recently used file if no further one may be open. A log that is kept for a rebuild can have
+ * more segments than the process has descriptors. Every write is durable when it returns, so no error gets lost. */
+static void segments_make_room(struct store_file_device *device)
+{
+    struct segment_file *oldest = NULL;
+    size_t open_count = 0;
+    for (size_t i = 0; i < device->segment_count; i++) {
+        struct segment_file *file = &device->segments[i];
+        open_count += file->fd >= 0;
+        if (file->fd >= 0 && (oldest == NULL || file->used < oldest->used))
+            oldest = file;
+    }
+    if (oldest == NULL || open_count < STORE_FILE_OPEN_MAX)
+        return;
+    oldest->inode = segment_inode(oldest);
+    segment_close(oldest);
+    oldest->fd = oldest->direct_fd = -1;
+}
+
+/* Opens the segment's file if necessary. -1, with errno set, after an error. */
+static int segment_fd(struct store_file_device *device, struct segment_file *file)
+{
+    file->used = ++device->uses;
+    if (file->fd < 0) {
+        segments_make_room(device);
+        char name[NAME_SIZE];
+        segment_name(name, file->segment);
+        file->fd = openat(device->log_fd, name, O_RDWR | O_CLOEXEC);
+    }
+    return file->fd;
 }
 
 /* --- The interface --- */
@@ -275,9 +307,12 @@ static enum torc_status file_prepare(void *context, uint64_t segment, uint64_t s
         wait_or_die("rename", name);
     if (fsync(device->log_fd) != 0)
         die("fsync", "log");
-    segment_add(device,
-                &(struct segment_file){
-                    .segment = segment, .size = size, .fd = device->filling_fd, .direct_fd = -1});
+    segments_make_room(device);
+    segment_add(device, &(struct segment_file){.segment = segment,
+                                               .size = size,
+                                               .used = ++device->uses,
+                                               .fd = device->filling_fd,
+                                               .direct_fd = -1});
     device->filling_fd = -1;
     return TORC_OK;
 }
@@ -415,12 +450,12 @@ static enum torc_status file_check_names(void *context)
     for (size_t i = 0; i < device->segment_count; i++) {
         const struct segment_file *file = &device->segments[i];
         char name[NAME_SIZE];
-        struct stat named, open;
+        struct stat named;
+        ino_t inode = segment_inode(file);
         segment_name(name, file->segment);
         if (fstatat(device->log_fd, name, &named, 0) != 0
                 ? errno != ENOENT
-                : (uint64_t)named.st_size == file->size &&
-                      (file->fd < 0 || fstat(file->fd, &open) != 0 || open.st_ino == named.st_ino))
+                : (uint64_t)named.st_size == file->size && (inode == 0 || inode == named.st_ino))
             continue;
         base_log(BASE_LOG_ERROR, "data_gone",
                  "file=log/%s why=\"this file was deleted, replaced or cut while the node ran\" "

@@ -31,6 +31,8 @@ enum {
     STORE_FILE_PIECE_SIZE = 256 * 1024, /* Bytes that one call of prepare writes and syncs. */
 };
 
+enum { STORE_FILE_OPEN_MAX = 16 }; /* Segments that are open at once, each with two descriptors. */
+
 struct store_file_device;
 
 /*

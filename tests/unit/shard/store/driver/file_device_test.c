@@ -389,3 +389,27 @@ Test(file_device, log_leaves_space_for_the_state, .init = set_up)
     store_file_device_close(files);
     counting_fini(&counting);
 }
+
+/* A log that is kept for a rebuild may have more segments than the process has descriptors. */
+TEST_BODY(file_device, a_long_log_needs_few_descriptors, set_up, tear_down)
+{
+    enum { COUNT = 4 * STORE_FILE_OPEN_MAX, SIZE = 4096 };
+    static _Alignas(SIZE) uint8_t block[SIZE];
+    struct rlimit limit;
+    cr_assert_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    limit.rlim_cur = 0;
+    for (int unused = 0; unused < 2 * STORE_FILE_OPEN_MAX + 1; limit.rlim_cur++)
+        unused += fcntl((int)limit.rlim_cur, F_GETFD) < 0;
+    cr_assert_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    for (uint64_t segment = 1; segment <= COUNT; segment++) {
+        bool done;
+        cr_assert_eq(device.prepare(files, segment, SIZE, &done), TORC_OK);
+        block[0] = (uint8_t)segment;
+        cr_assert_eq(device.write(files, segment, 0, block, SIZE), TORC_OK);
+    }
+    for (uint64_t segment = 1; segment <= COUNT; segment++) {
+        cr_assert_eq(device.read(files, segment, 0, block, SIZE), TORC_OK);
+        cr_assert_eq(block[0], segment);
+    }
+    cr_assert_eq(device.check_names(files), TORC_OK);
+}

@@ -86,8 +86,9 @@
         "limit, or of the machine. The other sizes that are auto follow from it.")                 \
     NODE(uint64_t, log_size_max, "log_size_max", SIZE, 128 << 20, UINT64_C(1) << 50, "4GiB",       \
         "Size of the log past which it drops entries that a replica still lacks; that replica "    \
-        "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB is enough, "  \
-        "unless these are changed.",                                                               \
+        "then gets a snapshot. For a replica that is being rebuilt, the log may grow to 16 "       \
+        "times this size if the disk has room. At least 8 log segments and 4 times flush_bytes: "  \
+        "1GiB is enough, unless these are changed.",                                               \
         BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint64_t, replace_after_ms, "replace_after", DURATION, 0, UINT32_MAX, "600s",             \
         "When a node has been unreachable so long, its shards get new replicas on the nodes that " \
@@ -106,8 +107,8 @@
         "damage before a rebuild needs them. 0: never.",                                           \
         BASE_STORED_AT_RESTART)                                                                    \
     NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", RATE, 0, UINT64_C(1) << 40, "0",          \
-        "Bytes per second that this node sends to replicas that are being rebuilt. 0: no limit "   \
-        "while it serves no client, else 8MiB for each CPU.",                                      \
+        "Bytes per second that this node sends in snapshots. 0: full speed, or a share of the "    \
+        "time while clients keep the node busy, but at least 8MiB for each CPU.",                  \
         BASE_STORED_AT_ONCE)                                                                       \
     NODE(uint64_t, flush_bytes, "flush_bytes", SIZE, 1 << 20, UINT64_C(1) << 40, "auto",           \
         "The state is written to disk after so many bytes of log, so that a start has no more "    \
@@ -146,9 +147,9 @@
         "into its index.")                                                                         \
     DRIVER(uint64_t, state_write_buffer_bytes, "state.write_buffer_size",                          \
         SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
-        "Memory for changes of the state before they are written to disk; up to twice as much "    \
-        "is in use. Nodes add up to 7/16, by their number, so that replicas do not write at the "  \
-        "same time.")                                                                              \
+        "Memory for changes of the state before they are written to disk; up to four times as "    \
+        "much is in use. Nodes add up to 7/16, by their number, so that replicas do not write "    \
+        "at the same time.")                                                                       \
     DRIVER(char *, state_free_size_min, "state.free_size_min", STRING, 0, 0, "auto",               \
         "With less free on its disk the node counts as full, and leads no shard while another "    \
         "node has room. With too many full nodes a shard takes no writes that add data. A size "   \

@@ -74,6 +74,7 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     struct trio_host *host = &trio->hosts[id - 1];
     TORC_ASSERT(host->node == NULL && !host->retired);
     host->incarnation++;
+    host->load_count = 0;
     struct shard_recovery *recovery = shard_recovery_new(host->kv, &host->pool, trio->allocator);
     for (size_t i = 0; i < host->disk_count; i++)
         if (trio_host_keeps(host, &host->disk[i].record))
@@ -319,6 +320,13 @@ static void deliver(struct trio *trio, const struct trio_message *message)
                 (status == TORC_DENIED && message->from == 0));
 }
 
+static bool has_snapshot_payload(struct base_bytes message)
+{
+    struct wire_envelope envelope;
+    return wire_envelope_read(message, &envelope) == TORC_OK &&
+           envelope.type == WIRE_TYPE_SNAPSHOT && envelope.payload.size > 0;
+}
+
 static void turn(struct trio *trio, uint32_t id)
 {
     struct trio_host *host = &trio->hosts[id - 1];
@@ -340,8 +348,10 @@ static void turn(struct trio *trio, uint32_t id)
         trio_kill(trio, id);
         return;
     }
+    bool sends_rows = false;
     for (size_t i = 0; i < ready.send_count; i++) {
         const struct shard_send *send = &ready.sends[i];
+        sends_rows |= host->restless_turns > 0 && has_snapshot_payload(send->message);
         bool back = send->node == 0;
         uint32_t to =
             !back ? send->node : (send->route == TRIO_CLIENT_ROUTE ? 0 : (uint32_t)send->route);
@@ -356,14 +366,13 @@ static void turn(struct trio *trio, uint32_t id)
     if (ready.audit_count > 0)
         trio->audit = ready.audits[ready.audit_count - 1];
     /* A correct node sleeps after some turns. One that never does has a timer that it forgot to
-     * move on. */
-    host->restless_turns = ready.wake_at_ms <= trio->now_ms ? host->restless_turns + 1 : 0;
+     * move on, unless it streams a snapshot. */
+    host->restless_turns =
+        ready.wake_at_ms <= trio->now_ms && !sends_rows ? host->restless_turns + 1 : 0;
     TORC_ASSERT(host->restless_turns < TRIO_RESTLESS_MAX);
-    struct shard_load loads[TRIO_LOADS_MAX];
-    size_t load_count = ready.load_count;
-    TORC_ASSERT(load_count <= TRIO_LOADS_MAX);
-    for (size_t i = 0; i < load_count; i++)
-        loads[i] = ready.loads[i];
+    TORC_ASSERT(host->load_count + ready.load_count <= TRIO_LOADS_MAX);
+    for (size_t i = 0; i < ready.load_count; i++)
+        host->loads[host->load_count++] = ready.loads[i];
     for (size_t i = 0; i < ready.trim_count; i++) {
         if (ready.trims[i].slot != 0)
             host->trimmed[ready.trims[i].group] = ready.trims[i].slot;
@@ -378,9 +387,13 @@ static void turn(struct trio *trio, uint32_t id)
         host->held_level = ready.level;
     else if (ready.level != 0 && !host->loses_marks)
         trio_host_mark(trio, host, ready.level);
-    for (size_t i = 0; i < load_count; i++)
-        trio_host_load(trio, host, &loads[i]);
-    shard_node_check(host->node);
+    if (trio->load_interval_ms == 0 || trio->now_ms % trio->load_interval_ms == 0) {
+        for (size_t i = 0; i < host->load_count; i++)
+            trio_host_load(trio, host, &host->loads[i]);
+        host->load_count = 0;
+    }
+    if (!trio->checks_rarely || trio->now_ms % 1000 == 0)
+        shard_node_check(host->node);
 }
 
 void trio_run(struct trio *trio, uint64_t ms)
@@ -398,6 +411,11 @@ void trio_run(struct trio *trio, uint64_t ms)
         if (trio->queue_count > 0)
             memmove(trio->queue, trio->queue + count, trio->queue_count * sizeof(*trio->queue));
     }
+}
+
+void trio_check_rarely(struct trio *trio)
+{
+    trio->checks_rarely = true;
 }
 
 void trio_isolate(struct trio *trio, uint32_t node, bool cut)

@@ -49,6 +49,8 @@ void trio_init_with(struct trio *trio, const struct cluster_map *map);
 void trio_drain(struct trio *trio, uint32_t id);
 /* Runs all nodes for this time, in steps of one millisecond. */
 void trio_run(struct trio *trio, uint64_t ms);
+/* Checks the nodes' invariants once a second instead of in every turn. A check reads all request records. */
+void trio_check_rarely(struct trio *trio);
 /* Runs until every group has a leader that serves. Returns false if that takes longer than `ms`. */
 bool trio_run_until_serving(struct trio *trio, uint64_t ms);
 
@@ -110,6 +112,10 @@ const char *trio_fatal(struct trio *trio, uint32_t id);
 uint64_t trio_syncs(const struct trio *trio);
 /* Returns how often a node read entries back from its disk. */
 uint64_t trio_loads(const struct trio *trio);
+/* From now on, such reads end only at multiples of this time, so a replica catches up slowly. 0: at once. */
+void trio_delay_loads(struct trio *trio, uint32_t interval_ms);
+/* Returns the size of the entries that the node's log has not dropped. */
+uint64_t trio_log_bytes(const struct trio *trio, uint32_t id);
 
 /* Return the number of messages of this type between nodes so far: all of them, and those that only
  * one incarnation of the receiver may take. */

@@ -57,6 +57,22 @@ uint64_t trio_trimmed(const struct trio *trio, uint32_t node, uint32_t group)
     return trio->hosts[node - 1].trimmed[group];
 }
 
+uint64_t trio_log_bytes(const struct trio *trio, uint32_t id)
+{
+    const struct trio_host *host = &trio->hosts[id - 1];
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < host->disk_count; i++) {
+        if (trio_host_keeps(host, &host->disk[i].record))
+            bytes += host->disk[i].record.payload.size;
+    }
+    return bytes;
+}
+
+void trio_delay_loads(struct trio *trio, uint32_t interval_ms)
+{
+    trio->load_interval_ms = interval_ms;
+}
+
 static void disk_cut(struct trio *trio, struct trio_host *host, size_t count)
 {
     TORC_ASSERT(host->node == NULL);

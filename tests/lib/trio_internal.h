@@ -8,6 +8,7 @@
 #include "tests/lib/trio.h"
 
 enum { TRIO_GROUPS_MAX = 64, TRIO_VNODE_BITS = 6, TRIO_POOL_SIZE = 64 * 1024 * 1024 };
+enum { TRIO_LOADS_MAX = 16, TRIO_RESTLESS_MAX = 50 };
 
 struct trio_record { /* A record on the node's disk. */
     struct store_record record;
@@ -35,6 +36,8 @@ struct trio_host {
     /* Log batches that wait for trio_disk_hold(false). */
     struct shard_log_batch *held[TRIO_HELD_MAX];
     uint32_t held_count;
+    struct shard_load loads[TRIO_LOADS_MAX]; /* Reads of the log that have not ended. */
+    size_t load_count;
     /* Feature level that marks the data, and the one that waits to be stored. 0: none. */
     uint32_t level, held_level;
     bool loses_marks;
@@ -44,8 +47,6 @@ struct trio_host {
     bool retired;
     uint32_t restless_turns; /* Consecutive turns that asked for the next one at once. */
 };
-
-enum { TRIO_LOADS_MAX = 16, TRIO_RESTLESS_MAX = 50 };
 
 struct trio_message {
     uint32_t from, to; /* Node ids. 0: the client. */
@@ -86,6 +87,8 @@ struct trio {
     enum wire_type lost;
     uint64_t sent[UINT8_MAX + 1], sent_to_a_life[UINT8_MAX + 1];
     uint64_t loads, syncs;
+    uint32_t load_interval_ms;
+    bool checks_rarely;
     size_t largest;
     struct shard_node_config config;
     struct wire_arena *arena;

@@ -8,6 +8,7 @@ cc_library(
     hdrs = [
         "member_step.h",
         "repair.h",
+        "write_cap.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
@@ -20,9 +21,13 @@ cc_library(
     deps = [
         "//lib/base",
         "//paxos",
+        "//ring",
         "//ring/cluster",
         "//ring/cluster:usage",
         "//ring/plan/nodes",
+        "//shard/leader",
+        "//shard/machine",
+        "//shard/move:pace",
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/node/health",

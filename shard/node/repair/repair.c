@@ -17,6 +17,7 @@ struct node_repair *node_repair_new(struct node_core *node, struct node_groups *
                              .groups = groups,
                              .health = health,
                              .lifecycle = lifecycle,
+                             .progress_at_ms = BASE_NEVER,
                              .repairs = {.followed_ms = node->now_ms, .whole_ms = node->now_ms}};
     node->counters.rebuild_rate_max = node->config.rebuild_rate_max;
     return repair;
@@ -25,6 +26,8 @@ struct node_repair *node_repair_new(struct node_core *node, struct node_groups *
 void node_repair_free(struct node_repair *repair)
 {
     node_space_forget(repair);
+    base_array_free(repair->node->allocator, repair->backlogs.list, &repair->backlogs.capacity,
+                    sizeof(*repair->backlogs.list));
     base_free(repair->node->allocator, repair, sizeof(*repair));
 }
 
@@ -37,6 +40,7 @@ void node_repair_map_changed(struct node_repair *repair)
 void node_repair_forget(struct node_repair *repair, struct node_replica *replica)
 {
     node_snapshots_out_end(repair, replica);
+    node_backlogs_end(repair, replica);
     snapshot_install_free(node_rebuild(replica)->install);
     base_free(repair->node->allocator, replica->repair, sizeof(*replica->repair));
     replica->repair = NULL;
@@ -64,16 +68,23 @@ void node_receive_snapshot(struct node_repair *repair, const struct node_peer *p
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || replica == NULL ||
         replica->consensus == NULL || replica->is_stopped || replica->replica != body->to ||
         body->from == 0) {
-        node->counters.refused_replica++;
+        /* Reports go to all replicas of the map, also to those that do not run yet or any more. */
+        node->counters.refused_replica += body->progress == NULL && body->backlog == NULL;
         return;
     }
     const struct node_remote from = {peer->id, body->from};
     const struct snapshot_message message = message_of(body, payload);
-    enum torc_status status = TORC_MALFORMED;
-    if (body->type >= SNAPSHOT_WANT && body->type <= SNAPSHOT_DONE)
+    enum torc_status status = TORC_OK;
+    if (body->progress != NULL)
+        node_backlogs_take_progress(repair, replica, from, body->progress);
+    else if (body->backlog != NULL)
+        node_progress_take_backlog(repair, replica, from, body->backlog);
+    else if (body->type >= SNAPSHOT_WANT && body->type <= SNAPSHOT_DONE)
         status = node_snapshots_out_receive(repair, replica, from, &message);
     else if (body->type >= SNAPSHOT_OFFER && body->type <= SNAPSHOT_GONE)
         status = node_snapshots_in_receive(repair, replica, from, &message);
+    else
+        status = TORC_MALFORMED;
     node->counters.refused_malformed += status == TORC_MALFORMED;
 }
 
@@ -84,5 +95,7 @@ uint64_t node_repair_turn(struct node_repair *repair)
     uint64_t at_ms = node_members_turn(repair);
     at_ms = base_earlier(at_ms, node_repairs_turn(repair));
     at_ms = base_earlier(at_ms, node_snapshots_in_turn(repair));
+    at_ms = base_earlier(at_ms, node_progress_turn(repair));
+    at_ms = base_earlier(at_ms, node_backlogs_turn(repair));
     return base_earlier(at_ms, node_snapshots_out_turn(repair));
 }

@@ -60,6 +60,11 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
 const struct node_rebuild *node_rebuild(const struct node_replica *replica);
 struct shard_snapshot_counts node_snapshot_counts(const struct node_replica *replica);
 
+/* progress.c */
+/* Describes the replica's copy or catch-up for the status. False: it is not being rebuilt. */
+bool node_progress_describe(const struct node_core *node, const struct node_replica *replica,
+                            Torc__Wire__Rebuild *ret_rebuild);
+
 /* repairs.c */
 const struct shard_replacement_facts *node_replacement_facts(const struct node_repair *repair);
 
@@ -71,7 +76,7 @@ void node_space_take_report(struct node_repair *repair, uint32_t from,
 /* trim.c */
 /* Takes the size of the log, as the driver has measured it. */
 void node_trim_log_size(struct node_repair *repair, uint64_t bytes);
-/* Trims the log if that is due. Returns when it is due again. */
+/* Trims the log if that is due. Call it in every turn, after the replicas have run. Returns when it is due again. */
 uint64_t node_trim_turn(struct node_repair *repair);
 
 #endif /* TORC_SHARD_NODE_REPAIR_REPAIR_H */

@@ -7,9 +7,13 @@
 
 #include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair.h"
+#include "shard/node/repair/write_cap.h"
 #include "shard/snapshot/sender.h"
 
-enum { NODE_SENDINGS_MAX = 8 }; /* Snapshots that the node sends at once. */
+enum {
+    NODE_SENDINGS_MAX = 8,          /* Snapshots that the node sends at once. */
+    NODE_REBUILD_INTERVAL_MS = 250, /* Rebuilds are measured and reported this often. */
+};
 
 struct node_sending { /* A snapshot that a replica here sends. */
     struct node_replica *from;
@@ -24,6 +28,41 @@ struct node_sendings {
     struct node_sending list[NODE_SENDINGS_MAX];
     size_t count, last; /* `last` sent the last chunk. */
     uint64_t next_us;   /* The rate allows the next chunk then. */
+    struct move_pace pace;
+    /* The sum of the waits of writes in all shards here, and when to add it up again. */
+    uint64_t writing_ms, writing_at_ms;
+};
+
+struct
+    node_backlog { /* The entries that a replica here keeps for a member that is being rebuilt. */
+    struct node_replica *replica;
+    struct node_remote member;
+    uint64_t slot;  /* The entries come after this slot. */
+    uint64_t bytes; /* An estimate of their size. */
+    struct rebuild_meter writes;
+    uint64_t began_ms, heard_ms, advanced_ms;
+    uint64_t left_ms, speed; /* As in struct rebuild_facts. */
+    uint64_t incoming_bytes; /* The rest of the copy, if the member shares this node's disk. */
+    bool catches_up, is_short;
+};
+
+struct node_backlogs {
+    struct node_backlog *list; /* At most one for each member of each replica. */
+    size_t count, capacity;
+    uint64_t at_ms;
+    uint64_t bytes; /* Of all that the log keeps. */
+    bool is_short;  /* The room for them runs short. */
+    uint64_t
+        given_up; /* The room is used up, so the replica with this id drops its backlog. 0: none does. */
+};
+
+struct node_progress { /* The rebuild of a replica here. All zero between rebuilds. */
+    uint32_t copies, from_node;
+    uint64_t behind_bytes, write_rate; /* As the leader last told them. */
+    bool catches_up;                   /* The rest describes the catch-up. */
+    uint64_t durable, advanced_ms;
+    uint64_t ends_at_ms; /* BASE_NEVER: the replica is still behind. */
+    struct rebuild_meter learned;
 };
 
 struct node_receivings { /* Snapshots that replicas here need. */
@@ -58,6 +97,9 @@ struct node_snapshot_room {   /* All zero between rebuilds. */
 struct node_replica_repair {
     struct node_rebuild rebuild;
     struct node_snapshot_room room;
+    struct node_progress progress;
+    uint64_t
+        logged_bytes; /* Its records in the log. They count only while the node takes part in a rebuild. */
     struct shard_snapshot_counts snapshots;
     const char *change_obstacle; /* Static text, or NULL. */
 };
@@ -69,13 +111,16 @@ struct node_repair {
     struct node_lifecycle *lifecycle;
     struct node_sendings out;
     struct node_receivings in;
+    struct node_backlogs backlogs;
+    uint64_t progress_at_ms; /* BASE_NEVER: no replica here copies or catches up. */
     struct node_repairs repairs;
     struct node_space *space; /* NULL: no repair is in sight. */
     uint64_t members_at_ms;
     bool members_change; /* The map waits for a change of members in some group. */
     uint64_t trim_at_ms;
     uint64_t log_bytes;
-    /* The log was above log_size_max at the last measurement, and was not trimmed since. */
+    uint64_t keep_until_ms; /* The log does not count as large before this time. */
+    /* The log was above log_size_max without the backlogs at the last measurement, and was not trimmed since. */
     bool log_is_large;
 };
 
@@ -87,6 +132,53 @@ static inline struct node_replica_repair *node_replica_repair(const struct node_
     return replica->repair;
 }
 
+static inline uint64_t node_lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline uint64_t node_beyond(uint64_t amount, uint64_t part)
+{
+    return amount > part ? amount - part : 0;
+}
+
+/* Returns the message that carries a `progress` or a `backlog`. No snapshot has slot 0, so earlier versions ignore it. */
+static inline Torc__Wire__Snapshot node_rebuild_message(const struct node_replica *from,
+                                                        struct node_remote to)
+{
+    Torc__Wire__Snapshot body = TORC__WIRE__SNAPSHOT__INIT;
+    body.group = from->group;
+    body.type = SNAPSHOT_PULL;
+    body.from = from->replica;
+    body.to = to.replica;
+    return body;
+}
+
+/* backlogs.c */
+/* Notes that the member takes a snapshot of `slot` from this node. Earlier versions report nothing else. */
+void node_backlogs_note_copy(struct node_repair *repair, struct node_replica *replica,
+                             struct node_remote member, uint64_t slot, bool has_advanced);
+void node_backlogs_take_progress(struct node_repair *repair, struct node_replica *replica,
+                                 struct node_remote member,
+                                 const Torc__Wire__RebuildProgress *progress);
+/* Returns the slot after which a running replica keeps its entries for rebuilds. UINT64_MAX: it keeps none. */
+uint64_t node_backlogs_slot(const struct node_repair *repair, const struct node_replica *replica);
+uint64_t node_backlogs_turn(struct node_repair *repair);
+void node_backlogs_end(struct node_repair *repair, const struct node_replica *replica);
+
+/* progress.c */
+void node_progress_begin_copy(struct node_repair *repair, struct node_replica *replica);
+/* The replica has all entries up to `slot` durably. */
+void node_progress_begin_catch_up(struct node_repair *repair, struct node_replica *replica,
+                                  uint64_t slot);
+/* Call it after each turn of a replica that catches up. */
+void node_progress_replica_ran(struct node_repair *repair, struct node_replica *replica,
+                               const struct consensus_info *info);
+void node_progress_take_backlog(struct node_repair *repair, struct node_replica *replica,
+                                struct node_remote leader,
+                                const Torc__Wire__RebuildBacklog *backlog);
+uint64_t node_progress_turn(struct node_repair *repair);
+
 /* snapshots_out.c */
 void node_send_snapshot(struct node_core *node, const struct node_replica *from,
                         struct node_remote to, const struct snapshot_message *message);
@@ -95,9 +187,6 @@ enum torc_status node_snapshots_out_receive(struct node_repair *repair,
                                             struct node_replica *replica, struct node_remote asker,
                                             const struct snapshot_message *message);
 uint64_t node_snapshots_out_turn(struct node_repair *repair);
-/* The slot of the oldest snapshot that the replica sends. UINT64_MAX: it sends none. */
-uint64_t node_snapshots_out_slot(const struct node_repair *repair,
-                                 const struct node_replica *replica);
 void node_snapshots_out_end(struct node_repair *repair, const struct node_replica *replica);
 
 /* snapshots_in.c */
@@ -118,6 +207,8 @@ bool node_snapshot_room_admits(struct node_repair *repair, struct node_replica *
 void node_snapshot_room_grow(struct node_replica *replica, uint64_t bytes);
 /* Abandons the replica's installation if the disk has no room for the rest of it. */
 void node_snapshot_room_enforce(struct node_repair *repair, struct node_replica *replica);
+/* Returns by how much the log may grow beside the snapshots that arrive here, and `incoming_bytes` more. */
+uint64_t node_snapshot_room_for_log(const struct node_repair *repair, uint64_t incoming_bytes);
 /* Updates the counter from which `torc-admin status` tells the missing space. */
 void node_snapshot_room_report(struct node_repair *repair);
 

@@ -19,11 +19,6 @@ enum {
         8 << 20, /* The store may hold so many rows that the free space does not show yet. */
 };
 
-static uint64_t beyond(uint64_t amount, uint64_t part)
-{
-    return amount > part ? amount - part : 0;
-}
-
 uint64_t node_snapshot_room_size(const struct node_repair *repair,
                                  const struct node_replica *replica)
 {
@@ -34,11 +29,10 @@ uint64_t node_snapshot_room_size(const struct node_repair *repair,
     return cluster_room_compressed(&disk, held, node_usage_bytes(replica));
 }
 
-/* Returns the space that the disk lacks for the rest of the running installations, and for `bytes` more. */
-static uint64_t missing_for(const struct node_repair *repair, uint64_t bytes,
-                            enum cluster_reserve reserve)
+/* Returns the cost of the rest of the running installations, and of `bytes` more. */
+static uint64_t cost_of(const struct node_repair *repair, uint64_t bytes,
+                        enum cluster_reserve reserve)
 {
-    const struct cluster_disk disk = node_disk(repair->health);
     uint64_t stored = 0;
     for (size_t i = 0; i < repair->node->replica_count; i++) {
         const struct node_replica_repair *own = repair->node->replicas[i]->repair;
@@ -47,11 +41,29 @@ static uint64_t missing_for(const struct node_repair *repair, uint64_t bytes,
         const struct snapshot_progress *progress = snapshot_install_progress(own->rebuild.install);
         if (progress->is_abandoned)
             continue;
-        bytes += progress->bytes + beyond(own->room.bytes, progress->bytes);
-        stored += beyond(progress->bytes, QUEUED_BYTES);
+        bytes += progress->bytes + node_beyond(own->room.bytes, progress->bytes);
+        stored += node_beyond(progress->bytes, QUEUED_BYTES);
     }
-    uint64_t cost = cluster_room_cost(bytes, reserve) - cluster_room_cost(stored, reserve);
-    return cluster_room_missing(cluster_room_of(&disk, reserve), cost);
+    return cluster_room_cost(bytes, reserve) - cluster_room_cost(stored, reserve);
+}
+
+/* Returns the space that the disk lacks for that cost. */
+static uint64_t missing_for(const struct node_repair *repair, uint64_t bytes,
+                            enum cluster_reserve reserve)
+{
+    const struct cluster_disk disk = node_disk(repair->health);
+    return cluster_room_missing(cluster_room_of(&disk, reserve), cost_of(repair, bytes, reserve));
+}
+
+/* The log takes its space in steps, so the next step must fit too. */
+uint64_t node_snapshot_room_for_log(const struct node_repair *repair, uint64_t incoming_bytes)
+{
+    const struct cluster_disk disk = node_disk(repair->health);
+    int64_t room = cluster_room_of(&disk, CLUSTER_RESERVE_LEAST);
+    if (room != CLUSTER_ROOM_UNLIMITED)
+        room -= (int64_t)(cost_of(repair, incoming_bytes, CLUSTER_RESERVE_LEAST) +
+                          node_disk_step(repair->health));
+    return cluster_room_bytes(room, CLUSTER_RESERVE_LEAST);
 }
 
 bool node_snapshot_room_admits(struct node_repair *repair, struct node_replica *replica,
@@ -63,7 +75,7 @@ bool node_snapshot_room_admits(struct node_repair *repair, struct node_replica *
     room->bytes = bytes < CLUSTER_AMOUNT_MAX ? bytes : CLUSTER_AMOUNT_MAX;
     room->own_bytes = node_snapshot_room_size(repair, replica);
     room->missing =
-        missing_for(repair, beyond(room->bytes, room->own_bytes), CLUSTER_RESERVE_LEAST);
+        missing_for(repair, node_beyond(room->bytes, room->own_bytes), CLUSTER_RESERVE_LEAST);
     if (room->missing > 0)
         room->ask_at_ms = repair->node->now_ms + RETRY_MS;
     return room->missing == 0;
@@ -101,7 +113,7 @@ void node_snapshot_room_report(struct node_repair *repair)
         const struct node_replica_repair *own = node->replicas[i]->repair;
         if (own == NULL || !own->rebuild.is_needed || own->room.missing == 0)
             continue;
-        bytes += beyond(own->room.bytes, own->room.own_bytes);
+        bytes += node_beyond(own->room.bytes, own->room.own_bytes);
         for_one = own->room.missing > for_one ? own->room.missing : for_one;
     }
     uint64_t for_all = for_one == 0 ? 0 : missing_for(repair, bytes, CLUSTER_RESERVE_LEAST);

@@ -85,6 +85,8 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
     if (!needed && rebuild->is_needed)
         replica->repair->room = (struct node_snapshot_room){0};
     rebuild->is_needed = needed;
+    if (replica->repair->progress.catches_up)
+        node_progress_replica_ran(repair, replica, info);
     if (!replica->is_stopped)
         node_set_passing_trouble(node, replica, passing_trouble(replica, info));
 }
@@ -141,6 +143,7 @@ static enum torc_status take_offer(struct node_repair *repair, struct node_repli
     *rebuild = (struct node_rebuild){.is_needed = true, .install = install, .sender = sender};
     replica->repair->snapshots.begun++;
     replica->repair->snapshots.from_node = sender.node;
+    node_progress_begin_copy(repair, replica);
     return TORC_OK;
 }
 
@@ -221,8 +224,10 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
     }
     enum snapshot_stage stage = progress->stage;
     repair->in.waits_for_rows |= progress->waits_for_rows;
-    if (stage == SNAPSHOT_INSTALLED)
+    if (stage == SNAPSHOT_INSTALLED) {
         node_take_installed_state(node, replica, &progress->start);
+        node_progress_begin_catch_up(repair, replica, progress->start.state.slot);
+    }
     if (stage == SNAPSHOT_INSTALLED || stage == SNAPSHOT_FAILED) {
         count_end(node, replica, progress);
         if (stage == SNAPSHOT_INSTALLED)

@@ -1,15 +1,19 @@
 /*
  * Sends snapshots to replicas that ask for them, all within one rate.
  *
- * A node that serves no client sends as fast as its receivers write. Otherwise it sends small chunks
- * at a rate that follows its processors, because a client's request may wait behind each chunk.
+ * Snapshots follow the rule of moves (shard/move/pace.h): they run as fast as their receivers write, and rest for a
+ * share of the time while clients keep the node busy. But a shard lacks a replica meanwhile, so they never fall below
+ * a rate that follows the processors. Beside clients chunks are small, because a request may wait behind each one.
  */
 #include "lib/base/assert.h"
 #include "ring/plan/nodes/repair.h"
+#include "shard/leader/moves.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {
     CLIENTS_RECENT_MS = 1000,
+    /* The copy itself may be what keeps the processors busy. So a rest lasts only while requests come this often. */
+    REST_UNUSED_MS = 10,
     CLIENTS_CHUNK_DIVISOR = 4,
     SIZE_INTERVAL_MS = 250,
     WHOLE_ROW_CHUNKS = 4, /* A row with more bytes than so many chunks is sent in pieces. */
@@ -74,6 +78,17 @@ static struct node_sending *find_sending(struct node_repair *repair,
     return NULL;
 }
 
+static uint64_t writing_ms_of(const struct node_core *node)
+{
+    uint64_t ms = 0;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (replica->state == NODE_REPLICA_RUNNING && replica->service != NULL)
+            ms += shard_moves_counters(shard_service_moves(replica->service))->writing_ms;
+    }
+    return ms;
+}
+
 /* Takes a snapshot of the wanted slot or a later one. NULL: not now, and the receiver asks again. */
 static struct node_sending *begin_sending(struct node_repair *repair, struct node_replica *from,
                                           struct node_remote to,
@@ -93,6 +108,10 @@ static struct node_sending *begin_sending(struct node_repair *repair, struct nod
     if (sender == NULL) {
         node_mark_damaged(node, from->group);
         return NULL;
+    }
+    if (repair->out.count == 0) {
+        repair->out.pace = move_pace_begin(node->now_ms);
+        repair->out.writing_ms = writing_ms_of(node);
     }
     struct node_sending *sending = &repair->out.list[repair->out.count++];
     *sending = (struct node_sending){.from = from,
@@ -118,6 +137,7 @@ static void answer_want(struct node_repair *repair, struct node_replica *replica
         return;
     sending->heard_ms = node->now_ms;
     struct snapshot_message offer = offer_of(repair, sending);
+    node_backlogs_note_copy(repair, replica, asker, offer.slot, true /* has_advanced */);
     node_send_snapshot(node, replica, asker, &offer);
 }
 
@@ -141,6 +161,7 @@ enum torc_status node_snapshots_out_receive(struct node_repair *repair,
     if (!holds)
         return TORC_OK;
     sending->heard_ms = node->now_ms;
+    node_backlogs_note_copy(repair, replica, asker, message->slot, message->type == SNAPSHOT_PULL);
     if (message->type != SNAPSHOT_DONE)
         return snapshot_sender_receive(sending->sender, message);
     end_sending(repair, sending);
@@ -149,7 +170,7 @@ enum torc_status node_snapshots_out_receive(struct node_repair *repair,
 
 /* ---- The turn ---- */
 
-/* A snapshot that the log outgrows would begin again for ever. So one that comes near that no longer gives way. */
+/* A slow copy makes the log long, and in the end slows the writers. So it gives way only while the log is short. */
 static bool gives_way(const struct node_repair *repair)
 {
     const struct node_core *node = repair->node;
@@ -158,16 +179,56 @@ static bool gives_way(const struct node_repair *repair)
             node->config.log_size_max / 2)
             return false;
     }
-    return node->turn.request_ms != 0 && node->now_ms - node->turn.request_ms < CLIENTS_RECENT_MS;
+    return !repair->backlogs.is_short && node->turn.request_ms != 0 &&
+           node->now_ms - node->turn.request_ms < CLIENTS_RECENT_MS;
 }
 
-/* Bytes a second. 0: no limit. */
-static uint64_t rate(const struct node_repair *repair)
+static void measure_load(struct node_repair *repair)
 {
     const struct node_core *node = repair->node;
-    if (!gives_way(repair))
-        return node->config.rebuild_rate_max;
-    return cluster_repair_rate(node->config.rebuild_rate_max, node->turn.processors.count);
+    struct node_sendings *out = &repair->out;
+    if (node->now_ms >= out->writing_at_ms) {
+        uint64_t writing_ms = writing_ms_of(node);
+        move_pace_wrote(&out->pace, node_beyond(writing_ms, out->writing_ms));
+        out->writing_ms = writing_ms;
+        out->writing_at_ms = node->now_ms + NODE_REBUILD_INTERVAL_MS;
+    }
+    bool uses_rest = node->now_ms - node->turn.request_ms < REST_UNUSED_MS;
+    move_pace_network(&out->pace, node->now_ms, node->turn.delay);
+    move_pace_turn(&out->pace, node->now_ms, uses_rest ? MOVE_PACE_AUTO : MOVE_PACE_UNLIMITED,
+                   node->turn.processors, node->turn.request_ms);
+}
+
+/* Returns when the next chunk may leave. The rate is the limit if the operator has set it, and else the floor. */
+static uint64_t chunk_at_ms(const struct node_repair *repair)
+{
+    const struct node_core *node = repair->node;
+    uint64_t at_ms = repair->out.next_us / 1000;
+    if (node->config.rebuild_rate_max == 0) {
+        if (!gives_way(repair))
+            return node->now_ms;
+        at_ms = base_earlier(at_ms, move_pace_wake_at(&repair->out.pace));
+        if (repair->out.pace.rests)
+            at_ms = base_earlier(at_ms, node->turn.request_ms + REST_UNUSED_MS);
+    }
+    return at_ms > node->now_ms ? at_ms : node->now_ms;
+}
+
+static void spend(struct node_repair *repair, uint64_t bytes)
+{
+    const struct node_core *node = repair->node;
+    struct node_sendings *out = &repair->out;
+    uint64_t now_us = node->now_ms * 1000, rate_max = node->config.rebuild_rate_max;
+    /* Chunks that only the floor allows would pile up a debt which outlasts the network's queue. */
+    if (move_pace_allows(&out->pace))
+        move_pace_spend(&out->pace, bytes);
+    if (out->next_us + BURST_US < now_us)
+        out->next_us = now_us - BURST_US;
+    out->next_us += bytes * 1000000 / cluster_repair_rate(rate_max, node->turn.processors.count);
+    /* Chunks above the floor count towards it for one rest, so the floor holds in every period. */
+    if (rate_max == 0)
+        out->next_us = node_lower(
+            out->next_us, now_us + UINT64_C(1000) * (MOVE_PACE_PERIOD_MS - MOVE_PACE_WORK_MS));
 }
 
 static void send_chunk(struct node_repair *repair, struct node_sending *sending)
@@ -188,11 +249,7 @@ static void send_chunk(struct node_repair *repair, struct node_sending *sending)
     }
     chunk.limit = size_of(repair, sending);
     node_send_snapshot(node, sending->from, sending->to, &chunk);
-    uint64_t now_us = node->now_ms * 1000, bytes_per_second = rate(repair);
-    if (repair->out.next_us + BURST_US < now_us)
-        repair->out.next_us = now_us - BURST_US;
-    if (bytes_per_second != 0)
-        repair->out.next_us += chunk.bytes.size * UINT64_C(1000000) / bytes_per_second;
+    spend(repair, chunk.bytes.size);
 }
 
 /* Returns the position of the next sender with a chunk, taking them in turn; `count` if none has. */
@@ -214,25 +271,17 @@ uint64_t node_snapshots_out_turn(struct node_repair *repair)
         if (node->now_ms - out->list[i].heard_ms >= SNAPSHOT_SILENCE_MS)
             end_sending(repair, &out->list[i]);
     }
+    if (out->count == 0)
+        return BASE_NEVER;
+    measure_load(repair);
     size_t at = next_sending(out);
-    if (at < out->count && out->next_us / 1000 <= node->now_ms) {
+    if (at < out->count && chunk_at_ms(repair) <= node->now_ms) {
         out->last = at;
         send_chunk(repair, &out->list[at]);
     }
     if (next_sending(out) == out->count)
         return BASE_NEVER;
-    return out->next_us / 1000 > node->now_ms ? out->next_us / 1000 : node->now_ms;
-}
-
-uint64_t node_snapshots_out_slot(const struct node_repair *repair,
-                                 const struct node_replica *replica)
-{
-    uint64_t slot = UINT64_MAX;
-    for (size_t i = 0; i < repair->out.count; i++) {
-        if (repair->out.list[i].from == replica && slot_of(&repair->out.list[i]) < slot)
-            slot = slot_of(&repair->out.list[i]);
-    }
-    return slot;
+    return chunk_at_ms(repair);
 }
 
 void node_snapshots_out_end(struct node_repair *repair, const struct node_replica *replica)

@@ -6,17 +6,32 @@
 #include "lib/base/mutant.h"
 #include "shard/node/repair/repair_int.h"
 
-enum { NODE_TRIM_INTERVAL_MS = 500 };
+enum {
+    NODE_TRIM_INTERVAL_MS = 500,
+    /* A log that is large at the start may hold a backlog, whose replica reports within this time. */
+    START_KEEP_MS = 5000,
+};
 
 void node_trim_log_size(struct node_repair *repair, uint64_t bytes)
 {
+    const struct node_core *node = repair->node;
+    /* A backlog must not cost the lagging members of other shards their entries. It keeps segments of up to twice
+     * its size alive (shard/store/log/log_recycle.c). */
+    bool is_large = bytes > node->config.log_size_max + 2 * repair->backlogs.bytes;
+    if (is_large && repair->log_bytes == 0 && node->config.recovered_batch > 0)
+        repair->keep_until_ms = node->now_ms + START_KEEP_MS;
     repair->log_bytes = bytes;
-    repair->log_is_large = bytes > repair->node->config.log_size_max;
+    repair->log_is_large = is_large && node->now_ms >= repair->keep_until_ms;
 }
 
-static uint64_t lower(uint64_t a, uint64_t b)
+static void count_logged(const struct node_core *node)
 {
-    return a < b ? a : b;
+    const struct shard_log_batch *batch = node->turn.log;
+    for (size_t i = 0; i < batch->record_count; i++) {
+        struct node_replica *replica = node_find_replica(node, batch->records[i].group);
+        if (replica != NULL && replica->repair != NULL)
+            replica->repair->logged_bytes += store_record_size(&batch->records[i]);
+    }
 }
 
 /* Returns the last slot that a log which is too large may drop. A replica that lacks it will write a
@@ -27,10 +42,10 @@ static uint64_t droppable_slot(const struct node_repair *repair, const struct no
     const struct node_core *node = repair->node;
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || TORC_MUTANT(TRIM_BY_OWN_STATE))
         return UINT64_MAX; /* No replica gives up its state. */
-    /* A snapshot is of no use without the entries after it. They may double the log. */
-    if (repair->log_bytes / 2 < node->config.log_size_max)
-        return lower(info->majority_floor, node_snapshots_out_slot(repair, replica));
-    return info->majority_floor;
+    if (repair->backlogs.given_up == replica->replica)
+        return info->majority_floor;
+    /* A snapshot is of no use without the entries after it. */
+    return node_lower(info->majority_floor, node_backlogs_slot(repair, replica));
 }
 
 /* Whether the group has a member that is to be replaced, or that is still to be built. Such a repair may wait for
@@ -50,9 +65,10 @@ static bool awaits_repair(struct node_core *node, const struct node_replica *rep
 
 static bool is_too_large(const struct node_repair *repair, const struct node_replica *replica)
 {
-    return repair->log_is_large || (node_room(repair->health)->tight &&
-                                    repair->node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
-                                    awaits_repair(repair->node, replica));
+    bool lacks_room = node_room(repair->health)->tight || repair->backlogs.is_short;
+    return repair->log_is_large || repair->backlogs.given_up == replica->replica ||
+           (lacks_room && repair->node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
+            awaits_repair(repair->node, replica));
 }
 
 /* Returns the slot up to which the log may drop the replica's entries. They must be in the flushed
@@ -70,7 +86,7 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
-    uint64_t last = lower(flushed, droppable_slot(repair, replica, &info));
+    uint64_t last = node_lower(flushed, droppable_slot(repair, replica, &info));
     if (is_large && last > slot)
         slot += (last - slot) / 4;
     return slot;
@@ -79,6 +95,8 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
 uint64_t node_trim_turn(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
+    if (repair->backlogs.count > 0 || repair->progress_at_ms != BASE_NEVER)
+        count_logged(node);
     if (node->now_ms < repair->trim_at_ms)
         return repair->trim_at_ms;
     repair->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);

@@ -97,6 +97,8 @@ torc_unit_test(
         "node/relay_test",
         "node/lifecycle/removals_test",
         "node/repair/repair_test",
+        "node/repair/backlogs_test",
+        "node/repair/write_cap_test",
         "node/core/replica_test",
         "node/health/balance_test",
         "node/health/peers_test",

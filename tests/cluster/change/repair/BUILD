@@ -85,6 +85,12 @@ torc_python_test(
 )
 
 torc_python_test(
+    name = "long_log_test",
+    script = "long_log.py",
+    tags = ["long"],  # Each node writes four times the smallest log that the settings allow.
+)
+
+torc_python_test(
     name = "silent_voter_test",
     script = "silent_voter.py",
 )

@@ -121,6 +121,24 @@ def a_shard_outgrows_the_room(cluster):
     cluster.check_never_full()
 
 
+def the_log_behind_a_snapshot_fits(cluster):
+    """The client overwrites keys as fast as it may, for a copy of half a minute."""
+    cluster.settings["rebuild_rate_max"] = "1MiB"
+    old, spare = one_shard_and_a_spare_node(cluster)
+    for node in cluster.nodes_of(1):
+        cluster.set_free(node, 600 * MIB)
+    cluster.admin("replica", "replace", 1, old, "--to", spare, "--yes", "--detach", expect=0)
+    cluster.wait_logged(spare, "snapshot_begins")
+
+    def has_moved():
+        cluster.fill(8 * MIB)
+        return old not in cluster.nodes_of(1)
+
+    wait_until(has_moved, "the replica has moved", seconds=180, pause_s=0)
+    assert cluster.log(spare).count("event=snapshot_begins") == 1
+    cluster.check_never_full()
+
+
 def moves_of_vnodes_wait(cluster):
     """A plan by numbers knows no sizes, so only the receivers protect the disks."""
     cluster.create(count=6, shards=1)
@@ -141,5 +159,5 @@ def moves_of_vnodes_wait(cluster):
 
 
 enter_namespaces("--mount" if os.geteuid() == 0 else "--map-root-user --mount", "true", "a mount namespace")
-LONG = (a_snapshot_gives_its_room_back, a_shard_outgrows_the_room, moves_of_vnodes_wait)
+LONG = (a_snapshot_gives_its_room_back, a_shard_outgrows_the_room, the_log_behind_a_snapshot_fits, moves_of_vnodes_wait)
 run(a_repair_waits, *(LONG if "TORC_TEST_LONG" in os.environ else ()), kind=Small)

@@ -1,14 +1,13 @@
 #include "admin/change/grow/choice.h"
 
 #include "lib/base/assert.h"
+#include "ring/plan/nodes/repair.h"
 
 enum {
     /* From so many shards for each node on, one more leader is at most a quarter more work. */
     MANY_SHARDS_PER_NODE = 4,
     BUSY_LOAD = 100 * 60, /* A hundred small reads per second. */
 };
-/* A node's log must hold all writes during the copy of a shard (docs/run/sizing.md). */
-#define SHARD_BYTES_MAX UINT64_C(50000000000)
 /* Load is noisier than size, so size wins a close call. */
 #define LOAD_MARGIN 1.1
 
@@ -29,8 +28,8 @@ uint32_t admin_choose_fewer_shards(uint32_t shards, uint32_t nodes, uint64_t byt
 {
     TORC_ASSERT(nodes > 0);
     uint32_t fewer = shards / nodes * nodes;
-    bool stays =
-        shards >= MANY_SHARDS_PER_NODE * nodes || fewer == 0 || bytes / fewer > SHARD_BYTES_MAX;
+    bool stays = shards >= MANY_SHARDS_PER_NODE * nodes || fewer == 0 ||
+                 bytes / fewer > CLUSTER_REPAIR_SHARD_BYTES_MAX;
     return stays ? shards : fewer;
 }
 

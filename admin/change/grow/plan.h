@@ -30,7 +30,7 @@ struct admin_resize_request {
 struct admin_resize_copies { /* Replicas that move at the same time. */
     uint32_t count;
     uint64_t bytes;
-    uint64_t ms; /* At the rate that nodes keep to beside clients. */
+    uint64_t ms; /* At the rate that even busy nodes allow. */
     struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
     struct cluster_replica_move moves[CLUSTER_GROUPS_MAX];
 };

@@ -105,7 +105,7 @@ static void print_copies(const struct admin_resize_copies *copies, const char *w
 {
     char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
     if (copies->count > 0)
-        fprintf(out, "%u %s%s: about %s, in about %s.\n", copies->count,
+        fprintf(out, "%u %s%s: about %s, in about %s at the rate of busy nodes.\n", copies->count,
                 copies->count == 1 ? "replica moves" : "replicas move", when,
                 admin_bytes(copies->bytes, bytes), about(copies->ms, time));
 }

@@ -150,6 +150,8 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
            replica->id, role, state);
     if (copies)
         printf(", %u%%", status->rebuild->per_mille / 10);
+    if (copies && status->rebuild->catches_up)
+        printf(", catches up");
     admin_print(stdout, "%s%s%s\n", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
 }
 

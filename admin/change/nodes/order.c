@@ -148,7 +148,7 @@ struct watch {
     uint64_t line_ms, said_ms;
     uint64_t free_ms; /* When last no group was blocked. */
     uint32_t groups;  /* So many were left at `advanced_ms`. */
-    uint64_t bytes, advanced_ms;
+    uint64_t bytes, behind_bytes, advanced_ms;
     char said[ADMIN_BLOCKER_SIZE];
 };
 
@@ -171,6 +171,9 @@ static void show(struct watch *watch, const struct admin_view *view,
         watch->bytes = rebuilds.bytes;
         watch->advanced_ms = now_ms;
     }
+    if (rebuilds.behind_bytes < watch->behind_bytes)
+        watch->advanced_ms = now_ms;
+    watch->behind_bytes = rebuilds.behind_bytes;
     clear_line();
     /* The missing room in a text changes with every look while clients write. */
     if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && now_ms - watch->said_ms >= LINE_INTERVAL_MS &&
@@ -179,11 +182,12 @@ static void show(struct watch *watch, const struct admin_view *view,
         admin_print(stderr, "blocked: %s\n", rest->text);
         memcpy(watch->said, rest->text, sizeof(watch->said));
     } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {
-        admin_print(stderr,
-                    "no progress for %d s%s%s. `torc-admin status` shows nodes that do not hear "
-                    "each other. If a copy begins again and again, clients write faster than it "
-                    "goes: raise the setting rebuild_rate_max\n",
-                    STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text);
+        admin_print(
+            stderr,
+            "no progress for %d s%s%s. `torc-admin status` shows nodes that do not hear "
+            "each other. If a copy begins again and again, a disk lacks room for the "
+            "writes during it: free space, or raise the setting rebuild_rate_max if it is set\n",
+            STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text);
         watch->advanced_ms = now_ms;
     }
     if (!isatty(STDERR_FILENO) && now_ms - watch->line_ms < LINE_INTERVAL_MS)

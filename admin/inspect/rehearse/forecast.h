@@ -49,7 +49,7 @@ struct admin_forecast { /* It is large: keep it in static memory. */
     uint32_t stop_count, rebuild_count, wait_count, full_count;
     uint64_t replace_after_ms;
     /* From the loss until the first copy begins, and until the last one ends. The copies go at the rates that
-     * the nodes keep to beside clients. */
+     * even busy nodes allow. */
     uint64_t begins_ms, ends_ms;
 };
 

@@ -84,7 +84,8 @@ static void print_rebuilds(const struct admin_forecast *forecast)
                replica->knows_bytes ? admin_bytes(replica->bytes, size) : "?");
         knows_all &= replica->knows_bytes;
     }
-    printf("The copies would begin %s after the loss. Beside clients, they would take about %s.\n",
+    printf("The copies would begin %s after the loss. At the rate of busy nodes, they would take "
+           "about %s.\n",
            admin_duration(forecast->begins_ms, begins),
            admin_duration(forecast->ends_ms - forecast->begins_ms, ends));
     if (!knows_all)

@@ -782,6 +782,7 @@ static void notes_add(const struct admin_status *status, struct admin_health *he
     const Torc__Wire__Map *map = status->map;
     for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
         idle_note(status, map->nodes[i], health);
+    admin_rebuilds_note_large(status, health);
     pacing_notes(status, health);
 }
 

@@ -3,13 +3,19 @@
 #include <inttypes.h>
 
 #include "admin/cli/report.h"
-#include "admin/client/status.h"
+#include "ring/plan/nodes/repair.h"
 
 enum { STALLED_MS_MIN = 3000 }; /* A shorter pause may be that of a slow disk, or of a low rate. */
+
+static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
 
 void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__StatusReply *reply)
 {
     double shards_left = 0, shards_per_ms = 0; /* Shards are about equal in size. */
+    uint64_t after_copy_ms = 0, catch_up_ms = 0;
     for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
         const Torc__Wire__Rebuild *rebuild = reply->replicas[i]->rebuild;
         if (rebuild == NULL)
@@ -18,6 +24,17 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
         rebuilds->bytes += rebuild->bytes;
         if (rebuild->stalled_ms >= STALLED_MS_MIN && rebuild->stalled_ms > rebuilds->stalled_ms)
             rebuilds->stalled_ms = rebuild->stalled_ms;
+        if (rebuild->copies > rebuilds->copies) {
+            rebuilds->copies = rebuild->copies;
+            rebuilds->copies_group = reply->replicas[i]->group;
+        }
+        if (rebuild->catches_up) {
+            rebuilds->catching_up++;
+            rebuilds->behind_bytes += rebuild->behind_bytes;
+            catch_up_ms = longer(catch_up_ms, rebuild->catch_up_ms + 1);
+            continue;
+        }
+        after_copy_ms = longer(after_copy_ms, rebuild->catch_up_ms);
         if (reply->replicas[i]->group == 0 || rebuild->per_mille > 1000)
             continue;
         shards_left += 1 - rebuild->per_mille / 1000.0;
@@ -28,12 +45,27 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
     }
     if (reply != NULL)
         rebuilds->missing_bytes += admin_status_counter(reply, "rebuilds_missing_bytes");
-    /* Nodes receive side by side. */
-    uint64_t left_ms = shards_per_ms > 0 ? (uint64_t)(shards_left / shards_per_ms) + 1 : 0;
-    if (left_ms > rebuilds->left_ms)
-        rebuilds->left_ms = left_ms;
+    /* A replica catches up while the next one is copied, so only the last catch-up adds to the time. */
+    uint64_t left_ms = shards_left > 0 ? 0 : catch_up_ms;
+    if (shards_per_ms > 0)
+        left_ms = longer((uint64_t)(shards_left / shards_per_ms) + 1 + after_copy_ms, catch_up_ms);
+    rebuilds->left_ms = longer(rebuilds->left_ms, left_ms); /* Nodes receive side by side. */
     if (rebuilds->stalled_ms != 0 || rebuilds->missing_bytes != 0)
         rebuilds->left_ms = 0;
+}
+
+static void catch_up_text(const struct admin_rebuilds *rebuilds, const char *noun,
+                          char text[ADMIN_REBUILDS_TEXT_SIZE])
+{
+    char number[ADMIN_NUMBER_SIZE];
+    (void)snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "replaying %s of log for %" PRIu64 " copied %s",
+                   admin_bytes(rebuilds->behind_bytes, number), rebuilds->count, noun);
+    if (rebuilds->stalled_ms != 0)
+        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE, ", but has not advanced for %s",
+                       admin_duration(rebuilds->stalled_ms, number));
+    else
+        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE, ", about %s left",
+                       admin_duration(rebuilds->left_ms, number));
 }
 
 const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
@@ -47,6 +79,8 @@ const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
         (void)snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
                        "waiting to copy %" PRIu64 " %s: %s of room are missing on disk",
                        rebuilds->count, noun, admin_bytes(rebuilds->missing_bytes, left));
+    else if (rebuilds->catching_up == rebuilds->count)
+        catch_up_text(rebuilds, noun, text);
     else if (rebuilds->stalled_ms != 0)
         snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
                  "copying %" PRIu64 " %s, but a snapshot has not advanced for %s", rebuilds->count,
@@ -58,5 +92,32 @@ const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
         snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "copying %" PRIu64 " %s at %s/s, about %s left",
                  rebuilds->count, noun, admin_bytes(rebuilds->bytes_per_second, rate),
                  admin_duration(rebuilds->left_ms, left));
+    if (rebuilds->copies > 1)
+        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE,
+                       "; the copy of shard %u began again (attempt %u)", rebuilds->copies_group,
+                       rebuilds->copies);
     return text;
+}
+
+void admin_rebuilds_note_large(const struct admin_status *status, struct admin_health *health)
+{
+    const Torc__Wire__ReplicaStatus *largest = NULL;
+    uint32_t count = 0;
+    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+        const Torc__Wire__ReplicaStatus *size =
+            admin_status_size(status, status->map->groups[g]->id);
+        if (size == NULL || !size->knows_bytes || size->bytes <= CLUSTER_REPAIR_SHARD_BYTES_MAX)
+            continue;
+        count++;
+        if (largest == NULL || size->bytes > largest->bytes)
+            largest = size;
+    }
+    char bytes[ADMIN_NUMBER_SIZE];
+    if (largest != NULL)
+        admin_health_note(
+            health,
+            "%u %s above 50 GB (shard %u has %s), so a rebuild takes long and may slow "
+            "writes. `torc-admin shard add` and `torc-admin rebalance` make shards smaller",
+            count, count == 1 ? "shard is" : "shards are", largest->group,
+            admin_bytes(largest->bytes, bytes));
 }

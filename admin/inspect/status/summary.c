@@ -133,7 +133,7 @@ static void work_print(const struct admin_status *status, struct admin_screen *s
     for (size_t i = 0; i < status->count; i++)
         admin_rebuilds_add(&rebuilds, status->nodes[i].reply);
     if (rebuilds.count > 0)
-        admin_screen_row(screen, "running:  %s", admin_rebuilds_text(&rebuilds, text));
+        admin_screen_text(screen, "running:  %s", admin_rebuilds_text(&rebuilds, text));
     if (admin_balancer_text(status, text) != NULL)
         admin_screen_text(screen, "%s", text);
 }

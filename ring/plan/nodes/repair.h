@@ -34,7 +34,9 @@ uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms);
 enum {
     CLUSTER_REPAIR_RECEIVERS_MAX = 2
 }; /* Replicas on one node that receive snapshots at once. */
-/* Returns the bytes of snapshots that a node sends in a second while it serves clients. `rate_max` is its
+/* The copy of a larger shard takes long, and the logs must hold all writes to it meanwhile. */
+#define CLUSTER_REPAIR_SHARD_BYTES_MAX UINT64_C(50000000000)
+/* Returns the bytes of snapshots that a node may send in a second however busy clients keep it. `rate_max` is its
  * setting rebuild_rate_max. `processors` is 0 if their number is unknown. */
 uint64_t cluster_repair_rate(uint64_t rate_max, uint64_t processors);
 

@@ -33,3 +33,58 @@ Test(admin_rebuilds, a_snapshot_that_stands_still_has_no_estimate)
     cr_assert_str_eq(admin_rebuilds_text(&rebuilds, text),
                      "copying 1 replica, but a snapshot has not advanced for 15 s");
 }
+
+static const char *text_of(Torc__Wire__Rebuild rebuild)
+{
+    static char text[ADMIN_REBUILDS_TEXT_SIZE];
+    Torc__Wire__ReplicaStatus replica = {.group = 7, .rebuild = &rebuild}, *list[] = {&replica};
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, &(Torc__Wire__StatusReply){.replicas = list, .n_replicas = 1});
+    return admin_rebuilds_text(&rebuilds, text);
+}
+
+/* The copy has 10 s left, and the catch-up takes 30 s more. */
+Test(admin_rebuilds, the_estimate_includes_the_catch_up)
+{
+    Torc__Wire__Rebuild rebuild = {.bytes = 20 << 20,
+                                   .per_mille = 500,
+                                   .running_ms = 10000,
+                                   .copies = 1,
+                                   .behind_bytes = 90 << 20,
+                                   .catch_up_ms = 30000};
+    cr_assert_str_eq(text_of(rebuild), "copying 1 replica at 2.0 MiB/s, about 40 s left");
+    rebuild.catches_up = true;
+    cr_assert_str_eq(text_of(rebuild),
+                     "replaying 90.0 MiB of log for 1 copied replica, about 30 s left");
+    rebuild.stalled_ms = 15000;
+    cr_assert_str_eq(
+        text_of(rebuild),
+        "replaying 90.0 MiB of log for 1 copied replica, but has not advanced for 15 s");
+}
+
+Test(admin_rebuilds, a_repeated_copy_is_named)
+{
+    cr_assert_str_eq(text_of((Torc__Wire__Rebuild){.copies = 2}),
+                     "about to copy 1 replica; the copy of shard 7 began again (attempt 2)");
+}
+
+Test(admin_rebuilds, a_large_shard_gets_a_note_and_is_no_problem)
+{
+    static struct admin_status status;
+    static struct admin_health health;
+    Torc__Wire__ReplicaStatus replica = {.group = 7,
+                                         .knows_keys = true,
+                                         .knows_bytes = true,
+                                         .bytes = 50000000000},
+                              *replicas[] = {&replica};
+    Torc__Wire__Group group = {.id = 7}, *groups[] = {&group};
+    status.map = &(Torc__Wire__Map){.groups = groups, .n_groups = 1};
+    status.nodes[status.count++].reply =
+        &(Torc__Wire__StatusReply){.replicas = replicas, .n_replicas = 1};
+    admin_rebuilds_note_large(&status, &health);
+    cr_assert_eq(health.note_count, 0);
+    replica.bytes++;
+    admin_rebuilds_note_large(&status, &health);
+    cr_assert_eq(health.note_count, 1);
+    cr_assert_eq(health.count, 0);
+}

@@ -170,6 +170,7 @@ struct node_limits { /* See docs/understand/overload.md. */
     struct store_intake intake;
     struct store_intake_limit store; /* For all shards together. */
     uint64_t written_bytes;          /* As in the store's last facts. */
+    bool is_compacting;              /* The same. */
     uint64_t share;                  /* Bytes per second for any one shard. 0: no limit. */
     struct shard_pacing pacing;
 };

@@ -8,6 +8,7 @@ void node_take_store_facts(struct node_core *node, const struct store_intake_fac
     struct node_limits *limits = &node->limits;
     limits->store = store_intake_update(&limits->intake, facts, node->now_ms);
     limits->written_bytes = facts->written_bytes;
+    limits->is_compacting = facts->is_compacting;
 }
 
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second)

@@ -69,20 +69,21 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
     TORC_ASSERT(facts->live_count <= facts->voter_count);
     measure(followers, facts);
     struct shard_limit majority = majority_limit(facts), slowest = {0};
-    if (measures_majority(followers))
-        return majority;
     /* A shard with few writes lags behind the bulk of other shards. Slowing that shard would not help. */
     uint64_t free_rate =
         followers->free_rate > facts->busiest_rate ? followers->free_rate : facts->busiest_rate;
-    if (majority.cause != SHARD_LIMIT_NONE && majority.bytes_per_second < free_rate)
-        free_rate = majority.bytes_per_second;
+    uint64_t rate_max = majority.cause != SHARD_LIMIT_NONE ? majority.bytes_per_second : UINT64_MAX;
+    if (facts->lasting_rate != 0 && facts->lasting_rate < rate_max)
+        rate_max = facts->lasting_rate;
+    free_rate = free_rate < rate_max ? free_rate : rate_max;
     for (uint32_t i = 0; i < facts->live_count; i++) {
         const struct shard_follower *follower = &facts->live[i];
         uint64_t by_lag = lag_rate(follower->lag_size, facts->log_size_max, free_rate);
         slowest = shard_limit_lower(slowest, limit_of(follower, follower->share));
         slowest = shard_limit_lower(slowest, limit_of(follower, by_lag));
     }
-    if (slowest.cause != SHARD_LIMIT_NONE && slowest.bytes_per_second < free_rate / 2)
-        return shard_limit_of(SHARD_LIMIT_FOLLOWER, slowest.node, free_rate / 2);
+    uint64_t rate_min = measures_majority(followers) ? rate_max : free_rate / 2;
+    if (slowest.cause != SHARD_LIMIT_NONE && slowest.bytes_per_second < rate_min)
+        return shard_limit_of(SHARD_LIMIT_FOLLOWER, slowest.node, rate_min);
     return slowest;
 }

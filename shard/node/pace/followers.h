@@ -3,7 +3,8 @@
  *
  * A leader follows its slowest live voter, but only down to half of the rate of its majority: one bad disk
  * must not take the shard's throughput. The majority's rate cannot be seen while the leader waits for the
- * slowest voter. So the leader ignores that voter for one second in ten, and measures.
+ * slowest voter. So the leader ignores that voter for one second in ten, and measures. That second shows only a
+ * burst, whose compactions come later, so the rate that the leader's own store can keep up is an upper bound.
  */
 #ifndef TORC_SHARD_NODE_PACE_FOLLOWERS_H
 #define TORC_SHARD_NODE_PACE_FOLLOWERS_H
@@ -23,6 +24,7 @@ struct shard_followers_facts {
     uint32_t voter_count; /* With the leader, and with voters that are not live. */
     uint64_t log_size_max;
     uint64_t busiest_rate; /* Of any shard on this node. */
+    uint64_t lasting_rate; /* The share at which this node's store would never rest. 0: unknown. */
     /* Since the last update: */
     uint64_t passed_ms, stored_size;
     bool has_waited; /* A write has waited for SHARD_LIMIT_FOLLOWER. */

@@ -7,6 +7,7 @@
 enum {
     AVERAGE_MS = 1000,    /* A shard's rate is a moving average over this time. */
     SHARE_LIFE_MS = 2000, /* A pulse may wait behind entries, so a share outlasts several pulses. */
+    LASTING_MS = 60000,
     COMPARED_SIZE = 16 << 20,
     ONE = 1 << 12, /* The unit of fractions. */
 };
@@ -27,7 +28,7 @@ struct node_replica_pace {
 
 struct usage {
     uint64_t passed_ms, stored_size;
-    uint64_t total_rate, busiest_rate;
+    uint64_t total_rate, busiest_rate, lasting_rate;
 };
 
 static void end_leading(const struct node_core *node, struct node_replica_pace *state)
@@ -86,6 +87,29 @@ static uint64_t compare_counts(struct node_pace *pace, const struct node_core *n
     return fraction > ONE / 2 ? fraction : ONE / 2; /* Snapshots leave half to the clients. */
 }
 
+static uint64_t part_of_busiest(uint64_t rate, const struct usage *usage)
+{
+    return rate * (ONE * (usage->busiest_rate + 1) / (usage->total_rate + 1)) / ONE + 1;
+}
+
+/* A store that compacts half of the time could keep up about twice the rate. */
+static uint64_t measure_lasting_rate(struct node_pace *pace, const struct node_core *node,
+                                     const struct usage *usage)
+{
+    if (pace->lasting.passed_ms > LASTING_MS) {
+        pace->lasting.passed_ms /= 2;
+        pace->lasting.stored_size /= 2;
+        pace->lasting.compacting_ms /= 2;
+    }
+    uint64_t ms = usage->passed_ms < AVERAGE_MS ? usage->passed_ms : AVERAGE_MS;
+    pace->lasting.passed_ms += ms;
+    pace->lasting.stored_size += usage->stored_size;
+    pace->lasting.compacting_ms += node->limits.is_compacting ? ms : 0;
+    if (pace->lasting.compacting_ms < AVERAGE_MS)
+        return 0;
+    return part_of_busiest(pace->lasting.stored_size * 1000 / pace->lasting.compacting_ms, usage);
+}
+
 /* Every shard may write as much as the busiest one would if all shards together had the store's rate. While the
  * shards write less than that rate, the share is above the busiest shard's rate, and otherwise below. So the share
  * settles where the rate is used up, and the shards that want more get equal parts. */
@@ -96,10 +120,9 @@ static struct shard_limit share_of(struct store_intake_limit store, uint64_t fra
         TORC_MUTANT(OVERLOAD_RATE_IGNORED))
         return (struct shard_limit){0};
     uint64_t rate = store.bytes_per_second * fraction / ONE;
-    uint64_t busiest = ONE * (usage->busiest_rate + 1) / (usage->total_rate + 1);
     return shard_limit_of(store.cause == STORE_INTAKE_FLUSHES ? SHARD_LIMIT_FLUSHES
                                                               : SHARD_LIMIT_COMPACTIONS,
-                          0 /* node */, rate * busiest / ONE + 1);
+                          0 /* node */, part_of_busiest(rate, usage));
 }
 
 /* ---- The shards that this node leads ---- */
@@ -142,6 +165,7 @@ static struct shard_pacing lead(struct node_core *node, struct node_replica *rep
     pacing.held_ms = rise_of(&state->held_total_ms, pacing.held_ms);
     struct shard_followers_facts facts = {.log_size_max = node->config.log_size_max,
                                           .busiest_rate = usage->busiest_rate,
+                                          .lasting_rate = usage->lasting_rate,
                                           .passed_ms = usage->passed_ms,
                                           .stored_size = state->stored_size,
                                           .has_waited = pacing.held_ms > 0 &&
@@ -168,6 +192,7 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     }
     struct shard_limit share =
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
+    usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];

@@ -13,6 +13,10 @@ struct node_pace {
     uint64_t written_bytes; /* As in the store's facts at the last turn. */
     /* What the shards have stored lately, and what the store has counted meanwhile. */
     uint64_t stored_size, written_size;
+    struct
+    { /* The last minute or so: what the shards have stored, and for how long the store has compacted. */
+        uint64_t passed_ms, stored_size, compacting_ms;
+    } lasting;
 };
 
 /* Needs no timer, since every write causes a turn of the node. It wakes no replica. */

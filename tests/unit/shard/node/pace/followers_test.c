@@ -63,3 +63,12 @@ Test(followers, a_light_shard_is_not_slowed)
     facts.live[1].lag_size = facts.log_size_max;
     cr_assert_eq(run(20, 10 * MB, MB), 10);
 }
+
+/* The follower takes 0.6 of what the others can keep up, but far less than half of their bursts. */
+Test(followers, a_burst_is_not_the_rate_of_the_majority)
+{
+    (void)run(2, 100 * MB, 100 * MB);
+    facts.lasting_rate = 25 * MB;
+    facts.live[1].share = 15 * MB;
+    cr_assert_eq(run(100, 100 * MB, 100 * MB), 16);
+}

@@ -170,8 +170,9 @@ struct node_limits { /* See docs/understand/overload.md. */
     struct store_intake intake;
     struct store_intake_limit store; /* For all shards together. */
     uint64_t written_bytes;          /* As in the store's last facts. */
-    bool is_compacting;              /* The same. */
+    bool is_compacting, is_flushing; /* The same. */
     uint64_t share;                  /* Bytes per second for any one shard. 0: no limit. */
+    uint64_t contended_until_ms;     /* See node_note_contention. */
     struct shard_pacing pacing;
 };
 
@@ -296,6 +297,8 @@ void node_take_store_facts(struct node_core *node, const struct store_intake_fac
 void node_share_heard(const struct node_core *node, struct node_peer *peer, uint64_t share);
 /* Sets this node's share, and adds what has held writes back since the last call. */
 void node_note_pacing(struct node_core *node, uint64_t share, const struct shard_pacing *recent);
+/* Notes that the log may wait behind the store's own work until then, so that long syncs prove no slow disk. */
+void node_note_contention(struct node_core *node, uint64_t until_ms);
 /* Limits the bytes of entries that the replica proposes while it leads, for a rebuild. 0 lifts the cap. */
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second);
 

@@ -9,6 +9,7 @@ void node_take_store_facts(struct node_core *node, const struct store_intake_fac
     limits->store = store_intake_update(&limits->intake, facts, node->now_ms);
     limits->written_bytes = facts->written_bytes;
     limits->is_compacting = facts->is_compacting;
+    limits->is_flushing = facts->is_flushing;
 }
 
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second)
@@ -29,4 +30,9 @@ void node_note_pacing(struct node_core *node, uint64_t share, const struct shard
     if (recent->held_ms > 0)
         *pacing =
             (struct shard_pacing){pacing->held_ms + recent->held_ms, recent->limit, recent->group};
+}
+
+void node_note_contention(struct node_core *node, uint64_t until_ms)
+{
+    node->limits.contended_until_ms = until_ms;
 }

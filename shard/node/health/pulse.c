@@ -166,6 +166,15 @@ static void probe_disk(struct node_health *health)
 
 /* ---- The turn ---- */
 
+/* Syncs behind the store's own work count as no longer than the peer's, unless they endanger the deadlines of writes. */
+static uint32_t compared_disk_ms(const struct node_health *health, uint32_t peer_ms)
+{
+    enum { CONTENDED_MS_MAX = 2000 };
+    bool is_contended = health->node->now_ms < health->node->limits.contended_until_ms;
+    uint32_t own_ms = health->pulse.disk_ms;
+    return is_contended && own_ms > peer_ms && own_ms < CONTENDED_MS_MAX ? peer_ms : own_ms;
+}
+
 static void watch(struct node_health *health, const struct node_peer *peer)
 {
     struct node_core *node = health->node;
@@ -175,8 +184,8 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         pulse->is_silent = true;
         wake_groups(node, peer);
     }
-    uint64_t own_ms =
-        (uint64_t)health->pulse.disk_ms + (health->pulse.ignores_links ? 0 : health->pulse.link_ms);
+    uint64_t own_ms = (uint64_t)compared_disk_ms(health, pulse->disk_ms) +
+                      (health->pulse.ignores_links ? 0 : health->pulse.link_ms);
     uint64_t peer_ms =
         (uint64_t)pulse->disk_ms + (health->pulse.ignores_links ? 0 : pulse->link_ms);
     bool compares = node->config.slow_handover && peer->shares_group && !pulse->is_silent &&

@@ -26,9 +26,9 @@ static void measure(struct shard_followers *followers, const struct shard_follow
     if (followers->period_has_waited && !measures_majority(followers)) {
         next.waited_periods = followers->waited_periods + 1;
     } else {
-        /* One period in which the clients pause must not set the rate of the next nine. */
+        /* One period with a flush, or a pause of the clients, must not set the rate of the next nine. */
         uint64_t rate = followers->period_size * 1000 / followers->period_ms;
-        next.free_rate = rate > next.free_rate / 4 * 3 ? rate : next.free_rate / 4 * 3;
+        next.free_rate = rate > next.free_rate ? rate : (7 * next.free_rate + rate) / 8;
     }
     *followers = next;
 }

@@ -125,6 +125,19 @@ static struct shard_limit share_of(struct store_intake_limit store, uint64_t fra
                           0 /* node */, part_of_busiest(rate, usage));
 }
 
+/* Equal nodes flush and compact at different times, so under bulk each has the longest syncs in turn. But a node
+ * whose share the other leaders no longer follow is really slower, and would starve the shards that it leads. */
+static void watch_contention(struct node_core *node, struct shard_limit share,
+                             const struct usage *usage)
+{
+    enum { BULK_RATE = 256 << 10, CATCH_UP_MS = 5000 };
+    bool is_overrun =
+        share.cause == SHARD_LIMIT_COMPACTIONS && share.bytes_per_second < usage->busiest_rate / 4;
+    if ((node->limits.is_flushing || node->limits.is_compacting) &&
+        usage->total_rate >= BULK_RATE && !is_overrun)
+        node_note_contention(node, node->now_ms + CATCH_UP_MS);
+}
+
 /* ---- The shards that this node leads ---- */
 
 static void watch_followers(struct node_core *node, const struct node_replica *replica,
@@ -193,6 +206,7 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     struct shard_limit share =
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
     usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
+    watch_contention(node, share, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];

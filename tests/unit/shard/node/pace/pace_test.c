@@ -11,7 +11,8 @@ enum { VALUE_SIZE = 2000, STEP_MS = 10, WRITES_PER_SECOND = STORE_INTAKE_RATE_MI
 static struct trio *trio; /* Each test is a process. */
 static struct trio_txn_keys keys;
 static uint64_t number;
-static bool is_behind[TRIO_NODES + 1];
+static bool is_behind[TRIO_NODES + 1], is_flushing;
+static uint32_t slow_node; /* Its syncs take up to 200 ms. */
 
 static void begin(enum trio_txn_layout layout)
 {
@@ -26,12 +27,16 @@ static void step(void)
         const struct store_intake_facts facts = {
             .written_bytes = trio_done(trio) * VALUE_SIZE,
             .file_size = 4 << 20,
+            .unflushed_bytes_max = 8 << 20,
             .level0_files = is_behind[id] ? STORE_INTAKE_FILES_MAX : 0,
             .level0_backlog_bytes = is_behind[id] ? 1 << 30 : 0,
+            .is_flushing = is_flushing,
             .is_compacting = is_behind[id]};
         if (trio_node(trio, id) != NULL)
             shard_node_store_facts(trio_node(trio, id), &facts, trio_now_ms(trio));
     }
+    if (slow_node != 0)
+        trio_disk_hold(trio, slow_node, trio_now_ms(trio) % 200 >= STEP_MS);
     trio_run(trio, STEP_MS);
 }
 
@@ -134,5 +139,23 @@ Test(pace, a_move_keeps_to_the_rate_of_its_destination)
     for (; trio_owned(trio, 1) > 0; step())
         cr_assert_lt(trio_now_ms(trio) - from_ms, 8000);
     cr_assert_gt(shard_node_pacing(trio_node(trio, 2)).held_ms, 2000);
+    trio_free(trio);
+}
+
+/* The same syncs mark the node once no flush explains them. */
+Test(pace, syncs_behind_a_flush_make_no_node_slow)
+{
+    begin(TRIO_TXN_REPLICATED);
+    struct shard_node_config config = *trio_config(trio);
+    config.slow_handover = true;
+    shard_node_reconfigure(trio_node(trio, 3), &config);
+    is_flushing = true;
+    slow_node = 3;
+    (void)flood(1, 4);
+    cr_assert(!shard_node_speed(trio_node(trio, 3)).is_slow && trio_leader(trio, 3) == 3);
+    is_flushing = false;
+    (void)flood(0, 4);
+    (void)flood(1, 4);
+    cr_assert(shard_node_speed(trio_node(trio, 3)).is_slow);
     trio_free(trio);
 }

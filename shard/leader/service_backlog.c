@@ -13,6 +13,7 @@ enum {
     /* A router sends an unanswered write again after 500 ms. From then on, no refusal lets it tell its client
      * that nothing was done. */
     PACED_MS_MAX = 400,
+    ANSWER_MS = 50, /* A refusal must reach the router before the deadline. */
     GATE_INTERVAL_MS = 10,
 };
 
@@ -79,8 +80,10 @@ static void hold(struct shard_service *service, const struct wire_request *reque
                  enum shard_gate_class of_class, uint64_t route, struct shard_turn *turn)
 {
     bool is_paced = of_class != SHARD_GATE_REMOVAL;
-    uint64_t until_ms = base_earlier(turn->now_ms + (is_paced ? PACED_MS_MAX : SLOWED_MS_MAX),
-                                     turn->now_ms + left_ms(service, request) / 2);
+    uint64_t half_ms = left_ms(service, request) / 2;
+    uint64_t until_ms =
+        base_earlier(turn->now_ms + (is_paced ? PACED_MS_MAX : SLOWED_MS_MAX),
+                     turn->now_ms + (half_ms > ANSWER_MS ? half_ms - ANSWER_MS : 0));
     /* Until the leader acts, an entry of its predecessor may still answer the request. */
     if (service->leadership.stage != SHARD_ACTS || !has_place(service) ||
         !shard_gate_add(&service->gate, request, of_class, until_ms)) {

@@ -151,8 +151,9 @@ static void round_end(struct shard_throttle *throttle)
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle)
 {
     uint64_t size = size_under_way(throttle), last_size = throttle->last_round_size;
+    bool is_holding = throttle->now_ms - throttle->held_at_ms <= HELD_STEP_MS_MAX;
     if (size <= OWN_SIZE)
-        return 0;
+        return is_holding ? lower(throttle->last_round_ms, TARGET_MS) : 0;
     uint64_t running_ms =
         throttle->proposed_size > 0 ? throttle->now_ms - throttle->round.from_ms : 0;
     return higher(running_ms, throttle->last_round_ms * lower(size, last_size) / (last_size + 1));

@@ -71,7 +71,7 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
 /* Asks for a write that cannot wait any longer. When the rate falls steeply, routers have already begun more writes
  * than the new rate finishes in time. So each stored byte earns a small allowance beyond the rate. */
 bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size);
-/* Estimates for how long the bytes under way would delay another write. 0 if they are few. */
+/* Estimates for how long the bytes under way would delay another write. 0 if they are few, and no write waits. */
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle);
 
 /* A transaction of this size has begun. Its entries come later, or never. Under overload its size counts as

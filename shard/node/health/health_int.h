@@ -13,8 +13,10 @@ struct node_peer_pulse {
     uint32_t disk_ms, link_ms;    /* As the peer has reported. */
     struct shard_delays trips;
     struct shard_slowness slowness;
-    bool is_faster;       /* The peer should lead instead of this node. */
-    bool is_silent;       /* Resting groups were woken because the peer sends nothing. */
+    uint64_t
+        contended_from_ms; /* Since then, work of the store has made this node's syncs the longer ones. */
+    bool is_faster;        /* The peer should lead instead of this node. */
+    bool is_silent;        /* Resting groups were woken because the peer sends nothing. */
     uint32_t incarnation; /* They were last woken for this one. */
 };
 

@@ -166,13 +166,19 @@ static void probe_disk(struct node_health *health)
 
 /* ---- The turn ---- */
 
-/* Syncs behind the store's own work count as no longer than the peer's, unless they endanger the deadlines of writes. */
-static uint32_t compared_disk_ms(const struct node_health *health, uint32_t peer_ms)
+/* Syncs behind the store's own work count as no longer than the peer's. That ends when they endanger the deadlines
+ * of writes, or when they stay long: an equal peer would have had the same work by then. */
+static uint32_t compared_disk_ms(const struct node_health *health, struct node_peer_pulse *peer)
 {
-    enum { CONTENDED_MS_MAX = 2000 };
-    bool is_contended = health->node->now_ms < health->node->limits.contended_until_ms;
+    enum { BRIEF_MS = 15000, BRIEF_SYNC_MS_MAX = 2000, LASTING_SYNC_MS_MAX = 100 };
+    const struct node_core *node = health->node;
     uint32_t own_ms = health->pulse.disk_ms;
-    return is_contended && own_ms > peer_ms && own_ms < CONTENDED_MS_MAX ? peer_ms : own_ms;
+    if (own_ms <= peer->disk_ms || node->now_ms >= node->limits.contended_until_ms) {
+        peer->contended_from_ms = node->now_ms;
+        return own_ms;
+    }
+    bool is_brief = node->now_ms - peer->contended_from_ms < BRIEF_MS;
+    return own_ms < (is_brief ? BRIEF_SYNC_MS_MAX : LASTING_SYNC_MS_MAX) ? peer->disk_ms : own_ms;
 }
 
 static void watch(struct node_health *health, const struct node_peer *peer)
@@ -184,7 +190,7 @@ static void watch(struct node_health *health, const struct node_peer *peer)
         pulse->is_silent = true;
         wake_groups(node, peer);
     }
-    uint64_t own_ms = (uint64_t)compared_disk_ms(health, pulse->disk_ms) +
+    uint64_t own_ms = (uint64_t)compared_disk_ms(health, pulse) +
                       (health->pulse.ignores_links ? 0 : health->pulse.link_ms);
     uint64_t peer_ms =
         (uint64_t)pulse->disk_ms + (health->pulse.ignores_links ? 0 : pulse->link_ms);

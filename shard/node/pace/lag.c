@@ -2,6 +2,8 @@
 
 #include "lib/base/assert.h"
 
+enum { STEP_MS_MAX = 15000 };
+
 static struct shard_lag_mark mark_at(const struct shard_lag_marks *marks, uint64_t age)
 {
     TORC_ASSERT(age < marks->count);
@@ -32,8 +34,8 @@ void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks
                       uint64_t now_ms)
 {
     if (durable <= lag->durable && durable < marks->now.slot) {
-        if (now_ms - lag->advanced_ms >= SHARD_LAG_HUNG_MS)
-            *lag = (struct shard_lag){.durable = durable};
+        if (now_ms - lag->advanced_ms >= SHARD_LAG_HUNG_MS + 2 * lag->step_ms)
+            *lag = (struct shard_lag){.durable = durable, .advanced_ms = lag->advanced_ms};
         return;
     }
     uint64_t size = lag_size(marks, durable);
@@ -42,6 +44,10 @@ void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks
     if (!lag->is_live || is_unknown || size < lag->least_size)
         lag->least_size = size;
     lag->grown_size = size - lag->least_size;
+    /* One batch may show as two steps in a row, so a short step does not replace a long one. */
+    uint64_t step_ms = lag->advanced_ms != 0 ? now_ms - lag->advanced_ms : 0;
+    step_ms = step_ms < STEP_MS_MAX ? step_ms : STEP_MS_MAX;
+    lag->step_ms = step_ms > lag->step_ms ? step_ms : lag->step_ms / 8 * 7;
     lag->is_live = true;
     lag->durable = durable;
     lag->advanced_ms = now_ms;

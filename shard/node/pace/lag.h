@@ -10,7 +10,8 @@
 
 enum {
     SHARD_LAG_MARKS = 64,
-    /* A follower that stores nothing for so long is hung. A slow disk may need seconds for one batch. */
+    /* A follower that stores nothing for so long is hung. The batches of a slow disk grow with its lag,
+     * so twice the time of its last step is added. */
     SHARD_LAG_HUNG_MS = 4000,
 };
 
@@ -28,7 +29,7 @@ void shard_lag_mark(struct shard_lag_marks *marks, struct shard_lag_mark now, ui
 /* One follower. All zero at first, and after the follower was unreachable. */
 struct shard_lag {
     bool is_live;
-    uint64_t durable, advanced_ms;
+    uint64_t durable, advanced_ms, step_ms;
     uint64_t least_size; /* Its smallest lag since it became live. */
     /* Its lag beyond that. A follower that catches up after a restart has a large lag, but is not slow. */
     uint64_t grown_size;

@@ -50,3 +50,15 @@ Test(lag, an_inherited_lag_has_not_grown)
     run(100, 20);
     cr_assert_eq(lag.grown_size, 0);
 }
+
+/* Only the first long batch looks like a hang. */
+Test(lag, a_follower_with_long_batches_is_not_hung)
+{
+    run(10, 4);
+    for (unsigned steps = 60; steps <= 100; steps += 10) {
+        run(steps - 1, 0);
+        cr_assert_eq(lag.is_live, steps > 60);
+        run(1, UINT64_C(3) * steps);
+    }
+    cr_assert_gt(lag.grown_size / SLOT_SIZE, 300);
+}

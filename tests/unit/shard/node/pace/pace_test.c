@@ -35,8 +35,8 @@ static void step(void)
         if (trio_node(trio, id) != NULL)
             shard_node_store_facts(trio_node(trio, id), &facts, trio_now_ms(trio));
     }
-    if (slow_node != 0)
-        trio_disk_hold(trio, slow_node, trio_now_ms(trio) % 200 >= STEP_MS);
+    if (slow_node != 0 && trio_now_ms(trio) % 200 < STEP_MS)
+        trio_disk_hold(trio, slow_node, true); /* This also stores the batches that wait. */
     trio_run(trio, STEP_MS);
 }
 
@@ -157,5 +157,6 @@ Test(pace, syncs_behind_a_flush_make_no_node_slow)
     (void)flood(0, 4);
     (void)flood(1, 4);
     cr_assert(shard_node_speed(trio_node(trio, 3)).is_slow);
+    trio_disk_hold(trio, slow_node, false);
     trio_free(trio);
 }

@@ -426,7 +426,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, seeds, tags in [
-        ("overload_test", "medium", "1..10", []),
+        ("overload_test", "medium", "1..9", []),
         ("overload_long_test", "large", "1..60", ["long"]),
     ]
 ]

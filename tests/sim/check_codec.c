@@ -12,7 +12,7 @@
 #include "tests/sim/sim.h"
 #include "lib/wire/bundle.h"
 
-enum { CODEC_EVERY = 16, CODEC_POOL_SIZE = 4 << 20 };
+enum { CODEC_EVERY = 16, CODEC_POOL_SIZE = 64 << 20 };
 
 static void check_same(struct sim *sim, const struct wire_envelope *envelope, const char *layer,
                        struct base_bytes was, struct base_bytes is)

@@ -57,13 +57,15 @@ static void compare_rows(struct sim *sim, const struct sim_host *host, struct st
                  group, host->id, (unsigned long long)state.slot);
 }
 
-void check_snapshot_received(struct sim *sim, const struct sim_host *host,
+void check_snapshot_received(struct sim *sim, struct sim_host *host,
                              const struct wire_envelope *envelope)
 {
     const ProtobufCMessage *body;
     if (host->identity != SIM_GENUINE || wire_body_read(sim->arena, envelope, &body) != TORC_OK)
         return;
     const Torc__Wire__Snapshot *message = (const Torc__Wire__Snapshot *)body;
+    if (message->type == SNAPSHOT_ROWS && message->group < SIM_GROUPS_MAX)
+        host->snapshot_slots[message->group] = message->slot;
     if ((message->type == SNAPSHOT_WANT || message->type == SNAPSHOT_OFFER) &&
         shard_node_members(host->node, message->group) != NULL)
         compare_rows(sim, host, host->gather, message->group, true /* notes */);

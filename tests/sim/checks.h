@@ -317,7 +317,7 @@ void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group,
 
 /* check_snapshots.c */
 bool check_row_is_local(struct base_bytes key); /* Replicas need not agree on such a row. */
-void check_snapshot_received(struct sim *sim, const struct sim_host *host,
+void check_snapshot_received(struct sim *sim, struct sim_host *host,
                              const struct wire_envelope *envelope);
 /* An installation has reached another stage, or has ended. */
 void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group,

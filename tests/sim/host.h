@@ -143,7 +143,8 @@ struct sim_host {
     uint64_t seen_batch[SIM_NODES_MAX]; /* Durable batches that its peers told, in this life. */
     uint64_t applied[SIM_GROUPS_MAX];   /* The last slot that check_state.c looked at. */
     enum snapshot_stage stages[SIM_GROUPS_MAX]; /* After the last turn. */
-    uint32_t steps[SIM_GROUPS_MAX];      /* The same for changes of members (fault_repairs.c). */
+    uint32_t steps[SIM_GROUPS_MAX]; /* The same for changes of members (fault_repairs.c). */
+    uint64_t snapshot_slots[SIM_GROUPS_MAX]; /* The last snapshot of which it got rows. */
     uint64_t own_rounds[SIM_GROUPS_MAX]; /* The highest that this life has used in each group. */
     uint32_t vnode_next;                 /* The next vnode that check_owner.c looks at. */
 };

@@ -296,14 +296,14 @@
 {"HISTORY_JOURNAL_MISSES_WRITE", "points", 1},
 
 /* Overload. The seeds are those of runs with --overload. */
-{"OVERLOAD_RATE_IGNORED", "debt", 2},
-{"OVERLOAD_FOLLOWER_IGNORED", "debt", 6},
-{"OVERLOAD_DELETES_WAIT", "deleter", 1},
+{"OVERLOAD_RATE_IGNORED", "debt", 5},
+{"OVERLOAD_FOLLOWER_IGNORED", "debt", 9},
+{"OVERLOAD_DELETES_WAIT", "deleter", 7},
 {"OVERLOAD_NO_WINDOW", "goodput", 1},
-{"OVERLOAD_WINDOW_STAYS", "rebound", 13},
-{"OVERLOAD_READS_WAIT", "reader", 1},
-{"OVERLOAD_LATE_SENT", "unknown", 1},
-{"OVERLOAD_LOG_DROPPED", "copy", 10},
+{"OVERLOAD_WINDOW_STAYS", "rebound", 3},
+{"OVERLOAD_READS_WAIT", "reader", 7},
+{"OVERLOAD_LATE_SENT", "unknown", 7},
+{"OVERLOAD_LOG_DROPPED", "copy", 25},
 
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},

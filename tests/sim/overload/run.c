@@ -5,7 +5,7 @@
  *   goodput   Under overload, 0.7 of the calm rate is acknowledged.
  *   rebound   So it is soon after a failover or a slowdown of the disks, and after the overload.
  *   unknown   Few writes end with an unknown outcome.
- *   debt      Level 0 stays within its bound on every node.
+ *   debt      Level 0 stays within its bound on every node, and a slow follower stays within the log.
  *   reader    A light client's reads wait only briefly, ...
  *   deleter   ... and so do its deletes.
  *   copy      A move or a rebuild ends during the overload, and a rebuild needs one snapshot. A slow follower needs none.
@@ -47,7 +47,7 @@ struct run {
     struct cluster_map_replica follower; /* The replica of group 1 that is slow, or is rebuilt. */
     uint64_t rebuilt;                    /* Its id, once a rebuild is ordered. */
     uint32_t snapshots;                  /* That its node has begun to receive. */
-    bool is_receiving;
+    uint64_t snapshot_slot;
 };
 
 struct phase {
@@ -70,9 +70,8 @@ static void watch_nodes(struct run *run, struct phase *phase)
         phase->files_most = greater(phase->files_most, volume_level0_files(&host->volume));
         if (host->id != run->follower.node)
             continue;
-        bool is_receiving = host->stages[1] == SNAPSHOT_RECEIVING;
-        run->snapshots += is_receiving && !run->is_receiving;
-        run->is_receiving = is_receiving;
+        run->snapshots += host->snapshot_slots[1] != run->snapshot_slot;
+        run->snapshot_slot = host->snapshot_slots[1];
     }
 }
 
@@ -89,6 +88,17 @@ static void print_second(const struct sim *sim, const char *name, const struct l
                i + 1 < sim->options.nodes ? '/' : '\n');
 }
 
+/* In runs with a slow follower every node has every shard, so all logs get the same bytes. */
+static void check_lag(const struct run *run)
+{
+    struct sim *sim = run->sim;
+    uint64_t ahead = volume_durable_bytes(&sim->hosts[sim->leaders[1] - 1].volume, sim->now_us);
+    uint64_t own = volume_durable_bytes(&sim->hosts[run->follower.node - 1].volume, sim->now_us);
+    if (ahead > own + sim->options.small_log_size)
+        sim_miss(sim, "debt", "the log of node %u is %u bytes behind", run->follower.node,
+                 (unsigned)(ahead - own));
+}
+
 static void check_second(const struct run *run, const struct phase *phase,
                          const struct load_counts *counts)
 {
@@ -97,6 +107,8 @@ static void check_second(const struct run *run, const struct phase *phase,
     unsigned delete_us = (unsigned)counts->longest_us[LOAD_DELETER];
     if (phase->files_most >= STORE_INTAKE_FILES_MAX)
         sim_miss(sim, "debt", "level 0 has %u files", (unsigned)phase->files_most);
+    if (sim->options.overload.limit == OVERLOAD_FOLLOWER && run->rebuilt == 0)
+        check_lag(run);
     if (run->snapshots > (run->rebuilt != 0 ? 1 : 0))
         sim_miss(sim, "copy", "node %u needs snapshot number %u", run->follower.node,
                  run->snapshots);
@@ -190,8 +202,12 @@ static void measure_calm(struct run *run)
     uint64_t cost_us = calm.seconds * SECOND_US;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct volume *volume = &sim->hosts[i].volume;
-        cost_us = greater(
-            cost_us, volume_cost_us(&volume->config, volume->logged_bytes, volume->written_bytes));
+        /* A slow follower has yet to write some of what its leader has written. */
+        const struct volume *due = sim->options.overload.limit == OVERLOAD_FOLLOWER
+                                       ? &sim->hosts[sim->leaders[1] - 1].volume
+                                       : volume;
+        cost_us = greater(cost_us,
+                          volume_cost_us(&volume->config, due->logged_bytes, due->written_bytes));
     }
     run->brief_rate = greater(calm.counts.acknowledged / calm.seconds, 1);
     run->calm_rate = greater(calm.counts.acknowledged * SECOND_US / cost_us, 1);
@@ -242,7 +258,6 @@ static void overload(struct run *run)
     run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
     if (event == OVERLOAD_REBUILD)
         order_rebuild(run); /* Now, while the plan knows the size of the shard. */
-    run->is_changing = true;
     run_phase(run, "onset", SETTLE_SECONDS);
     if (event == OVERLOAD_FAILOVER)
         fail_over(run);
@@ -261,6 +276,8 @@ static void overload(struct run *run)
     while (is_copying(run) && run->snapshots <= 1 && phase.seconds < WAIT_SECONDS_MAX)
         run_second(run, &phase);
     check_rate(run, &phase, run->calm_rate, has_trouble ? "rebound" : "goodput");
+    if (run->rebuilt != 0 && run->snapshots == 0)
+        sim_fail(sim, "setup", "the rebuild has had no snapshot");
     if (is_copying(run))
         sim_miss(sim, "copy", "a move or rebuild has not ended in %d s", WAIT_SECONDS_MAX);
 }
@@ -288,13 +305,14 @@ static void calm_again(struct run *run)
     }
     run_phase(run, "idle", 1);
     run->offer = (struct load_offer){.under_way = CALM_WRITES};
+    run->is_changing = true;
     struct phase after = run_phase(run, "after", CALM_SECONDS);
     check_rate(run, &after, run->brief_rate, "rebound");
 }
 
 void overload_run(struct sim *sim)
 {
-    struct run run = {.sim = sim};
+    struct run run = {.sim = sim, .is_changing = true};
     sim_run_until(sim, sim->now_us + SECOND_US); /* The routers find the leaders. */
     run.follower = choose_follower(sim);
     mount_volumes(sim, 1 /* slowdown */, run.follower.node);

@@ -103,6 +103,13 @@ uint64_t volume_append(struct volume *volume, uint64_t size, uint64_t now_us)
     return use_disk(volume, size, now_us);
 }
 
+uint64_t volume_durable_bytes(const struct volume *volume, uint64_t now_us)
+{
+    uint64_t queued =
+        (greater(volume->free_us, now_us) - now_us) * volume->config.disk_rate / SECOND_US;
+    return greater(volume->logged_bytes, queued) - queued;
+}
+
 void volume_write(struct volume *volume, uint64_t size, uint64_t now_us)
 {
     volume->written_bytes += size;

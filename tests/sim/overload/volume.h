@@ -40,6 +40,8 @@ struct volume {
 void volume_advance(struct volume *volume, uint64_t now_us);
 /* Returns when an append to the log is on the disk. */
 uint64_t volume_append(struct volume *volume, uint64_t size, uint64_t now_us);
+/* Returns about how many bytes of the log are on the disk. */
+uint64_t volume_durable_bytes(const struct volume *volume, uint64_t now_us);
 /* The store has taken so many bytes. */
 void volume_write(struct volume *volume, uint64_t size, uint64_t now_us);
 /* Ends all due flushes and compactions at once. */

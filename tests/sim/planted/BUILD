@@ -36,6 +36,7 @@ WRAPPED_ELSEWHERE = [
     "router_waiter_parks",
     "router_workspace_run",
     "service_claim_write",
+    "service_gate_takes",
     "shard_clocks_heard",
     "shard_draft_resize",
     "shard_expiry_clock",

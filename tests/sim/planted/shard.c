@@ -6,6 +6,7 @@
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
 #include "shard/leader/reservations.h"
+#include "shard/leader/service_int.h"
 #include "shard/machine/memory/drafts.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/machine.h"
@@ -16,6 +17,15 @@
 #include "tests/sim/planted/wrap.h"
 
 /* ---- The leader ---- */
+
+/* The leader's gate alone keeps the rate up, so the bug of the routers' windows opens the gate too. */
+WRAP(service_gate_takes);
+bool wrapped_service_gate_takes(struct shard_service *service, const struct wire_request *request,
+                                uint64_t route, struct shard_turn *turn)
+{
+    return !TORC_MUTANT(OVERLOAD_NO_WINDOW) &&
+           real_service_gate_takes(service, request, route, turn);
+}
 
 WRAP(shard_clocks_heard);
 void wrapped_shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,

@@ -8,6 +8,9 @@
 enum {
     HELD_PERCENT = 20,
     BUSY_PERCENT = 80,
+    /* If a machine has too few CPUs, its loops also wait for each other, and none is busy all the time. */
+    STARVED_RAN_PERCENT = 10,
+    STARVED_WAITED_PERCENT = 30,
     /* One steady writer keeps any log busy, and further writers would share its syncs for free. The disk limits
      * the rate only if the syncs are also both long and large. */
     SYNC_MS_MIN = 10,
@@ -31,10 +34,10 @@ static const struct limit_row {
     [MONITOR_LIMIT_REBUILD] = {"rebuild", NULL,
                                "wait for the rebuild, or free disk space for the log that it "
                                "needs"},
-    [MONITOR_LIMIT_LOOP] = {"loop", "its loop is saturated",
+    [MONITOR_LIMIT_LOOP] = {"loop", "its loop is saturated or short of CPU time",
                             "look for hot keys; add nodes, on the same machine if it has idle "
                             "CPUs"},
-    [MONITOR_LIMIT_ROUTER_LOOP] = {"router_loop", "its loop is saturated",
+    [MONITOR_LIMIT_ROUTER_LOOP] = {"router_loop", "its loop is saturated or short of CPU time",
                                    "add routers, on the same machine if it has idle CPUs"},
 };
 
@@ -74,29 +77,45 @@ static uint64_t rise(uint64_t before, uint64_t now)
     return now > before ? now - before : 0;
 }
 
+static bool log_is_saturated(const struct monitor_pacing_facts *before,
+                             const struct monitor_pacing_facts *now, uint64_t span_ms)
+{
+    uint64_t syncs = rise(before->sync_count, now->sync_count);
+    return rise(before->log_wait_ms, now->log_wait_ms) * 100 >= span_ms * BUSY_PERCENT &&
+           rise(before->sync_ms, now->sync_ms) >= syncs * SYNC_MS_MIN &&
+           rise(before->logged_bytes, now->logged_bytes) >= syncs * SYNC_SIZE_MIN;
+}
+
+static bool loop_is_saturated(const struct monitor_thread_times *before,
+                              const struct monitor_thread_times *now, uint64_t span_ms)
+{
+    uint64_t ran = rise(before->ran_ms, now->ran_ms) * 100 / span_ms;
+    uint64_t waited = rise(before->waited_ms, now->waited_ms) * 100 / span_ms;
+    return ran + waited >= BUSY_PERCENT ||
+           (ran >= STARVED_RAN_PERCENT && waited >= STARVED_WAITED_PERCENT);
+}
+
 /* A saturated loop or log counts even if the node holds no write back. The node then answers later, and so routers
  * read less from their clients. */
 static struct monitor_pace period_judge(const struct monitor_pacing *pacing,
                                         const struct monitor_pacing_facts *now, uint64_t span_ms)
 {
     const struct monitor_pacing_facts *before = &pacing->before;
-    uint64_t sync_ms = rise(before->sync_ms, now->sync_ms);
-    uint64_t wait_ms = rise(before->log_wait_ms, now->log_wait_ms);
-    uint64_t syncs = rise(before->sync_count, now->sync_count);
-    uint64_t bytes = rise(before->logged_bytes, now->logged_bytes);
     bool has_held = rise(before->held_ms, now->held_ms) * 100 >= span_ms * HELD_PERCENT;
-    struct monitor_pace whole_node = {.bytes_per_s = bytes * 1000 / span_ms};
+    struct monitor_pace whole_node = {.bytes_per_s = rise(before->logged_bytes, now->logged_bytes) *
+                                                     1000 / span_ms};
     if (has_held && now->held_by.limit != MONITOR_LIMIT_NONE) {
         whole_node.limit = now->held_by.limit;
         return now->held_by.group != 0 ? now->held_by : whole_node;
     }
-    if (rise(before->loop_ms, now->loop_ms) * 100 >= span_ms * BUSY_PERCENT)
+    if (loop_is_saturated(&before->loop, &now->loop, span_ms))
         return (struct monitor_pace){.limit = pacing->is_router ? MONITOR_LIMIT_ROUTER_LOOP
                                                                 : MONITOR_LIMIT_LOOP};
     if (has_held)
-        whole_node.limit = wait_ms >= span_ms / 2 ? MONITOR_LIMIT_DISK : MONITOR_LIMIT_FOLLOWER;
-    else if (wait_ms * 100 >= span_ms * BUSY_PERCENT && sync_ms >= syncs * SYNC_MS_MIN &&
-             bytes >= syncs * SYNC_SIZE_MIN)
+        whole_node.limit = rise(before->log_wait_ms, now->log_wait_ms) >= span_ms / 2
+                               ? MONITOR_LIMIT_DISK
+                               : MONITOR_LIMIT_FOLLOWER;
+    else if (log_is_saturated(before, now, span_ms))
         whole_node.limit = MONITOR_LIMIT_DISK;
     return whole_node;
 }

@@ -35,12 +35,17 @@ struct monitor_pace {
     uint64_t bytes_per_s; /* The writes that pass. 0: unknown. */
 };
 
+struct monitor_thread_times {
+    uint64_t ran_ms;
+    uint64_t waited_ms; /* For a CPU. */
+};
+
 /* The numbers are totals since the start. A total that falls counts as unchanged. */
 struct monitor_pacing_facts {
     uint64_t now_ms;
     uint64_t held_ms;            /* The time in which leaders have held writes back. */
     struct monitor_pace held_by; /* Their latest reason. NONE: entries took too long. */
-    uint64_t loop_ms;            /* The time in which the loop has run, or waited for a CPU. */
+    struct monitor_thread_times loop;
     uint64_t sync_ms, sync_count, logged_bytes; /* The writes of the log. */
     /* The time in which a batch has waited for the log. Between two syncs the log also zeroes its next segment. */
     uint64_t log_wait_ms;

@@ -309,7 +309,7 @@ static void on_look(uv_timer_t *timer)
     router_events_look(&host->events, router_courier(host->router), silence_of, host,
                        now_us() / 1000);
     const struct monitor_pacing_facts facts = {.now_ms = now_us() / 1000,
-                                               .loop_ms = monitor_thread_busy_ms()};
+                                               .loop = monitor_thread_times()};
     monitor_pacing_log_look(&host->pacing_log, host->events.process.name, &facts);
     router_reporter_set_paced(host->reporter, host->pacing_log.pacing.for_ms);
     report(host);

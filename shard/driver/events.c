@@ -469,7 +469,7 @@ const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
     struct monitor_pacing_facts facts = {.now_ms = now_ms,
                                          .held_ms = held.held_ms,
                                          .held_by = pace_of(&held),
-                                         .loop_ms = monitor_thread_busy_ms(),
+                                         .loop = monitor_thread_times(),
                                          .sync_ms = sync_times->sum_us / 1000,
                                          .logged_bytes = logged_bytes,
                                          .log_wait_ms =

@@ -47,9 +47,11 @@ static uint64_t thread_waited_ns(void)
     return second == NULL ? 0 : strtoull(second, NULL, 10);
 }
 
-uint64_t monitor_thread_busy_ms(void)
+struct monitor_thread_times monitor_thread_times(void)
 {
     struct timespec ran = {0};
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ran);
-    return (uint64_t)ran.tv_sec * 1000 + ((uint64_t)ran.tv_nsec + thread_waited_ns()) / 1000000;
+    return (struct monitor_thread_times){.ran_ms = (uint64_t)ran.tv_sec * 1000 +
+                                                   (uint64_t)ran.tv_nsec / 1000000,
+                                         .waited_ms = thread_waited_ns() / 1000000};
 }

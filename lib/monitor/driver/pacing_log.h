@@ -20,7 +20,7 @@ void monitor_pacing_log_fini(struct monitor_pacing_log *log);
 void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
                              const struct monitor_pacing_facts *facts);
 
-/* The time for which the calling thread has run or waited for a CPU. The kernel counts it, so turns pay nothing. */
-uint64_t monitor_thread_busy_ms(void);
+/* The totals of the calling thread. The kernel counts them, so turns pay nothing. */
+struct monitor_thread_times monitor_thread_times(void);
 
 #endif /* TORC_LIB_MONITOR_DRIVER_PACING_LOG_H */

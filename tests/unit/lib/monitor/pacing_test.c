@@ -6,10 +6,10 @@
 static struct monitor_pacing pacing;
 static struct monitor_pacing_facts totals = {.now_ms = 777};
 
-static const struct monitor_pacing_facts calm = {.held_ms = 100, .loop_ms = 500};
-static const struct monitor_pacing_facts saturated = {.loop_ms = 950};
+static const struct monitor_pacing_facts calm = {.held_ms = 100, .loop.ran_ms = 500};
+static const struct monitor_pacing_facts saturated = {.loop.ran_ms = 950};
 static const struct monitor_pacing_facts behind = {.held_ms = 600,
-                                                   .loop_ms = 950,
+                                                   .loop.ran_ms = 950,
                                                    .held_by = {.limit = MONITOR_LIMIT_COMPACTIONS},
                                                    .logged_bytes = 4000};
 
@@ -20,7 +20,8 @@ static enum monitor_limit pass(unsigned seconds, struct monitor_pacing_facts sec
     for (; seconds > 0; seconds--) {
         totals.now_ms += 1000;
         totals.held_ms += second.held_ms;
-        totals.loop_ms += second.loop_ms;
+        totals.loop.ran_ms += second.loop.ran_ms;
+        totals.loop.waited_ms += second.loop.waited_ms;
         totals.sync_ms += second.sync_ms;
         totals.log_wait_ms += second.sync_ms + second.log_wait_ms;
         totals.sync_count += second.sync_count;
@@ -103,6 +104,12 @@ Test(pacing, one_sync_that_lasts_for_seconds_counts_in_each_of_them)
     cr_assert_eq(pass(5, (struct monitor_pacing_facts){.log_wait_ms = 1000}), MONITOR_LIMIT_DISK);
 }
 
+Test(pacing, waits_for_a_cpu_are_a_limit_of_a_loop_that_has_work)
+{
+    cr_assert_eq(pass(10, (struct monitor_pacing_facts){.loop = {30, 400}}), MONITOR_LIMIT_NONE);
+    cr_assert_eq(pass(10, (struct monitor_pacing_facts){.loop = {200, 400}}), MONITOR_LIMIT_LOOP);
+}
+
 Test(pacing, slow_entries_are_blamed_on_the_followers_if_the_disk_is_mostly_idle)
 {
     struct monitor_pacing_facts second = syncs(2, 300 /* ms */, 200);
@@ -118,8 +125,8 @@ Test(pacing, slow_entries_are_blamed_on_the_followers_if_the_disk_is_mostly_idle
 
 Test(pacing, neither_the_first_totals_nor_falling_ones_are_a_limit)
 {
-    totals.loop_ms = 1000000;
-    cr_assert_eq(pass(10, (struct monitor_pacing_facts){.loop_ms = UINT64_MAX}),
+    totals.loop.ran_ms = 1000000;
+    cr_assert_eq(pass(10, (struct monitor_pacing_facts){.loop.ran_ms = UINT64_MAX}),
                  MONITOR_LIMIT_NONE);
     expect_series("torc_paced_seconds_total{limit=\"loop\"} 0\n", true);
 }

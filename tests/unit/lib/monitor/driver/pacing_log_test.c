@@ -26,11 +26,11 @@ Test(pacing_log, waves_get_one_line_per_minute_and_one_at_their_end)
 
 Test(pacing_log, a_thread_that_computes_is_busy)
 {
-    uint64_t before_ms = monitor_thread_busy_ms();
+    uint64_t before_ms = monitor_thread_times().ran_ms;
     struct timespec began, now;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &began);
     do
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
     while ((now.tv_sec - began.tv_sec) * 1000000000 + now.tv_nsec - began.tv_nsec < 20000000);
-    cr_assert_geq(monitor_thread_busy_ms(), before_ms + 20);
+    cr_assert_geq(monitor_thread_times().ran_ms, before_ms + 20);
 }

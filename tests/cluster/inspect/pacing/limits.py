@@ -4,6 +4,7 @@
 import contextlib
 import json
 import os
+import subprocess
 import threading
 
 from tests.cluster.lib import processes, watched
@@ -91,6 +92,7 @@ def compactions_are_named(cluster):
 
 
 def a_slow_follower_is_named(cluster):
+    cluster.settings = {"log_size_max": "672MiB"}
     cluster.volumes(20)
     cluster.create(shards=1)
     cluster.stop(3)
@@ -105,9 +107,10 @@ def saturated_loops_are_named(cluster):
     with load(cluster, lambda: [("EVAL", "for i = 1, 1000000 do end", 0)]):
         wait_pacing(cluster, limit="router_loop")
         cluster.wait_logged("router", "event=pacing .* limit=router_loop")
-    Client(address(cluster)).all(*sets(20000, 1)())
-    with load(cluster, lambda: [("KEYS", "*absent*")]):
-        wait_pacing(cluster, node=1, limit="loop")
+    host, port = address(cluster)
+    words = f"redis-benchmark -h {host} -p {port} -t set -P 64 -n 1000000000 -r 1000000000".split()
+    cluster.running["load"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
+    wait_pacing(cluster, node=1, limit="loop")
 
 
 processes.run(a_slow_disk_is_named, compactions_are_named, a_slow_follower_is_named, saturated_loops_are_named,

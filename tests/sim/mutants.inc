@@ -303,7 +303,7 @@
 {"OVERLOAD_WINDOW_STAYS", "rebound", 3},
 {"OVERLOAD_READS_WAIT", "reader", 7},
 {"OVERLOAD_LATE_SENT", "unknown", 7},
-{"OVERLOAD_LOG_DROPPED", "copy", 25},
+{"OVERLOAD_LOG_DROPPED", "copy", 10},
 
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},

@@ -48,6 +48,7 @@ struct run {
     uint64_t rebuilt;                    /* Its id, once a rebuild is ordered. */
     uint32_t snapshots;                  /* That its node has begun to receive. */
     uint64_t snapshot_slot;
+    uint32_t orders;
 };
 
 struct phase {
@@ -231,11 +232,31 @@ static void slow_down(struct run *run)
     mount_volumes(run->sim, 1 /* slowdown */, run->follower.node);
 }
 
+/* Group 0 refuses an order while its leader changes, so the operator repeats it, as torc-admin does. */
+static void await_order(struct run *run)
+{
+    if (++run->orders > SETTLE_SECONDS)
+        sim_fail(run->sim, "liveness", "group 0 takes no order during the overload");
+    run_phase(run, "order", 1);
+}
+
 static void order_rebuild(struct run *run)
 {
     struct sim *sim = run->sim;
     run->rebuilt = run->follower.id;
-    repairs_replace(sim, 1 /* group */, run->rebuilt, run->follower.node);
+    for (uint64_t next = moves_map(sim)->next_replica; moves_map(sim)->next_replica == next;) {
+        repairs_replace(sim, 1 /* group */, run->rebuilt, run->follower.node);
+        await_order(run);
+    }
+}
+
+static void order_move(struct run *run)
+{
+    struct sim *sim = run->sim;
+    while (moves_map(sim)->targets[0] != sim->group_last) {
+        moves_order(sim, 0 /* vnode */, sim->group_last);
+        await_order(run);
+    }
 }
 
 static bool is_copying(const struct run *run)
@@ -264,7 +285,7 @@ static void overload(struct run *run)
     else if (event == OVERLOAD_SLOWDOWN)
         slow_down(run);
     else if (event == OVERLOAD_MOVE)
-        moves_order(sim, 0 /* vnode */, sim->group_last);
+        order_move(run);
     if (has_trouble)
         run_phase(run, "settling", TROUBLE_SECONDS);
     if (run->unknown > CHANGE_UNKNOWN_MAX)

@@ -14,7 +14,7 @@ enum { VOLUME_FILE_SIZE = 256 << 10 }; /* A full memtable. */
 
 struct volume_config {
     uint64_t disk_rate;       /* Bytes per second. 0: the node has no such volume. */
-    uint64_t compaction_rate; /* What the CPU allows the compactions. */
+    uint64_t compaction_rate; /* The CPU limits compactions to this rate. */
     /* Bytes that compactions write for each byte that leaves level 1. 0: the clients overwrite a few keys,
      * so that flushes and compactions write next to nothing. */
     uint64_t amplification;

@@ -5,12 +5,16 @@
 
 enum {
     LIGHT_COMMANDS_MAX = 8,
+    SHORT_INPUT_SIZE =
+        256, /* So many later bytes count as few commands, however short the present one is. */
+    LIGHT_OTHERS_SIZE_MAX = 2048, /* A light client's commands beside the present one. */
     /* The pauses of a client between a reply and its next command. */
     SHORT_PAUSE_US = 2000,
     LONG_PAUSE_US = 20000,
     /* All connections of a queue get a turn within so many windows. Shorter turns would cost a write to a
      * socket for each few replies. */
-    ROUND_WINDOWS = 4,
+    ROUND_WINDOWS = 16,
+    HURRIED_ROUND_WINDOWS = 1, /* Once they wait for an eighth of the timeout. */
     TURN_US = 5000, /* The aim for a turn of the loop. A command needs two or three turns. */
     TURN_COMMANDS_MIN = 256,
     TURN_COMMANDS_MAX = 1 << 16,
@@ -59,6 +63,28 @@ void router_throttle_fini(struct router *router)
     base_hash_table_fini(&router->throttle.by_lane);
 }
 
+static uint64_t waits_since_us(const struct router_link *link)
+{
+    return ((const struct router_connection *)link->item)->throttled.rank_us;
+}
+
+/* Keeps the queue in the order of rank_us. A transaction may come from the queue of another lane. */
+static void queue_insert(struct router_list *list, struct router_connection *connection)
+{
+    struct router_link *link = &connection->throttled.link, *next = list->first;
+    uint64_t since_us = connection->throttled.rank_us;
+    if (list->last == NULL || waits_since_us(list->last) <= since_us) {
+        router_list_append(list, link, connection);
+        return;
+    }
+    while (waits_since_us(next) < since_us)
+        next = next->next;
+    *link = (struct router_link){next->previous, next, connection};
+    *(next->previous != NULL ? &next->previous->next : &list->first) = link;
+    next->previous = link;
+    list->count++;
+}
+
 /* `queue` NULL: the connection waits for the loop. */
 static void join(struct router *router, struct router_connection *connection,
                  struct router_lane_queue *queue)
@@ -67,8 +93,10 @@ static void join(struct router *router, struct router_connection *connection,
     connection->wait = ROUTER_WAIT_THROTTLE;
     connection->throttled.queue = queue;
     connection->throttled.cause = queue != NULL ? WIRE_CAUSE_OVERLOAD : WIRE_CAUSE_ROUTER_LOOP;
-    router_list_append(queue != NULL ? &queue->connections : &router->throttle.for_loop,
-                       &connection->throttled.link, connection);
+    if (queue != NULL)
+        queue_insert(&queue->connections, connection);
+    else
+        router_list_append(&router->throttle.for_loop, &connection->throttled.link, connection);
     router->throttle.count++;
     router->throttle.is_on = true;
 }
@@ -95,11 +123,12 @@ void router_throttle_leave(struct router *router, struct router_connection *conn
  * clients without pipelines can use up that room. So a client that pauses between its commands gets more. */
 static size_t light_divisor(const struct router *router, const struct router_connection *connection)
 {
-    enum { SHORT_INPUT_SIZE = 256 };
     const struct router_throttle *throttle = &router->throttle;
+    size_t later_size = throttle->input_size - throttle->command_size;
     if (connection->call_count >= LIGHT_COMMANDS_MAX || connection->backlog.size > 0 ||
         throttle->served == connection ||
-        throttle->input_size > SHORT_INPUT_SIZE + LIGHT_COMMANDS_MAX * throttle->command_size)
+        later_size > SHORT_INPUT_SIZE + LIGHT_COMMANDS_MAX * throttle->command_size ||
+        later_size + connection->commands_size > LIGHT_OTHERS_SIZE_MAX)
         return 0;
     uint64_t pause_us = router->now_us - connection->advanced_us;
     return pause_us >= LONG_PAUSE_US ? 2 : pause_us >= SHORT_PAUSE_US ? 4 : 8;
@@ -112,21 +141,27 @@ static uint64_t refusal_at_us(const struct router *router,
            (uint64_t)router->config.courier.request_timeout_ms * 1000;
 }
 
-/* A pipeline has keys of many shards. So during its turn a connection passes the queues of all lanes. */
+/* A pipeline has keys of many shards. So during its turn a connection passes the queues of other lanes,
+ * unless their connections have waited much longer. Those would starve, since their lane would never have room. */
 static bool has_turn(struct router *router, const struct router_connection *connection,
                      const struct router_lane *lane, uint32_t work)
 {
     struct router_throttle *throttle = &router->throttle;
     enum router_lane_room room = router_lane_room(router->courier, lane);
     const struct router_lane *booked = connection->throttled.booking.lane;
+    const struct router_lane_queue *queue = queue_find(router, lane);
+    uint64_t oldest_us = queue != NULL ? waits_since_us(queue->connections.first) : router->now_us;
+    uint64_t passed_us =
+        oldest_us + (uint64_t)router->config.courier.request_timeout_ms * 1000 / 10;
     if (booked != NULL)
-        return booked == lane || room != ROUTER_LANE_OVERFULL;
+        return booked == lane ||
+               (room != ROUTER_LANE_OVERFULL && connection->throttled.rank_us <= passed_us);
     if (throttle->served == connection && room <= ROUTER_LANE_NEARLY_FULL &&
-        throttle->served_work >= work) {
+        throttle->served_since_us <= passed_us && throttle->served_work >= work) {
         throttle->served_work -= work;
         return true;
     }
-    return room == ROUTER_LANE_OPEN && queue_find(router, lane) == NULL;
+    return room == ROUTER_LANE_OPEN && queue == NULL;
 }
 
 BASE_COUNTER(router_stats, throttled_for_shard, "commands_throttled_for_shard", TOTAL, "commands",
@@ -151,12 +186,17 @@ enum router_throttle_verdict router_throttle_ask(struct router *router,
     }
     struct router_lane_queue *queue = queue_find(router, lane);
     router_booking_end(&own->booking);
-    join(router, connection, queue != NULL ? queue : queue_new(router, lane));
     own->work = work;
     if (own->since_us == 0) {
+        /* A client that pauses may be too large for the room of light ones. A bounded head start starves nobody. */
+        uint64_t lead_us = divisor == 2 || divisor == 4
+                               ? (uint64_t)router->config.courier.request_timeout_ms * 1000 / 4
+                               : 0;
         own->since_us = router->now_us;
+        own->rank_us = router->now_us - base_earlier(router->now_us, lead_us);
         router->stats.throttled_for_shard++;
     }
+    join(router, connection, queue != NULL ? queue : queue_new(router, lane));
     return ROUTER_THROTTLE_WAITS;
 }
 
@@ -226,8 +266,11 @@ static struct router_connection *queue_serve(struct router *router,
     if (!queue_may_move(router, queue))
         return NULL;
     router_booking_begin(router->courier, &own->booking, queue->lane, own->work, false /* light */);
-    router->throttle.served_work =
-        ROUND_WINDOWS * router_lane_limit(queue->lane) / queue->connections.count;
+    bool hurries =
+        7 * (router->now_us - own->since_us) > refusal_at_us(router, first) - router->now_us;
+    router->throttle.served_since_us = own->since_us;
+    router->throttle.served_work = (hurries ? HURRIED_ROUND_WINDOWS : ROUND_WINDOWS) *
+                                   router_lane_limit(queue->lane) / queue->connections.count;
     return first;
 }
 

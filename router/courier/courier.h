@@ -242,7 +242,9 @@ struct router_courier_request {
     uint8_t flags;         /* WIRE_REQUEST_*. */
     uint32_t staleness_ms; /* With WIRE_REQUEST_STALE. */
     uint64_t deadline_us;  /* By the clock of router_courier_turn. */
-    void *call;            /* `done` gets both with the outcome. */
+    uint32_t
+        spent_us; /* So much of its timeout has passed before, in earlier steps of a transaction. */
+    void *call;   /* `done` gets both with the outcome. */
     uint32_t part;
 };
 /*

@@ -85,6 +85,7 @@ struct router_request {
     uint16_t op_count;
     struct router_group *group; /* The group that it waits for or was sent to; NULL: none yet. */
     uint64_t created_us, deadline_us, sent_at_us;
+    uint32_t spent_us;    /* As in struct router_courier_request. */
     uint64_t no_time_us;  /* When a leader first refused it for lack of the time. 0: never. */
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
@@ -106,6 +107,12 @@ struct router_request {
     uint64_t slow_at_us;        /* If it is ordered, its command is slow from then on. */
     struct router_trace *trace; /* waits.h. Mostly NULL. */
 };
+
+/* When its timeout began. */
+static inline uint64_t router_request_began_us(const struct router_request *request)
+{
+    return request->created_us - base_earlier(request->created_us, request->spent_us);
+}
 
 /* A large request has a message of its own, and its payload is not copied. */
 static inline bool router_request_is_large(const struct router_request *request)
@@ -178,10 +185,12 @@ struct router_lane {
     size_t peak_work; /* The highest `work` since the limit last decayed. */
     uint64_t decay_at_us;
 
-    size_t booked[2];       /* The work of this period's bookings, by is_light. */
-    size_t overbooking;     /* Bookings may exceed the window by so much. */
-    uint64_t booked_out_us; /* When they last took all their room. */
-    uint16_t period;
+    size_t booked[2];        /* The work of the bookings, by is_light. */
+    size_t overbooking;      /* Bookings may exceed the window by so much. */
+    uint64_t booked_out_us;  /* When they last took all their room. */
+    uint16_t generations[2]; /* By is_light. Bookings of earlier generations have expired. */
+    uint64_t booked_us,
+        expired_us; /* When one that is not light last began, and when all those last expired. */
     uint64_t period_us, period_end_us;
 };
 
@@ -210,9 +219,10 @@ struct router_group {
     bool is_handed_over; /* The last leader has said itself that it no longer leads. */
     bool is_refused; /* Since a leader was last found, a node has had no place for this courier. */
     struct router_lane lanes[ROUTER_LANE_COUNT];
-    bool has_full_lane;      /* False: no lane is nearly full, or has a queue. */
-    uint64_t overfull_us;    /* When a lane last had more than a window in its queues. */
-    uint64_t resend_us;      /* A request is sent again after so long without an answer. */
+    bool has_full_lane;           /* False: no lane is nearly full, or has a queue. */
+    uint64_t slow_reads_until_us; /* Until then its writes get a shorter queue. */
+    uint64_t overfull_us;         /* When a lane last had more than a window in its queues. */
+    uint64_t resend_us;           /* A request is sent again after so long without an answer. */
     struct base_delay delay; /* The sum for the links to the leader and from it to other nodes. */
     uint64_t answered_us;    /* When the leader last sent an answer; 0: never. */
     /* When a request timed out although the leader had answered nothing at all since it was added.

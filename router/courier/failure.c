@@ -66,7 +66,7 @@ static const char *fail_reason(struct router_courier *courier, const struct rout
         return request->reason;
     TORC_ASSERT(request->group != NULL); /* The map has routed the request. */
     if (request->state == ROUTER_REQUEST_THROTTLED)
-        return router_lane_note_failure(courier, request->lane, request->created_us);
+        return router_lane_note_failure(courier, request->lane, router_request_began_us(request));
     return request->group->leader == ROUTER_NO_LEADER
                ? "no leader was found"
                : "the leader takes no more requests at present";
@@ -77,7 +77,11 @@ void router_request_fail(struct router_courier *courier, struct router_request *
     if (request->group != NULL && request->deadline_us <= courier->now_us &&
         request->group->answered_us < request->created_us)
         request->group->given_up_us = courier->now_us;
-    if (request->lane != NULL && request->deadline_us <= courier->now_us &&
+    /* The commit of a transaction may have had only a moment. */
+    if (request->lane != NULL &&
+        courier->now_us - request->created_us >=
+            (uint64_t)courier->config.request_timeout_ms * 500 &&
+        request->deadline_us <= courier->now_us &&
         request->lane->answered_us <= request->created_us)
         request->lane->stalled_us = courier->now_us;
     bool may_happen = request->writes &&

@@ -46,6 +46,14 @@ size_t router_lane_limit(const struct router_lane *lane)
     return lane->window.limit;
 }
 
+size_t router_lane_batch_max(const struct router_lane *lane)
+{
+    size_t limit = lane->window.limit;
+    if (lane->kind == ROUTER_LANE_WRITES)
+        limit = base_earlier(limit, lane->group->lanes[ROUTER_LANE_SPANNING].window.limit);
+    return limit < ROUTER_WINDOW_FIRST / 2 ? limit / 2 : SIZE_MAX;
+}
+
 static uint64_t timeout_us(const struct router_courier *courier)
 {
     return (uint64_t)courier->config.request_timeout_ms * 1000;
@@ -97,7 +105,8 @@ enum router_lane_room router_lane_room(const struct router_courier *courier,
                                        const struct router_lane *lane)
 {
     enum router_lane_room requests = room_for_requests(lane), bookings = room_for_bookings(lane);
-    if (requests != ROUTER_LANE_OPEN && lane->queued_work == 0 && lane->booked[false] == 0 &&
+    if (requests != ROUTER_LANE_OPEN && lane->queued_work == 0 &&
+        lane->booked_us < lane->period_us &&
         courier->now_us >= trickle_at_us(courier, lane, 0 /* work */))
         return ROUTER_LANE_OPEN;
     return requests > bookings ? requests : bookings;
@@ -128,6 +137,7 @@ static void decay(const struct router_courier *courier, struct router_lane *lane
     kept = kept > ROUTER_WINDOW_FIRST ? kept : ROUTER_WINDOW_FIRST;
     if (lane->window.limit > kept)
         router_window_shrink(&lane->window, lane->window.limit - kept);
+    lane->window.has_met_limit &= courier->now_us < lane->window.used_us + DECAY_US;
     lane->peak_work = 0;
     lane->decay_at_us = courier->now_us + DECAY_US;
 }
@@ -167,8 +177,10 @@ void router_lane_pass(struct router_courier *courier, struct router_request *req
         decay(courier, lane);
     if (lane->work > lane->peak_work)
         lane->peak_work = lane->work;
-    if (2 * lane->work >= lane->window.allowed)
-        watch(courier, lane);
+    if (2 * lane->work < lane->window.allowed)
+        return;
+    lane->window.used_us = courier->now_us;
+    watch(courier, lane);
 }
 
 static void enqueue(struct router_courier *courier, struct router_request *request)
@@ -189,11 +201,18 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
     }
     request->lane = lane;
     request->work = router_request_work(courier, request);
+    /* release.c decides whether the rest of its time is enough. */
+    bool is_late = request->spent_us != 0 &&
+                   request->deadline_us < courier->now_us + request->spent_us &&
+                   lane->window.full_us > router_request_began_us(request);
+    /* Light requests must not keep the window nearly full, since other clients wait until it has room. */
+    bool is_light = request->is_light && !is_late && has_credit(lane, true /* is_light */) &&
+                    lane->light_work + request->work <= lane->window.limit;
     if (has_passed ||
-        (lane->queued_work == 0 && router_lane_lets_pass(courier, lane, request->work))) {
+        (!is_late && lane->queued_work == 0 && !(is_light && lane->group->has_full_lane) &&
+         router_lane_lets_pass(courier, lane, request->work))) {
         router_lane_pass(courier, request);
-    } else if (request->is_light && has_credit(lane, true /* is_light */) &&
-               lane->light_work + request->work <= lane->window.limit) {
+    } else if (is_light) {
         router_request_enter(courier, request, ROUTER_REQUEST_WAITING, lane->group);
         router_request_count(request, &lane->light_work);
     } else {
@@ -211,6 +230,19 @@ void router_lane_recount(struct router_courier *courier, struct router_request *
         watch(courier, request->lane);
 }
 
+/* Reads pass writes that wait for a disk, but not those that keep a loop busy. So while reads are slow, writes
+ * get a queue as short as that of reads. */
+static void queue_time_choose(const struct router_courier *courier, struct router_lane *lane,
+                              uint64_t took_us)
+{
+    enum { SLOW_READ_US = 2 * READS_QUEUE_US, REMEMBERED_US = 1000 * 1000 };
+    uint64_t *until_us = &lane->group->slow_reads_until_us;
+    if (lane->kind != ROUTER_LANE_READS)
+        lane->window.queue_us = courier->now_us < *until_us ? READS_QUEUE_US : WRITES_QUEUE_US;
+    else if (took_us > SLOW_READ_US && (took_us - SLOW_READ_US) / 2 > lane->window.least_us)
+        *until_us = courier->now_us + REMEMBERED_US;
+}
+
 void router_lane_measure(struct router_courier *courier, const struct router_request *request)
 {
     const struct router_group *group = request->group;
@@ -221,6 +253,7 @@ void router_lane_measure(struct router_courier *courier, const struct router_req
                                                 .clock_us = base_hlc_to_ms(group->stamp) * 1000 +
                                                             courier->now_us - group->stamp_at_us,
                                                 .timeout_us = timeout_us(courier)};
+    queue_time_choose(courier, lane, answer.now_us - answer.sent_us);
     router_window_answer(&lane->window, &answer);
     if (2 * lane->work >= lane->window.allowed)
         watch(courier, lane);
@@ -262,7 +295,8 @@ const char *router_lane_note_failure(struct router_courier *courier, const struc
 {
     if (lane->group->leader == ROUTER_NO_LEADER)
         return "no leader was found";
-    if (lane->answered_us <= since_us && lane->pause_until_us <= since_us)
+    if (lane->answered_us <= since_us && lane->pause_until_us <= since_us &&
+        (lane->work + lane->queued_work > 0 || router_lane_is_stalled(courier, lane)))
         return has_credit(lane, false /* is_light */) || lane->group->sent.count > 0
                    ? "the leader did not answer"
                    : "the leader takes no more requests at present";
@@ -274,7 +308,7 @@ struct router_outcome router_lane_refuse(struct router_courier *courier, struct 
 {
     struct router_group *group = lane->group;
     uint64_t since_us = courier->now_us - base_earlier(courier->now_us, timeout_us(courier));
-    if (lane->answered_us <= since_us)
+    if (lane->answered_us <= since_us && lane->work > 0)
         lane->stalled_us = courier->now_us;
     group->timeouts.nothing_done++;
     group->timeouts.reason = router_lane_note_failure(courier, lane, since_us);
@@ -285,25 +319,38 @@ struct router_outcome router_lane_refuse(struct router_courier *courier, struct 
 /* ---- Periods ---- */
 
 /* A request that much later ones have overtaken waits for something else than the queue, mostly for a lock. */
-static void uncount_overtaken(struct router_lane *lane)
+static void uncount_overtaken(struct router_lane *lane, uint64_t by_us)
 {
     for (struct router_request *at = lane->group->sent.first;
-         at != NULL && at->sent_at_us + lane->window.queue_us <= lane->answered_sent_us;
-         at = at->next) {
+         at != NULL && at->sent_at_us + by_us <= lane->answered_sent_us; at = at->next) {
         if (at->lane == lane)
             router_request_uncount(at);
     }
+}
+
+/* Whether requests have filled a window that the lane's booked work may use, during the present period. */
+static bool was_full(const struct router_courier *courier, const struct router_lane *lane)
+{
+    const struct router_lane *spanning = &lane->group->lanes[ROUTER_LANE_SPANNING];
+    return lane->window.full_us >= lane->period_us ||
+           (lane->kind == ROUTER_LANE_WRITES && spanning->window.full_us >= lane->period_us &&
+            !router_lane_is_stalled(courier, spanning));
+}
+
+static void bookings_expire(struct router_lane *lane, bool is_light)
+{
+    lane->booked[is_light] = 0;
+    lane->generations[is_light]++;
 }
 
 /* Booked work may send less than it has booked, or use another lane, as a script does that only reads. The window
  * then gets no answers from which it could grow. So the room for bookings doubles while the shard has room. */
 static void overbooking_adjust(const struct router_courier *courier, struct router_lane *lane)
 {
-    if (courier->now_us >= lane->period_end_us + DECAY_US)
+    if (courier->now_us >= lane->period_end_us + DECAY_US ||
+        lane->group->overfull_us >= lane->period_us)
         lane->overbooking = 0;
-    else if (lane->group->overfull_us >= lane->period_us)
-        lane->overbooking /= 2;
-    else if (lane->booked_out_us >= lane->period_us && lane->window.full_us < lane->period_us &&
+    else if (lane->booked_out_us >= lane->period_us && !was_full(courier, lane) &&
              lane->overbooking < ROUTER_WINDOW_MAX)
         lane->overbooking = 2 * lane->overbooking + lane->window.limit;
 }
@@ -314,10 +361,13 @@ static void period_advance(const struct router_courier *courier, struct router_l
         return;
     if (courier->now_us >= lane->decay_at_us)
         decay(courier, lane);
-    uncount_overtaken(lane);
+    uncount_overtaken(lane, target_us(courier, lane) / 2);
     overbooking_adjust(courier, lane);
-    lane->booked[false] = lane->booked[true] = 0;
-    lane->period++;
+    bookings_expire(lane, true /* is_light */);
+    if (!was_full(courier, lane) || courier->now_us - lane->expired_us >= timeout_us(courier) / 2) {
+        bookings_expire(lane, false /* is_light */);
+        lane->expired_us = courier->now_us;
+    }
     lane->period_us = courier->now_us;
     lane->period_end_us = courier->now_us + target_us(courier, lane);
 }
@@ -334,7 +384,7 @@ uint64_t router_lane_end_turn(struct router_courier *courier, struct router_lane
     bool is_full = is_limited && room_for_requests(lane) != ROUTER_LANE_OPEN;
     bool is_booked_out = is_limited && room_for_bookings(lane) != ROUTER_LANE_OPEN;
     if (is_full)
-        lane->window.full_us = courier->now_us;
+        lane->window.full_us = lane->window.used_us = courier->now_us;
     if (is_full && lane->queued_work > lane->window.limit)
         lane->group->overfull_us = courier->now_us;
     if (is_booked_out)
@@ -354,7 +404,9 @@ void router_booking_begin(struct router_courier *courier, struct router_booking 
 {
     router_booking_end(booking);
     period_advance(courier, lane);
-    *booking = (struct router_booking){lane, work, lane->period, is_light};
+    *booking = (struct router_booking){lane, work, lane->generations[is_light], is_light};
+    if (!is_light)
+        lane->booked_us = courier->now_us;
     lane->booked[is_light] += work;
     if (room_for_bookings(lane) != ROUTER_LANE_OPEN)
         watch(courier, lane);
@@ -363,8 +415,8 @@ void router_booking_begin(struct router_courier *courier, struct router_booking 
 void router_booking_end(struct router_booking *booking)
 {
     struct router_lane *lane = booking->lane;
-    /* The number of a period repeats after many minutes, so the sum may lack a very old booking. */
-    if (lane != NULL && booking->period == lane->period &&
+    /* The number of a generation repeats after many minutes, so the sum may lack a very old booking. */
+    if (lane != NULL && booking->generation == lane->generations[booking->is_light] &&
         lane->booked[booking->is_light] >= booking->work)
         lane->booked[booking->is_light] -= booking->work;
     booking->lane = NULL;

@@ -37,6 +37,8 @@ struct router_lane *router_lane_of(const struct router_courier *courier, uint32_
 /* Differs for all lanes of a map. */
 uint64_t router_lane_id(const struct router_lane *lane);
 size_t router_lane_limit(const struct router_lane *lane);
+/* The most work that transactions should join in one request. A slow shard needs long for a larger one. */
+size_t router_lane_batch_max(const struct router_lane *lane);
 
 enum router_lane_room {
     ROUTER_LANE_OPEN,
@@ -62,11 +64,11 @@ void router_lanes_set_light(struct router_courier *courier, bool is_light);
 /* ---- Bookings ---- */
 
 /* Room for work that has begun, and whose requests come later, as those of a transaction do. A booking
- * expires after the window's target, since its work may wait for a lock. All zero: there is none. */
+ * soon expires while the shard has room, since its work may wait for a lock. All zero: there is none. */
 struct router_booking {
     struct router_lane *lane;
     uint32_t work;
-    uint16_t period;
+    uint16_t generation;
     bool is_light;
 };
 

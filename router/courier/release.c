@@ -14,8 +14,10 @@ static bool is_too_late(const struct router_courier *courier, const struct route
 {
     const struct router_lane *lane = request->lane;
     uint64_t led_us = request->group->led_us;
-    uint64_t since_us = led_us > request->created_us ? led_us : request->created_us;
-    if ((request->in_doubt && request->writes) || lane->window.full_us < since_us ||
+    uint64_t began_us = router_request_began_us(request),
+             since_us = led_us > began_us ? led_us : began_us;
+    if (request->group->leader == ROUTER_NO_LEADER || lane->answered_us <= began_us ||
+        (request->in_doubt && request->writes) || lane->window.full_us < since_us ||
         lane->answered_sent_us < since_us || TORC_MUTANT(OVERLOAD_LATE_SENT))
         return false;
     uint64_t waited_us = courier->now_us - since_us;
@@ -30,6 +32,7 @@ static void lane_release(struct router_courier *courier, struct router_lane *lan
                                        router_lane_lets_pass(courier, lane, first->work);) {
         router_trace_throttled(courier, first);
         if (is_too_late(courier, first)) {
+            first->reason = NULL; /* An earlier copy is not why it fails. */
             router_request_fail(courier, first);
             /* The caller has an outcome to act on, and room for more. */
             router_courier_wake(courier, courier->now_us);

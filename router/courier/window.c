@@ -6,11 +6,13 @@
 
 enum {
     GROWTH_MAX = 3, /* An answer adds at most so many times its work. */
+    /* The first round trip may still meet the queues of other routers. After a long one, a second costs too much. */
     DRAIN_TRIPS = 2,
+    DRAIN_TRIP_US_MAX = 250 * 1000,
     /* The period of drains is a power of two, so routers at different distances still share some drains. */
     DRAIN_PERIOD_US_MIN = 1 << 21,
-    DRAIN_PERIOD_US_MAX = 1 << 24,
-    DRAIN_PERIOD_TRIPS = 64, /* So drains leave the leader idle for 3 % of the time at most. */
+    DRAIN_PERIOD_US_MAX = 1 << 23,
+    DRAIN_PERIOD_TRIPS = 64, /* So drains leave the leader idle for about 3 % of the time. */
 };
 
 static void limit_set(struct router_window *window, size_t limit)
@@ -48,7 +50,9 @@ static uint64_t base_us(const struct router_window *window)
 uint64_t router_window_target_us(const struct router_window *window, uint64_t timeout_us)
 {
     uint64_t small_us = window->queue_us * ROUTER_WINDOW_FIRST / window->limit;
-    uint64_t most_us = timeout_us / (window->earlier_us != BASE_NEVER ? 4 : 40);
+    uint64_t most_us = timeout_us / 40;
+    if (window->earlier_us != BASE_NEVER && base_us(window) * 3 / 2 > most_us)
+        most_us = base_earlier(base_us(window) * 3 / 2, timeout_us / 4);
     return base_us(window) + base_earlier(2 * base_us(window), most_us) + window->queue_us +
            base_earlier(small_us, timeout_us / 10);
 }
@@ -62,15 +66,15 @@ void router_window_shrink(struct router_window *window, size_t work)
 /* Whether the last two periods had about the same shortest latency. */
 static bool base_is_steady(const struct router_window *window)
 {
-    uint64_t most_us = base_us(window) + base_us(window) / 4;
+    uint64_t most_us = 2 * base_us(window);
     return window->least_us <= most_us && window->earlier_us <= most_us;
 }
 
 static void drain_plan(struct router_window *window, const struct router_window_answer *answer)
 {
     uint64_t period_us = DRAIN_PERIOD_US_MIN;
-    while (base_is_steady(window) && period_us < DRAIN_PERIOD_TRIPS * base_us(window) &&
-           period_us < DRAIN_PERIOD_US_MAX)
+    uint64_t trips = base_is_steady(window) ? DRAIN_PERIOD_TRIPS : DRAIN_PERIOD_TRIPS / 4;
+    while (period_us < trips * base_us(window) && period_us < DRAIN_PERIOD_US_MAX)
         period_us *= 2;
     window->drain_at_us = answer->now_us + period_us - answer->clock_us % period_us;
 }
@@ -78,9 +82,13 @@ static void drain_plan(struct router_window *window, const struct router_window_
 static void drain_advance(struct router_window *window, const struct router_window_answer *answer)
 {
     if (window->drain_trips > 0) {
-        if (answer->sent_us >= window->drain_at_us)
-            window->drain_at_us = --window->drain_trips > 0 ? answer->now_us : 0;
-    } else if (answer->sent_us > window->drain_at_us || answer->sent_us > window->full_us) {
+        if (answer->sent_us < window->drain_at_us)
+            return;
+        window->drain_trips =
+            answer->now_us - answer->sent_us > DRAIN_TRIP_US_MAX ? 0 : window->drain_trips - 1;
+        window->drain_at_us = window->drain_trips > 0 ? answer->now_us : 0;
+    } else if (answer->sent_us > window->drain_at_us || answer->sent_us > window->full_us ||
+               window->limit == ROUTER_WINDOW_MAX) {
         window->drain_at_us = 0; /* The overload has ended before the planned time. */
     } else {
         window->earlier_us = window->least_us;
@@ -91,11 +99,11 @@ static void drain_advance(struct router_window *window, const struct router_wind
     limit_set(window, window->limit);
 }
 
-/* A limit that holds nothing back is untested, so it must not grow. And quick answers beside very late ones
+/* A limit that is mostly unused is untested, so it must not grow. And quick answers beside very late ones
  * have only passed the queue, as reads from memory pass reads from the disk. */
 static bool may_grow(const struct router_window *window, const struct router_window_answer *answer)
 {
-    return (answer->sent_us <= window->full_us || window->limit < ROUTER_WINDOW_FIRST) &&
+    return (answer->sent_us <= window->used_us || window->limit < ROUTER_WINDOW_FIRST) &&
            window->drain_trips == 0 && answer->now_us >= window->late_us + window->queue_us &&
            !TORC_MUTANT(OVERLOAD_WINDOW_STAYS);
 }
@@ -109,15 +117,21 @@ void router_window_answer(struct router_window *window, const struct router_wind
         drain_advance(window, answer);
     window->least_us = base_earlier(window->least_us, took_us);
     uint64_t target_us = router_window_target_us(window, answer->timeout_us);
+    /* A window whose base includes a queue gets no late answers, and needs the drain most. */
+    if (window->drain_at_us == 0 && answer->sent_us <= window->full_us &&
+        took_us > window->queue_us && window->limit < ROUTER_WINDOW_MAX)
+        drain_plan(window, answer);
     if (took_us > target_us) {
         router_window_shrink(window, answer->work * (took_us - target_us) / took_us);
+        window->has_met_limit = true;
         if (took_us > 2 * target_us)
             window->late_us = answer->now_us;
-        if (window->drain_at_us == 0 && answer->sent_us <= window->full_us)
-            drain_plan(window, answer);
     } else if (may_grow(window, answer)) {
         size_t growth = answer->work * (target_us - took_us) / (took_us + 1);
         size_t most = GROWTH_MAX * (answer->work < window->limit ? answer->work : window->limit);
-        limit_set(window, window->limit + (growth < most ? growth : most));
+        /* Near the target the growth is slow, which would cost a distant shard many round trips. */
+        bool starts = !window->has_met_limit && took_us < answer->timeout_us / 32 &&
+                      took_us < 2 * base_us(window);
+        limit_set(window, window->limit + (growth < most && !starts ? growth : most));
     }
 }

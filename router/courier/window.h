@@ -39,7 +39,10 @@ struct router_window {
     /* The shortest latency since the last drain began, and in the period before. BASE_NEVER: none. */
     uint64_t least_us, earlier_us;
     uint64_t full_us; /* When the limit last held work back. The owner sets it. */
-    uint64_t late_us; /* When an answer last took more than twice the target. */
+    uint64_t
+        used_us; /* When half of the limit was last in use, or full_us. The owner sets it too. */
+    bool has_met_limit; /* An answer has been late. */
+    uint64_t late_us;   /* When an answer last took more than twice the target. */
     uint64_t
         drain_at_us; /* When the next drain begins, or the present round trip began. 0: none. */
     uint32_t drain_trips; /* Round trips until the drain ends. */
@@ -65,7 +68,7 @@ static inline bool router_window_ignores(const struct router_window *window, uin
                                          uint64_t now_us)
 {
     return now_us - sent_us >= window->least_us && now_us - sent_us <= window->queue_us &&
-           sent_us > window->full_us && window->allowed >= ROUTER_WINDOW_FIRST;
+           sent_us > window->used_us && window->allowed >= ROUTER_WINDOW_FIRST;
 }
 
 #endif /* TORC_ROUTER_COURIER_WINDOW_H */

@@ -95,6 +95,24 @@ static void estimate_exec(struct router *router, const struct router_connection 
         estimate->kind = ROUTER_LANE_WRITES;
 }
 
+/* A script that declares no key probably uses the shard of the connection's earlier ones. Otherwise it may use
+ * any, so the shards stand for it in turn. */
+static void estimate_guess(const struct router *router, const struct router_connection *connection,
+                           struct estimate *estimate)
+{
+    enum { SURE_ANSWERS = 8 };
+    const struct router_map *map = router_courier_map(router->courier);
+    uint32_t known = connection->throttled.answered_group;
+    estimate->op_count = 1;
+    if (known != 0 && connection->throttled.answered_count >= SURE_ANSWERS) {
+        estimate->groups[estimate->group_count++] = known;
+        return;
+    }
+    for (size_t i = 0; i < GROUPS_MAX && i < map->group_count; i++)
+        estimate->groups[estimate->group_count++] =
+            map->groups[(router->stats.transactions + i) % map->group_count].id;
+}
+
 static void prefer_fuller(const struct router *router, uint32_t group, enum router_lane_kind kind,
                           struct router_lane **lane)
 {
@@ -148,9 +166,8 @@ bool router_lanes_intercept_transaction(struct router *router, struct router_con
                                                 .args = connection->resp.args,
                                                 .arg_count = connection->resp.arg_count,
                                                 .database = connection->database});
-    /* A script that declares no key probably uses the same shards as the connection's last one. */
     if (estimate.group_count == 0 && command->script != ROUTER_NO_SCRIPT)
-        estimate.groups[estimate.group_count++] = connection->throttled.answered_group;
+        estimate_guess(router, connection, &estimate);
     struct router_lane *lane =
         estimate.groups[0] != 0 ? lane_choose(router, connection, &estimate) : NULL;
     if (lane == NULL)

@@ -38,7 +38,9 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
                          const struct router_outcome *outcome)
 {
     (void)router;
-    call->connection->throttled.answered_group = outcome->group;
+    struct router_throttled *own = &call->connection->throttled;
+    own->answered_count = own->answered_group == outcome->group ? own->answered_count + 1 : 1;
+    own->answered_group = outcome->group;
     router_phase_take(((struct router_transaction *)call->work)->batch, part, outcome);
 }
 

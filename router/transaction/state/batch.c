@@ -185,11 +185,13 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
     bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
                    map->feature_level >= CLUSTER_LEVEL_DATABASES &&
                    !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
+    uint64_t fresh_us = router_deadline_us(batch->router);
     const struct router_courier_request request = {
         .ops = base_builder_bytes(ops),
         .op_count = (uint16_t)op_count,
         .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
         .deadline_us = batch->deadline_us,
+        .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),
         .call = batch->first->call,
         .part = part,
     };

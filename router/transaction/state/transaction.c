@@ -322,6 +322,14 @@ static void exec_show(struct router *router, const struct router_transaction *tr
     }
 }
 
+static void batch_count_limit(struct router_transaction *transaction)
+{
+    const struct router_booking *booking = &transaction->call->booking;
+    size_t most = booking->lane != NULL ? router_lane_batch_max(booking->lane) : SIZE_MAX;
+    if (most < (size_t)ROUTER_BATCH_COUNT_MAX * booking->work)
+        transaction->batch_count_max = (uint16_t)(1 + most / booking->work);
+}
+
 void router_transaction_new(struct router *router, struct router_connection *connection,
                             const struct router_command_table *table,
                             const struct router_command *command, bool is_exec,
@@ -355,6 +363,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
                                 transaction->statements.list_size + transaction->watches.capacity;
     connection->transactions_size += transaction->counted_size;
     router->stats.transactions++;
+    batch_count_limit(transaction);
     if (is_exec && transaction->user != NULL)
         exec_check(router, transaction);
     analyse(router, transaction);

@@ -75,6 +75,20 @@ Test(throttle, light_clients_pass_a_burst_of_scripts)
                              .clients = 300, .depth = 200});
 }
 
+/* A read from the socket has only a few of these commands, so a pipeline could pass for a light client. */
+Test(throttle, a_lone_large_write_passes_pipelines_of_large_values)
+{
+    char command[80] = "set K ";
+    memset(command + strlen(command), 'V', 60);
+    slow_begin(slow);
+    const struct slow_load *load = add("set K VVVVV", 400, 16);
+    slow_run(4000);
+    const struct slow_load *writer = add_light(command);
+    expect_rate(load, 6, 150);
+    expect_quick(writer, 1500);
+    slow_end();
+}
+
 Test(throttle, a_light_reader_passes_other_readers)
 {
     slow_begin((struct slow_shard){.kb_per_s = 1000, .trip_ms = 1, .queues_reads = true});

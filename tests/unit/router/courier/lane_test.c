@@ -93,6 +93,24 @@ Test(lane, writes_that_wait_for_a_lock_leave_the_window)
     cr_assert_eq(count + sent(0), 99);
 }
 
+Test(lane, a_commit_is_not_sent_in_the_last_moment_of_its_transaction)
+{
+    struct base_builder ops = base_builder_empty(base_allocator_system());
+    router_ops_append(&ops, &(struct wire_op){.type = WIRE_OP_PUT, .key = base_bytes_text("k")});
+    put(IN_WINDOW, LARGE);
+    for (uint64_t number = sent(400); number > 0; number--)
+        answer(WIRE_DONE, number);
+    router_courier_add_request(rig.courier,
+                               &(struct router_courier_request){.ops = base_builder_bytes(&ops),
+                                                                .op_count = 1,
+                                                                .deadline_us = rig.now_us + 70000,
+                                                                .spent_us = 1000000});
+    base_builder_fini(&ops);
+    cr_assert_eq(sent(0), 0);
+    cr_assert_eq(rig.outcome, ROUTER_NOTHING_DONE);
+    cr_assert_eq(router_courier_counters(rig.courier)->overload_refusals, 1);
+}
+
 /* The leader does ten writes per second, so it would need 20 seconds. */
 Test(lane, an_overloaded_leader_gets_no_repeats_and_nothing_too_late)
 {

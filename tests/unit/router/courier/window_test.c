@@ -12,7 +12,7 @@ static void round_trip(struct router_window *window, uint64_t took_us, bool is_f
     const struct router_window_answer answer = {WORK, now_us, now_us + took_us, now_us + took_us,
                                                 TIMEOUT_US};
     if (is_full)
-        window->full_us = now_us;
+        window->full_us = window->used_us = now_us;
     for (size_t left = window->allowed / WORK; left > 0; left--)
         router_window_answer(window, &answer);
     now_us += took_us;

@@ -116,25 +116,37 @@ static uint64_t rate_for_compactions(struct store_intake *intake,
 
 /* ---- Flushes ---- */
 
-static uint64_t rate_for_flushes(struct store_intake *intake,
-                                 const struct store_intake_facts *facts, uint64_t now_ms)
+/* The speed of a slow flush holds until the next flush is measured, or has turned out to be quick. Writers
+ * could otherwise fill a small memory at the start of each flush. */
+static void measure_flushes(struct store_intake *intake, const struct store_intake_facts *facts,
+                            uint64_t now_ms)
 {
     if (!intake->facts.is_flushing || facts->flush_count != intake->facts.flush_count) {
         intake->flush_seen_ms = now_ms;
         intake->flush_seen_bytes = facts->flushed_bytes;
         intake->flush_size = facts->unflushed_bytes;
     }
+    TORC_ASSERT(facts->flushed_bytes >= intake->flush_seen_bytes);
     uint64_t took_ms = now_ms - intake->flush_seen_ms;
+    if (facts->is_flushing && took_ms >= FLUSH_SLOW_MS) {
+        intake->flush_speed =
+            (facts->flushed_bytes - intake->flush_seen_bytes) * MS_PER_SECOND / took_ms;
+        intake->flush_speed_end = facts->flush_count + 2;
+    }
+}
+
+static uint64_t rate_for_flushes(const struct store_intake *intake,
+                                 const struct store_intake_facts *facts)
+{
     uint64_t room = excess(facts->unflushed_bytes_max, facts->unflushed_bytes);
     /* A flush begins with a third to a half of the memory. */
-    if (!facts->is_flushing || took_ms < FLUSH_SLOW_MS ||
+    if (!facts->is_flushing || facts->flush_count >= intake->flush_speed_end ||
         room >= facts->unflushed_bytes_max * 2 / 5)
         return STORE_INTAKE_UNLIMITED;
-    TORC_ASSERT(facts->flushed_bytes >= intake->flush_seen_bytes);
     uint64_t done = facts->flushed_bytes - intake->flush_seen_bytes;
     uint64_t left =
         greater(excess(intake->flush_size, done), intake->flush_size / FLUSH_LEFT_SHARE);
-    return greater(scaled(done * MS_PER_SECOND / took_ms, room, left), room / FLUSH_SECONDS_MAX);
+    return greater(scaled(intake->flush_speed, room, left), room / FLUSH_SECONDS_MAX);
 }
 
 /* ---- Interface ---- */
@@ -159,8 +171,9 @@ struct store_intake_limit store_intake_update(struct store_intake *intake,
         *intake = intake_at_start(facts);
     measure_files(intake, facts);
     measure_compactions(intake, facts, now_ms - intake->updated_ms);
+    measure_flushes(intake, facts, now_ms);
     uint64_t compactions = rate_for_compactions(intake, facts);
-    uint64_t flushes = rate_for_flushes(intake, facts, now_ms);
+    uint64_t flushes = rate_for_flushes(intake, facts);
     intake->facts = *facts;
     intake->updated_ms = now_ms;
 

@@ -26,7 +26,7 @@ enum {
     STORE_INTAKE_FILES_MAX = 48,       /* Writers that keep to the rate leave fewer in level 0. */
 };
 
-/* What a store reports about itself. All zero: a store without a backlog. The totals only grow, also
+/* The report of a store about itself. All zero: a store without a backlog. The totals only grow, also
  * in the middle of a flush or compaction, and may begin at any number. */
 struct store_intake_facts {
     /* Total of the keys and values that the store has taken. The rate counts these bytes, which may
@@ -40,8 +40,8 @@ struct store_intake_facts {
 
     uint64_t file_size; /* The written bytes for which the settings expect a file in level 0. */
     uint64_t level0_files;
-    uint64_t level0_backlog_bytes; /* What a compaction of level 0 reads: levels 0 and 1. */
-    uint64_t backlog_bytes;        /* What all due compactions read, in all levels. */
+    uint64_t level0_backlog_bytes; /* The input of a compaction of level 0: levels 0 and 1. */
+    uint64_t backlog_bytes;        /* The input of all due compactions, in all levels. */
     uint64_t compacted_bytes;      /* Total that compactions have read. */
 
     bool is_flushing, is_compacting;
@@ -62,7 +62,7 @@ struct store_intake_limit {
 /* All zero at first. Only intake.c uses the fields. */
 struct store_intake {
     bool has_facts;
-    struct store_intake_facts facts; /* Of the last update. */
+    struct store_intake_facts facts; /* The facts of the last update. */
     uint64_t updated_ms;
     uint64_t compaction_speed; /* Bytes per second while compactions run. */
     uint64_t measured_ms;      /* The time on which that speed rests. */
@@ -71,6 +71,8 @@ struct store_intake {
     uint64_t strictness;       /* 0: compactions set no limit. */
     /* The time, flushed_bytes and unflushed_bytes at the first update during the present flush. */
     uint64_t flush_seen_ms, flush_seen_bytes, flush_size;
+    uint64_t flush_speed;     /* Bytes per second of the last slow flush. */
+    uint64_t flush_speed_end; /* From this flush_count on, that speed is out of date. */
 };
 
 /* Returns the limit that holds until the next update. `now_ms` never falls. */

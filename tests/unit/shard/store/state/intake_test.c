@@ -11,7 +11,7 @@ enum { LEVELS = 7, STEP_MS = 10, STEPS_PER_SECOND = 1000 / STEP_MS, TRIGGER_FILE
 struct model {
     uint64_t buffer_size;
     uint64_t offered_rate, disk_rate;
-    uint64_t compaction_rate, flush_rate; /* What their CPU allows. 0: only the disk limits them. */
+    uint64_t compaction_rate, flush_rate; /* The limits of their CPU. 0: none. */
     uint64_t levels[LEVELS];
     struct store_intake_facts facts;
     bool ignores_limit;
@@ -247,6 +247,17 @@ Test(intake, slow_flushes_slow_writers_before_the_memory_is_full)
     cr_assert_eq(outcome.refused_ms, 0);
     cr_assert_gt(outcome.mean_rate, 9 * MIB);
     cr_assert_eq(outcome.limited_ms[STORE_INTAKE_COMPACTIONS], 0);
+}
+
+/* These writers fill the memory before the speed of a new flush can be measured. */
+Test(intake, a_slow_flush_hands_its_speed_to_the_next)
+{
+    struct model model = flat_out(MIB, 12 * MIB);
+    model.flush_rate = MIB;
+    run(&model, 10);
+    struct outcome outcome = run(&model, 30);
+    cr_assert_eq(outcome.refused_ms, 0);
+    cr_assert_gt(outcome.mean_rate, MIB / 10 * 9);
 }
 
 /* The store starts with 640 GiB, and with levels of twice their targets. */

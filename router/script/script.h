@@ -84,6 +84,7 @@ struct router_script_note {
     uint64_t generation;
     uint64_t store_at_us, renew_at_us;
     bool is_being_stored;
+    bool is_in_doubt; /* A failed WATCH may have undone its SCRIPT LOAD, so only its row counts. */
 };
 struct router_script_note *router_script_note(struct router_script *script);
 

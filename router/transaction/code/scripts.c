@@ -34,8 +34,9 @@ static struct router_script *compile(struct router_batch *batch, struct base_byt
     struct router_script *script = router_scripts_load(cache_of(batch), text, error);
     struct router_script_note *note = script != NULL ? router_script_note(script) : NULL;
     uint64_t generation = generation_of(batch);
-    if (note != NULL && note->generation < generation) {
+    if (note != NULL && (note->generation < generation || note->is_in_doubt)) {
         note->generation = generation;
+        note->is_in_doubt = false;
         note->store_at_us = 0;
     }
     return script;
@@ -53,7 +54,8 @@ struct router_script *router_script_by_text(struct router_batch *batch, struct b
 static struct router_script *cached(const struct router_batch *batch, struct base_bytes sha)
 {
     struct router_script *script = router_scripts_find(cache_of(batch), sha);
-    if (script == NULL || router_script_note(script)->generation >= generation_of(batch))
+    const struct router_script_note *note = script != NULL ? router_script_note(script) : NULL;
+    if (note == NULL || (note->generation >= generation_of(batch) && !note->is_in_doubt))
         return script;
     router_script_release(script);
     return NULL;
@@ -237,6 +239,7 @@ static void store(struct router_batch *batch, struct router_script *script, stru
 {
     struct router_row *generation = generation_row(batch);
     struct router_row *row = script_row(batch, router_script_sha(script));
+    router_script_note(script)->is_in_doubt = batch->current->watches.size > 0;
     if (batch->space.wanted != NULL)
         return;
     generation->observed |= !generation->written;

@@ -59,3 +59,18 @@ Test(scripts, loads_in_a_multi_share_their_rounds)
     cr_assert_leq(with_shard.rounds, 5);
     with_shard_end();
 }
+
+/* The key looks unchanged, so the commands run, and only the commit fails. */
+Test(scripts, a_failed_watch_loads_no_script)
+{
+    with_shard_begin_code();
+    with_shard_expect(0, "WATCH k|", "+OK|");
+    with_shard_expect(0, "SET k 1|", "+OK|");
+    with_shard_expect(0, "DEL k|", ":1|");
+    with_shard_expect(0, "MULTI|SCRIPT LOAD 'return 7'|EXEC|", "+OK|+QUEUED|*-1|");
+    with_shard_expect(0, "SCRIPT EXISTS " SHA_OF_7 "|", "*1|:0|");
+    with_shard_expect(0, "WATCH other|", "+OK|");
+    with_shard_expect(0, "MULTI|SCRIPT LOAD 'return 7'|EXEC|", "+OK|+QUEUED|*1|$40|" SHA_OF_7 "|");
+    with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
+    with_shard_end();
+}

@@ -181,8 +181,8 @@ uint64_t node_backlogs_slot(const struct node_repair *repair, const struct node_
 
 /* ---- The turn ---- */
 
-struct
-    totals { /* Of the wanted backlogs. Two backlogs of one group count twice, which errs on the safe side. */
+/* Sums over the wanted backlogs. Two backlogs of one group count twice, which errs on the safe side. */
+struct totals {
     uint64_t bytes, entries, write_rate, incoming_bytes;
     uint64_t shard_count; /* Without the placement group, whose entries are few. */
     const struct node_backlog *largest;

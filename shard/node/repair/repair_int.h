@@ -50,7 +50,7 @@ struct node_backlogs {
     struct node_backlog *list; /* At most one for each member of each replica. */
     size_t count, capacity;
     uint64_t at_ms;
-    uint64_t bytes; /* Of all that the log keeps. */
+    uint64_t bytes; /* The size of all backlogs that the log keeps. */
     bool is_short;  /* The room for them runs short. */
     uint64_t
         given_up; /* The room is used up, so the replica with this id drops its backlog. 0: none does. */

@@ -13,9 +13,9 @@ enum { REBUILD_CAP_MIN = 64 << 10 }; /* A rebuild never stops the writes. */
 struct rebuild_facts {            /* Any values are safe, since some come from a peer. */
     bool is_short;                /* The room for the log runs short. */
     uint64_t room_bytes;          /* The log may keep so much more for this rebuild. */
-    uint64_t running_ms, left_ms; /* Of the copy. left_ms is 0 if there is no estimate. */
-    uint64_t speed;      /* Of the catch-up. 0: it has not begun, or is not measured yet. */
-    uint64_t stalled_ms; /* Time since the rebuild last advanced. */
+    uint64_t running_ms, left_ms; /* The copy's times. left_ms is 0 if there is no estimate. */
+    uint64_t speed;               /* The catch-up's rate. 0: it is not measured yet. */
+    uint64_t stalled_ms;          /* Time since the rebuild last advanced. */
 };
 
 /* Returns the cap, or 0 if the rebuild needs none. */

@@ -215,5 +215,10 @@ def run_tail(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     listed = bars(tail.found)
     say("\n\n".join([times_table(tail.found), causes_table(causes), bar_table(listed)]))
     settings = {"keys": options.keys, "value": options.value, "seconds": options.seconds, "rate": options.rate}
-    report = {"machine": machine, "settings": settings, "turns": tail.found, "causes": causes, "bars": listed}
+    # The turn with the median p99.9 stands for its store.
+    figures = {name: dict(sorted(own, key=lambda one: one["p999_us"])[len(own) // 2])
+               for name, own in tail.found.items()}
+    for name, shares in causes.items():
+        figures[name]["causes"] = shares
+    report = {"machine": machine, "settings": settings, "figures": figures, "turns": tail.found, "bars": listed}
     return outputs.write({options.json: json.dumps(report, indent=1)})

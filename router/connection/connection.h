@@ -98,7 +98,8 @@ struct router_throttled {
     struct router_lane_queue *queue;
     struct router_link link;
     uint32_t work;
-    uint64_t rank_us; /* Its place is that of a connection that has waited since then. */
+    uint32_t turn_work; /* The rest of a turn that it continues in this queue. */
+    uint64_t rank_us;   /* Its place is that of a connection that has waited since then. */
     /* These three are about its next command, and all zero once that has begun. */
     uint8_t cause;     /* enum wire_cause: what the command has waited for. */
     uint64_t since_us; /* When it began to wait for a lane. */
@@ -118,8 +119,7 @@ struct router_throttle {
     struct router_list for_loop;      /* Items: connections. */
     struct router_connection *served; /* It has its turn now, and may begin `served_work` more. */
     size_t served_work;
-    uint64_t served_since_us; /* It has waited since then. */
-    bool prefers_loop;        /* The lanes and `for_loop` are served alternately. */
+    bool prefers_loop; /* The lanes and `for_loop` are served alternately. */
     size_t command_size,
         input_size; /* Of the command that is run now, and with the input behind it. */
 

@@ -157,7 +157,7 @@ static bool has_turn(struct router *router, const struct router_connection *conn
         return booked == lane ||
                (room != ROUTER_LANE_OVERFULL && connection->throttled.rank_us <= passed_us);
     if (throttle->served == connection && room <= ROUTER_LANE_NEARLY_FULL &&
-        throttle->served_since_us <= passed_us && throttle->served_work >= work) {
+        connection->throttled.rank_us <= passed_us && throttle->served_work >= work) {
         throttle->served_work -= work;
         return true;
     }
@@ -166,6 +166,26 @@ static bool has_turn(struct router *router, const struct router_connection *conn
 
 BASE_COUNTER(router_stats, throttled_for_shard, "commands_throttled_for_shard", TOTAL, "commands",
              "Commands that waited because their shard had enough work under way.");
+
+static void wait_begin(struct router *router, struct router_connection *connection, size_t divisor)
+{
+    const struct router_throttle *throttle = &router->throttle;
+    struct router_throttled *own = &connection->throttled;
+    router->stats.throttled_for_shard++;
+    own->since_us = router->now_us;
+    /* A turn that meets a full lane continues there, with the same rank. Otherwise a pipeline over many shards
+     * would get only a command or two in each round. */
+    own->turn_work = throttle->served == connection && throttle->served_work >= own->work
+                         ? (uint32_t)throttle->served_work
+                         : 0;
+    if (own->turn_work > 0)
+        return;
+    /* A client that pauses may be too large for the room of light ones. A bounded head start starves nobody. */
+    uint64_t lead_us = divisor == 2 || divisor == 4
+                           ? (uint64_t)router->config.courier.request_timeout_ms * 1000 / 4
+                           : 0;
+    own->rank_us = router->now_us - base_earlier(router->now_us, lead_us);
+}
 
 enum router_throttle_verdict router_throttle_ask(struct router *router,
                                                  struct router_connection *connection,
@@ -187,15 +207,8 @@ enum router_throttle_verdict router_throttle_ask(struct router *router,
     struct router_lane_queue *queue = queue_find(router, lane);
     router_booking_end(&own->booking);
     own->work = work;
-    if (own->since_us == 0) {
-        /* A client that pauses may be too large for the room of light ones. A bounded head start starves nobody. */
-        uint64_t lead_us = divisor == 2 || divisor == 4
-                               ? (uint64_t)router->config.courier.request_timeout_ms * 1000 / 4
-                               : 0;
-        own->since_us = router->now_us;
-        own->rank_us = router->now_us - base_earlier(router->now_us, lead_us);
-        router->stats.throttled_for_shard++;
-    }
+    if (own->since_us == 0)
+        wait_begin(router, connection, divisor);
     join(router, connection, queue != NULL ? queue : queue_new(router, lane));
     return ROUTER_THROTTLE_WAITS;
 }
@@ -268,9 +281,11 @@ static struct router_connection *queue_serve(struct router *router,
     router_booking_begin(router->courier, &own->booking, queue->lane, own->work, false /* light */);
     bool hurries =
         7 * (router->now_us - own->since_us) > refusal_at_us(router, first) - router->now_us;
-    router->throttle.served_since_us = own->since_us;
-    router->throttle.served_work = (hurries ? HURRIED_ROUND_WINDOWS : ROUND_WINDOWS) *
-                                   router_lane_limit(queue->lane) / queue->connections.count;
+    size_t limit = router_lane_limit(queue->lane);
+    size_t share =
+        (hurries ? HURRIED_ROUND_WINDOWS : ROUND_WINDOWS) * limit / queue->connections.count;
+    size_t work = own->turn_work > 0 ? own->turn_work : base_earlier(share, limit);
+    router->throttle.served_work = work - base_earlier(work, own->work);
     return first;
 }
 

@@ -44,6 +44,10 @@ struct shard_gate {
 };
 
 void shard_gate_fini(struct shard_gate *gate);
+static inline bool shard_gate_holds(const struct shard_gate *gate, enum shard_gate_class of_class)
+{
+    return gate->classes[of_class].busy_count > 0;
+}
 /* Copies the request. False: its sender has used up its part of the gate. */
 bool shard_gate_add(struct shard_gate *gate, const struct wire_request *request,
                     enum shard_gate_class of_class, uint64_t until_ms);

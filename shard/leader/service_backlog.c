@@ -99,7 +99,8 @@ static bool pace(struct shard_service *service, const struct wire_request *reque
                  struct shard_turn *turn)
 {
     size_t size = request->encoded.size;
-    bool is_first = service->gate.count == 0;
+    bool is_first = !shard_gate_holds(&service->gate, SHARD_GATE_SMALL) &&
+                    !shard_gate_holds(&service->gate, SHARD_GATE_LARGE);
     bool is_refused = !has_place(service) || would_be_late(service, request);
     if (is_first && !is_refused && shard_throttle_is_open(&service->throttle, size))
         return false;

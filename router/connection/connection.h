@@ -121,7 +121,7 @@ struct router_throttle {
     size_t served_work;
     bool prefers_loop; /* The lanes and `for_loop` are served alternately. */
     size_t command_size,
-        input_size; /* Of the command that is run now, and with the input behind it. */
+        input_size; /* The present command's bytes, without and with later input. */
 
     /* A turn of the driver. */
     uint64_t turn_commands_max; /* 0: there is no limit. */

@@ -102,8 +102,7 @@ static void held_book(struct router_courier *courier, const struct router_reques
                       struct router_request *held)
 {
     if (head->group != NULL)
-        router_booking_begin(courier, &held->booking,
-                             router_group_lane(head->group, held->lane_kind),
+        router_booking_begin(courier, &held->booking, &head->group->lanes[held->lane_kind],
                              router_request_work(courier, held), false /* is_light */);
 }
 
@@ -116,7 +115,7 @@ static void join(struct router_courier *courier, const struct router_request *he
     if (tail != head)
         held_book(courier, head, tail);
     else if (tail->counted_in != NULL && tail->lane_kind != lane_kind)
-        router_lane_add(courier, router_group_lane(tail->group, tail->lane_kind), tail);
+        router_lane_add(courier, &tail->group->lanes[tail->lane_kind], tail);
     else if (tail->counted_in != NULL)
         router_lane_recount(courier, tail);
 }

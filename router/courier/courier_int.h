@@ -12,7 +12,6 @@
 #include "lib/base/delay.h"
 #include "lib/base/hash_table.h"
 #include "lib/base/long_turns.h"
-#include "lib/base/mutant.h"
 #include "lib/base/prng.h"
 #include "ring/cluster/addresses.h"
 #include "lib/base/builder.h"
@@ -248,14 +247,6 @@ struct router_group {
     struct router_timeouts timeouts;
     struct router_group *removed_next;
 };
-
-static inline struct router_lane *router_group_lane(struct router_group *group,
-                                                    enum router_lane_kind kind)
-{
-    bool waits = (kind == ROUTER_LANE_READS && TORC_MUTANT(OVERLOAD_READS_WAIT)) ||
-                 (kind == ROUTER_LANE_DELETES && TORC_MUTANT(OVERLOAD_DELETES_WAIT));
-    return &group->lanes[waits ? ROUTER_LANE_WRITES : kind];
-}
 
 /* ---- The whole ---- */
 

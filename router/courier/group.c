@@ -26,7 +26,7 @@ struct router_lane *router_lane_of(const struct router_courier *courier, uint32_
                                    enum router_lane_kind kind)
 {
     struct router_group *found = router_courier_group(courier, group);
-    return found != NULL ? router_group_lane(found, kind) : NULL;
+    return found != NULL ? &found->lanes[kind] : NULL;
 }
 
 uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key)

@@ -8,6 +8,7 @@
 #ifndef TORC_ROUTER_COURIER_LANE_H
 #define TORC_ROUTER_COURIER_LANE_H
 
+#include "lib/base/mutant.h"
 #include "router/courier/courier.h"
 #include "router/courier/window.h"
 
@@ -24,9 +25,11 @@ struct router_lane; /* Opaque. Valid as long as the courier. */
 
 static inline enum router_lane_kind router_lane_kind_of(const struct wire_op *op, bool writes)
 {
-    return !writes                                  ? ROUTER_LANE_READS
-           : wire_op_growth(op) == WIRE_GROWTH_NONE ? ROUTER_LANE_DELETES
-                                                    : ROUTER_LANE_WRITES;
+    if (!writes && !TORC_MUTANT(OVERLOAD_READS_WAIT))
+        return ROUTER_LANE_READS;
+    if (writes && wire_op_growth(op) == WIRE_GROWTH_NONE && !TORC_MUTANT(OVERLOAD_DELETES_WAIT))
+        return ROUTER_LANE_DELETES;
+    return ROUTER_LANE_WRITES;
 }
 
 /* False: no lane is full, so the caller need not find the lane of its work. */

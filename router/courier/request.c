@@ -223,8 +223,9 @@ void router_request_append(struct router_courier *courier, struct router_request
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
     router_cost_add(courier, &request->cost, op);
-    if (recipient.writes && request->lane_kind != ROUTER_LANE_WRITES)
-        request->lane_kind = (uint8_t)router_lane_kind_of(op, true /* writes */);
+    enum router_lane_kind kind = router_lane_kind_of(op, recipient.writes);
+    if (kind > request->lane_kind)
+        request->lane_kind = (uint8_t)kind;
 }
 
 /* The offset of the first operation that writes, or of the first one if none does. Its group keeps

@@ -213,7 +213,7 @@ void router_request_route(struct router_courier *courier, struct router_request 
     if (request->op_count > 1 && kind == ROUTER_LANE_WRITES &&
         router_request_spans_groups(courier, request))
         kind = ROUTER_LANE_SPANNING;
-    router_lane_add(courier, router_group_lane(owner, kind), request);
+    router_lane_add(courier, &owner->lanes[kind], request);
 }
 
 void router_request_postpone(struct router_courier *courier, struct router_request *request,

@@ -52,7 +52,7 @@ struct router_window_answer {
     size_t work;
     uint64_t sent_us, now_us;
     uint64_t clock_us;   /* The shard's clock now. */
-    uint64_t timeout_us; /* Of requests. The target stays well below it. */
+    uint64_t timeout_us; /* The target stays well below the requests' timeout. */
 };
 
 struct router_window router_window_new(uint64_t queue_us);

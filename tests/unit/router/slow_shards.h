@@ -22,7 +22,7 @@ struct slow_load {
     const char *
         command; /* Inline. K stands for a new key of the shard, H for a fixed one, and V for a value. */
     uint32_t router, shard, clients, depth, pause_ms;
-    uint32_t lines; /* Of the replies to one `command`. 0: one. */
+    uint32_t lines; /* The replies to one `command` have so many. 0: one. */
     /* Results of the last slow_run. */
     uint32_t replies, errors, slowest_ms;
     char error[200]; /* The last one. */

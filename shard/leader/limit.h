@@ -8,7 +8,7 @@
 
 enum shard_limit_cause {
     SHARD_LIMIT_NONE = 0,
-    SHARD_LIMIT_COMPACTIONS, /* Those of the leader's own store. */
+    SHARD_LIMIT_COMPACTIONS, /* The leader's own store compacts too slowly. */
     SHARD_LIMIT_FLUSHES,     /* The leader's disk takes the memtables too slowly. */
     SHARD_LIMIT_FOLLOWER,    /* The store, the log or the loop of another voter. */
     SHARD_LIMIT_REBUILD,     /* The log must last until a replica is rebuilt. */
@@ -46,7 +46,7 @@ static inline struct shard_limit shard_limit_lower(struct shard_limit a, struct 
     return a.cause == SHARD_LIMIT_NONE || b.bytes_per_second < a.bytes_per_second ? b : a;
 }
 
-/* What has held back the writes of one shard, or of all shards that a node leads. */
+/* The waits of the writes of one shard, or of all shards that a node leads. */
 struct shard_pacing {
     uint64_t held_ms;         /* The total time in which some write has waited for a limit. */
     struct shard_limit limit; /* The limit for which a write has last waited, */

@@ -189,7 +189,7 @@ const char *shard_node_no_time(const struct shard_node *node);
 struct shard_speed shard_node_speed(const struct shard_node *node);
 /* The total time in which some batch has waited for the log. */
 uint64_t shard_node_log_wait_ms(const struct shard_node *node, uint64_t now_ms);
-/* What has held back the writes of the shards that this node leads. */
+/* Says what has held back the writes of the shards that this node leads. */
 struct shard_pacing shard_node_pacing(const struct shard_node *node);
 /* This node's wall clock minus the nodes' time. 0: the node does not know the time. */
 int64_t shard_node_clock_error_ms(const struct shard_node *node);

@@ -5,7 +5,7 @@
 enum {
     PERIOD_MS = 1000,
     WAITED_PERIODS_MAX = 9,
-    /* The rate falls from the majority's to nothing while a lag grows between these fractions of the log. */
+    /* The rate falls from the majority's to nothing while a lag grows between these fractions of the horizon. */
     LAG_FREE_SHARE = 32,
     LAG_FULL_SHARE = 4,
 };
@@ -54,9 +54,9 @@ static struct shard_limit majority_limit(const struct shard_followers_facts *fac
 }
 
 /* Returns 0 for a lag that sets no limit. */
-static uint64_t lag_rate(uint64_t lag_size, uint64_t log_size_max, uint64_t free_rate)
+static uint64_t lag_rate(uint64_t lag_size, uint64_t horizon_size, uint64_t free_rate)
 {
-    uint64_t from = log_size_max / LAG_FREE_SHARE, to = log_size_max / LAG_FULL_SHARE;
+    uint64_t from = horizon_size / LAG_FREE_SHARE, to = horizon_size / LAG_FULL_SHARE;
     if (lag_size <= from || to == from)
         return 0;
     uint64_t percent = lag_size < to ? (to - lag_size) / ((to - from) / 100 + 1) : 0;
@@ -78,7 +78,7 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
     free_rate = free_rate < rate_max ? free_rate : rate_max;
     for (uint32_t i = 0; i < facts->live_count; i++) {
         const struct shard_follower *follower = &facts->live[i];
-        uint64_t by_lag = lag_rate(follower->lag_size, facts->log_size_max, free_rate);
+        uint64_t by_lag = lag_rate(follower->lag_size, facts->horizon_size, free_rate);
         slowest = shard_limit_lower(slowest, limit_of(follower, follower->share));
         slowest = shard_limit_lower(slowest, limit_of(follower, by_lag));
     }

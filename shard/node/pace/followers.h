@@ -21,9 +21,9 @@ struct shard_followers_facts {
         uint64_t lag_size; /* See grown_size in lag.h. */
     } live[CONSENSUS_MEMBERS_MAX];
     uint32_t live_count;
-    uint32_t voter_count; /* With the leader, and with voters that are not live. */
-    uint64_t log_size_max;
-    uint64_t busiest_rate; /* Of any shard on this node. */
+    uint32_t voter_count;  /* With the leader, and with voters that are not live. */
+    uint64_t horizon_size; /* Lags are compared with so many bytes of the log. */
+    uint64_t busiest_rate; /* The highest rate of any shard on this node. */
     uint64_t lasting_rate; /* The share at which this node's store would never rest. 0: unknown. */
     /* Since the last update: */
     uint64_t passed_ms, stored_size;
@@ -32,8 +32,7 @@ struct shard_followers_facts {
 
 /* All zero at first. */
 struct shard_followers {
-    uint64_t
-        free_rate; /* What the shard has stored per second without the slowest voter's limit. */
+    uint64_t free_rate; /* The rate without the slowest voter's limit. */
     uint64_t period_ms, period_size;
     bool period_has_waited;
     uint32_t waited_periods;

@@ -38,12 +38,13 @@ void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks
             *lag = (struct shard_lag){.durable = durable, .advanced_ms = lag->advanced_ms};
         return;
     }
-    uint64_t size = lag_size(marks, durable);
-    /* Before the leader's first mark the lag is unknown, and would seem to grow with every write. */
-    bool is_unknown = marks->count <= SHARD_LAG_MARKS && durable < marks->list[0].slot;
-    if (!lag->is_live || is_unknown || size < lag->least_size)
-        lag->least_size = size;
-    lag->grown_size = size - lag->least_size;
+    uint64_t slot = marks->now.slot, behind = slot > durable ? slot - durable : 0;
+    uint64_t due = slot / 2 - lag->slot / 2;
+    lag->excused_slots -= due < lag->excused_slots ? due : lag->excused_slots;
+    if (!lag->is_live || behind < lag->excused_slots)
+        lag->excused_slots = behind;
+    lag->grown_size = lag_size(marks, durable + lag->excused_slots);
+    lag->slot = slot;
     /* One batch may show as two steps in a row, so a short step does not replace a long one. */
     uint64_t step_ms = lag->advanced_ms != 0 ? now_ms - lag->advanced_ms : 0;
     step_ms = step_ms < STEP_MS_MAX ? step_ms : STEP_MS_MAX;

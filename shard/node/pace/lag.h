@@ -30,9 +30,11 @@ void shard_lag_mark(struct shard_lag_marks *marks, struct shard_lag_mark now, ui
 struct shard_lag {
     bool is_live;
     uint64_t durable, advanced_ms, step_ms;
-    uint64_t least_size; /* Its smallest lag since it became live. */
-    /* Its lag beyond that. A follower that catches up after a restart has a large lag, but is not slow. */
-    uint64_t grown_size;
+    uint64_t slot; /* The shard's slot when the follower last advanced. */
+    /* A follower that returns has a large lag, but is not slow. So that lag is excused. The excuse shrinks by one
+     * slot for every two new ones: under overload, an equal disk would otherwise never catch up. */
+    uint64_t excused_slots;
+    uint64_t grown_size; /* The lag beyond the excused slots. */
 };
 
 /* Takes the slot up to which the follower's log is durable. */

@@ -29,6 +29,7 @@ struct node_replica_pace {
 struct usage {
     uint64_t passed_ms, stored_size;
     uint64_t total_rate, busiest_rate, lasting_rate;
+    uint64_t horizon_size;
 };
 
 static void end_leading(const struct node_core *node, struct node_replica_pace *state)
@@ -140,6 +141,18 @@ static void watch_contention(struct node_core *node, struct shard_limit share,
 
 /* ---- The shards that this node leads ---- */
 
+/* A lag does harm long before the follower falls off the log: if another node fails, the shard waits until the
+ * follower has caught up. So lags are compared with about a minute of writes, unless the log is shorter. */
+static uint64_t horizon_size(const struct node_pace *pace, const struct node_core *node,
+                             const struct usage *usage)
+{
+    enum { SECONDS = 64, RATE_MIN = 1 << 20 };
+    uint64_t rate = pace->lasting.stored_size * 1000 / (pace->lasting.passed_ms + 1);
+    rate = rate > usage->total_rate ? rate : usage->total_rate;
+    uint64_t size = SECONDS * (rate > RATE_MIN ? rate : RATE_MIN);
+    return size < node->config.log_size_max ? size : node->config.log_size_max;
+}
+
 static void watch_followers(struct node_core *node, const struct node_replica *replica,
                             struct shard_followers_facts *facts)
 {
@@ -176,7 +189,7 @@ static struct shard_pacing lead(struct node_core *node, struct node_replica *rep
         state->leading = base_alloc_zero(node->allocator, sizeof(*state->leading));
     struct shard_pacing pacing = shard_service_pacing(replica->service);
     pacing.held_ms = rise_of(&state->held_total_ms, pacing.held_ms);
-    struct shard_followers_facts facts = {.log_size_max = node->config.log_size_max,
+    struct shard_followers_facts facts = {.horizon_size = usage->horizon_size,
                                           .busiest_rate = usage->busiest_rate,
                                           .lasting_rate = usage->lasting_rate,
                                           .passed_ms = usage->passed_ms,
@@ -185,7 +198,7 @@ static struct shard_pacing lead(struct node_core *node, struct node_replica *rep
                                                         pacing.limit.cause == SHARD_LIMIT_FOLLOWER};
     uint64_t slot = shard_machine_applied_slot(shard_service_machine(replica->service));
     shard_lag_mark(&state->leading->marks, (struct shard_lag_mark){slot, node->log.logged_bytes},
-                   node->config.log_size_max / 2);
+                   usage->horizon_size / 2);
     watch_followers(node, replica, &facts);
     struct shard_limit followers = shard_followers_update(&state->leading->followers, &facts);
     shard_service_limit(replica->service, shard_limit_lower(share, followers), replica->write_cap);
@@ -206,6 +219,7 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     struct shard_limit share =
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
     usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
+    usage.horizon_size = horizon_size(pace, node, &usage);
     watch_contention(node, share, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {

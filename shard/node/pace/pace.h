@@ -11,7 +11,7 @@
 struct node_pace {
     uint64_t at_ms, turned_ms;
     uint64_t written_bytes; /* As in the store's facts at the last turn. */
-    /* What the shards have stored lately, and what the store has counted meanwhile. */
+    /* The bytes that the shards have stored lately, and those that the store has counted meanwhile. */
     uint64_t stored_size, written_size;
     struct
     { /* The last minute or so: what the shards have stored, and for how long the store has compacted. */

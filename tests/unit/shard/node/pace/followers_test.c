@@ -8,7 +8,7 @@ static struct shard_followers followers; /* Each test is a process. */
 static struct shard_followers_facts facts = {.live = {{.node = 2}, {.node = 3}},
                                              .live_count = 2,
                                              .voter_count = 3,
-                                             .log_size_max = 1000 * MB,
+                                             .horizon_size = 1000 * MB,
                                              .passed_ms = 100};
 
 /* Clients want `demand` per second, and the log of node 3 takes `log_rate`. Returns the mean rate in MB/s. */
@@ -31,7 +31,7 @@ Test(followers, a_slow_log_is_followed)
 {
     (void)run(100, 100 * MB, 60 * MB);
     cr_assert_eq(run(100, 100 * MB, 60 * MB), 60);
-    cr_assert_lt(facts.live[1].lag_size, facts.log_size_max / 4);
+    cr_assert_lt(facts.live[1].lag_size, facts.horizon_size / 4);
     (void)run(5, 100 * MB, 200 * MB);
     cr_assert_eq(run(10, 100 * MB, 200 * MB), 100);
 }
@@ -60,7 +60,7 @@ Test(followers, the_share_of_the_majority_always_holds)
 Test(followers, a_light_shard_is_not_slowed)
 {
     facts.busiest_rate = 50 * MB;
-    facts.live[1].lag_size = facts.log_size_max;
+    facts.live[1].lag_size = facts.horizon_size;
     cr_assert_eq(run(20, 10 * MB, MB), 10);
 }
 

@@ -62,3 +62,12 @@ Test(lag, a_follower_with_long_batches_is_not_hung)
     }
     cr_assert_gt(lag.grown_size / SLOT_SIZE, 300);
 }
+
+/* The follower returns during overload, and its disk is only as fast as the others. */
+Test(lag, a_lag_that_stays_loses_its_excuse)
+{
+    run(10, 4);
+    run(60, 0);
+    run(50, 4);
+    cr_assert(lag.grown_size / SLOT_SIZE > 80 && lag.grown_size / SLOT_SIZE <= 100);
+}

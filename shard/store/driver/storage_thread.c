@@ -20,6 +20,9 @@ enum {
     FULL_PAUSE_US = 1000 * US_PER_MS,
     /* After this time without a write, the thread makes spare segments at full speed. */
     QUIET_US = 100 * US_PER_MS,
+    APPEND_US = 500 * US_PER_MS,
+    APPEND_SIZE_MIN = 1 << 20,
+    APPEND_SIZE_MAX = 16 << 20,
 };
 
 /* A queue of requests. */
@@ -51,6 +54,7 @@ struct store_thread {
     struct store_superblock *superblock;
     struct store_record *records; /* The records of one append. */
     size_t record_capacity;
+    uint64_t append_size; /* See store_thread_append_size. 0 before the first append. */
     uint64_t batch;
     uint64_t written_at_us; /* When the last append ended. */
     uint64_t prepare_at_us; /* No spare segment is made before this time. */
@@ -84,13 +88,49 @@ static uint64_t now_us(void)
 
 /* --- Requests --- */
 
-/* Combines all waiting writes into one append, in the order of submission. */
+uint64_t store_thread_append_size(uint64_t limit, uint64_t size, uint64_t took_us)
+{
+    uint64_t fitting = size * APPEND_US / (took_us + 1);
+    if (took_us > APPEND_US || fitting > limit)
+        limit = fitting;
+    return limit < APPEND_SIZE_MIN   ? APPEND_SIZE_MIN
+           : limit > APPEND_SIZE_MAX ? APPEND_SIZE_MAX
+                                     : limit;
+}
+
+static uint64_t write_size(const struct store_request *request)
+{
+    uint64_t size = 0;
+    for (size_t i = 0; request->kind == STORE_REQUEST_WRITE && i < request->u.write.count; i++)
+        size += request->u.write.records[i].payload.size;
+    return size;
+}
+
+/* Takes the requests before the first write for which the append has no room. */
+static struct chain take_one_append(struct store_thread *thread)
+{
+    struct chain taken = {0}, *waiting = &thread->submitted;
+    uint64_t size = 0, limit = thread->append_size != 0 ? thread->append_size : APPEND_SIZE_MIN;
+    while (waiting->head != NULL && (size < limit || waiting->head->kind != STORE_REQUEST_WRITE)) {
+        struct store_request *request = waiting->head;
+        waiting->head = request->next;
+        size += write_size(request);
+        chain_add(&taken, request);
+    }
+    if (waiting->head == NULL)
+        waiting->tail = NULL;
+    return taken;
+}
+
+/* Combines the writes into one append, in the order of submission. */
 static void do_writes(struct store_thread *thread, const struct chain *taken)
 {
     size_t count = 0;
+    uint64_t size = 0;
     for (struct store_request *request = taken->head; request != NULL; request = request->next) {
         if (request->kind != STORE_REQUEST_WRITE)
             continue;
+        size += write_size(request);
         thread->records =
             base_array_reserve(base_allocator_system(), thread->records, &thread->record_capacity,
                                count + request->u.write.count, sizeof *thread->records);
@@ -102,6 +142,8 @@ static void do_writes(struct store_thread *thread, const struct chain *taken)
     uint64_t began_us = now_us();
     enum torc_status status = store_log_append(thread->log, thread->records, count, &thread->batch);
     thread->written_at_us = now_us();
+    thread->append_size =
+        store_thread_append_size(thread->append_size, size, thread->written_at_us - began_us);
     thread->prepared = false; /* The append may have used a spare segment. */
     thread->has_made_piece = false;
     for (struct store_request *request = taken->head; request != NULL; request = request->next) {
@@ -246,7 +288,7 @@ static uint64_t next_work_us(const struct store_thread *thread)
     return piece_us < due ? piece_us : due;
 }
 
-/* Waits until there are requests, the time is over, or the thread should stop. Takes all requests.
+/* Waits until there are requests, the time is over, or the thread should stop. Takes the next requests.
  * Returns false when the thread should end. */
 static bool wait_for_work(struct store_thread *thread, uint64_t until_us, struct chain *ret_taken)
 {
@@ -259,7 +301,7 @@ static bool wait_for_work(struct store_thread *thread, uint64_t until_us, struct
         else
             waited = pthread_cond_timedwait(&thread->wake, &thread->mutex, &until);
     }
-    *ret_taken = chain_take(&thread->submitted);
+    *ret_taken = take_one_append(thread);
     bool go_on = !thread->stopping || ret_taken->head != NULL;
     pthread_mutex_unlock(&thread->mutex);
     return go_on;

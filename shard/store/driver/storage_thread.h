@@ -1,8 +1,8 @@
 /*
  * shard/store/driver/storage_thread -- the only thread that writes and syncs the log.
  *
- * The loop thread submits requests and continues. The storage thread takes all waiting requests at
- * once and combines their writes into one append with one sync (group commit over all groups). It
+ * The loop thread submits requests and continues. The storage thread takes the waiting requests
+ * and combines their writes into one append with one sync (group commit over all groups). It
  * signals finished requests on an event descriptor. So batches grow with the load, and no timer
  * adds latency. Between two appends, the thread makes one piece of a spare segment, and more only when
  * writes have paused. After 10 ms without a write, it saves the log's position in the superblock.
@@ -103,5 +103,10 @@ struct store_request *store_thread_take(struct store_thread *thread);
 /* Finishes all submitted requests, saves the log's position, and ends the thread. Returns the
  * requests that were not taken yet. The log belongs to the caller again. */
 struct store_request *store_thread_stop(struct store_thread *thread);
+
+/* Returns the bytes after which an append takes no further write, given the last such limit and the last append.
+ * The limit is about half a second of the disk. A follower that appended its whole backlog at once would show no
+ * progress for many seconds, and its leaders would take it for hung. */
+uint64_t store_thread_append_size(uint64_t limit, uint64_t size, uint64_t took_us);
 
 #endif /* TORC_SHARD_STORE_DRIVER_STORAGE_THREAD_H */

@@ -240,8 +240,18 @@ static void raise_lease(struct node *node, uint64_t lease_max_ms)
     TORC_ASSERT(run(node, &request)->status == TORC_OK);
 }
 
+/* A small append says nothing about the speed of the disk, unless it is slow. */
+static void appends_take_about_half_a_second(void)
+{
+    TORC_ASSERT(store_thread_append_size(16 << 20, 16 << 20, 4000000 - 1) == 2 << 20);
+    TORC_ASSERT(store_thread_append_size(2 << 20, 100, 1000) == 2 << 20);
+    TORC_ASSERT(store_thread_append_size(2 << 20, 100, 4000000) == 1 << 20);
+    TORC_ASSERT(store_thread_append_size(2 << 20, 2 << 20, 1000) == 16 << 20);
+}
+
 int main(void)
 {
+    appends_take_about_half_a_second();
     char path[2048];
     char text[STORE_DIRECTORY_TEXT_SIZE];
     const char *base = getenv("TEST_TMPDIR");

@@ -158,7 +158,7 @@ struct router_replica {
 static inline void router_replica_take_credit(struct router_replica *replica, uint64_t credit)
 {
     enum { RESERVED_SHARE = 32 };
-    if (credit <= replica->credit)
+    if (credit < replica->credit)
         return;
     replica->credit = credit;
     replica->write_credit =

@@ -8,6 +8,7 @@
 #include "admin/data/history/read/reader.h"
 #include "lib/base/hlc.h"
 #include "lib/base/log.h"
+#include "lib/collection/head.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/prepared.h"
@@ -20,6 +21,7 @@
 /* The checker compares these fields of a row. The struct has no padding. */
 struct fact {
     uint64_t version, expiry_ms, is_head, size, hash;
+    uint64_t unshifted_hash; /* The same, without the shift of the expiries of a hash's fields. */
 };
 
 struct cut {
@@ -43,10 +45,24 @@ struct sim_points {
     uint32_t owners[SIM_VNODES_MAX];
 };
 
+static uint64_t unshifted_hash_of(const struct move_row *row)
+{
+    int64_t shift_ms =
+        row->present && row->is_head ? collection_head_times(row->value).shift_ms : 0;
+    if (shift_ms == 0)
+        return base_hash(row->value);
+    struct base_builder head = base_builder_empty(base_allocator_system());
+    base_builder_append(&head, row->value);
+    collection_head_shift(head.data, head.size, -shift_ms);
+    uint64_t hash = base_hash(base_builder_bytes(&head));
+    base_builder_fini(&head);
+    return hash;
+}
+
 static void row_put(struct store_batch *rows, const struct move_row *row)
 {
-    const struct fact fact = {row->version, row->expiry_ms, row->is_head, row->value.size,
-                              base_hash(row->value)};
+    const struct fact fact = {row->version,    row->expiry_ms,        row->is_head,
+                              row->value.size, base_hash(row->value), unshifted_hash_of(row)};
     if (row->present)
         store_batch_put(rows, row->key, base_bytes_of(&fact, sizeof(fact)));
     else
@@ -262,6 +278,7 @@ static bool are_equal(const struct sim *sim, struct fact found, struct fact want
     if (sim_has(sim, SIM_FAULT_clocks) || sim_has(sim, SIM_FAULT_jumps)) {
         if (found.expiry_ms != 0 && wanted.expiry_ms != 0 && wanted.expiry_ms < BASE_HLC_NEVER_MS)
             found.expiry_ms = wanted.expiry_ms;
+        found.hash = wanted.hash; /* unshifted_hash still covers all other bytes. */
     }
     return memcmp(&found, &wanted, sizeof(found)) == 0;
 }

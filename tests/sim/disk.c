@@ -96,6 +96,31 @@ static void job_clear(struct sim *sim, struct sim_job *job)
     *job = (struct sim_job){0};
 }
 
+static uint64_t batch_size(const struct shard_log_batch *batch)
+{
+    uint64_t size = 0;
+    for (size_t i = 0; i < batch->record_count; i++)
+        size += STORE_RECORD_HEADER_SIZE + batch->records[i].payload.size;
+    return size;
+}
+
+/* As in the driver, one append has about half a second of the volume's time. Later writes wait for the next job. */
+static void limit_append(struct sim *sim, struct sim_host *host)
+{
+    struct sim_job *job = &host->current_job, *next = &host->next_job;
+    uint64_t size_max = host->volume.config.disk_rate / 2, size = 0;
+    size_t count = 0;
+    while (count < job->write_count && size < size_max)
+        size += batch_size(job->writes[count++]);
+    if (size_max == 0 || count == job->write_count)
+        return;
+    next->write_count = job->write_count - count;
+    next->writes = base_array_reserve(sim->allocator, next->writes, &next->writes_capacity,
+                                      next->write_count, sizeof(*next->writes));
+    memcpy(next->writes, job->writes + count, next->write_count * sizeof(*next->writes));
+    job->write_count = count;
+}
+
 /* Returns how long the node's volume takes for the current job's records. */
 static uint64_t volume_wait_us(const struct sim *sim, struct sim_host *host)
 {
@@ -103,10 +128,8 @@ static uint64_t volume_wait_us(const struct sim *sim, struct sim_host *host)
     uint64_t size = 0;
     if (host->volume.config.disk_rate == 0 || job->write_count == 0)
         return 0;
-    for (size_t i = 0; i < job->write_count; i++) {
-        for (size_t r = 0; r < job->writes[i]->record_count; r++)
-            size += STORE_RECORD_HEADER_SIZE + job->writes[i]->records[r].payload.size;
-    }
+    for (size_t i = 0; i < job->write_count; i++)
+        size += batch_size(job->writes[i]);
     volume_advance(&host->volume, sim->now_us);
     return volume_append(&host->volume, size, sim->now_us) - sim->now_us;
 }
@@ -123,6 +146,7 @@ static void start_job(struct sim *sim, struct sim_host *host)
     host->next_job = host->current_job; /* Reuses its memory. */
     host->current_job = taken;
     host->storing = true;
+    limit_append(sim, host);
     uint64_t took_us = sim_draw(sim, sim->options.sync_us_min, sim->options.sync_us_max);
     took_us += volume_wait_us(sim, host);
     if (sim->now_us < host->slow_disk_until_us) {

@@ -19,7 +19,7 @@ from processes import die_with_parent
 from servers import BIN, Torc
 
 DETOUR = f"{BIN}/benchmarks/load/libdetour.so"
-PIECE_SIZE_MAX, PIECES_MAX = 256 << 10, 1024  # What one direction of a connection holds back.
+PIECE_SIZE_MAX, PIECES_MAX = 256 << 10, 1024  # One direction of a connection holds back at most this.
 
 
 def forward(source: socket.socket, target: socket.socket, delay_s: float) -> None:

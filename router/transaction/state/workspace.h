@@ -32,7 +32,7 @@ struct router_fields {
     uint64_t until_ms; /* Commands have seen a field that expires then. 0: none. */
 };
 
-/* What only few rows need. A row gets this part when one of its members is first set. */
+/* Few rows need these members. A row gets this part when one of them is first set. */
 struct router_row_extra {
     struct router_fields fields;
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */

@@ -20,8 +20,9 @@ static int sync_hold(void)
     char name[16] = "";
     if (prctl(PR_GET_NAME, name) != 0 || strstr(name, "rocksdb:low") == NULL)
         return 0;
-    for (syncs++; syncs > syncs_allowed;)
-        usleep(200);
+    syncs++;
+    for (uint64_t began_ms = store_background_now_ms(); syncs > syncs_allowed;)
+        rig_pause(began_ms, "the test allows the sync");
     return 0;
 }
 

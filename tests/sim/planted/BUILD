@@ -28,6 +28,7 @@ WRAPPED_ELSEWHERE = [
     "router_attempt_advance",
     "router_courier_new",
     "router_group_welcome",
+    "router_lane_add",
     "router_request_list_append",
     "router_request_list_remove",
     "router_predictor_ends_run",

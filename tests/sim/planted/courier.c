@@ -50,6 +50,16 @@ void wrapped_router_request_list_append(struct router_request_list *list,
         base_put_le64(last_time, early);
 }
 
+/* The conditions in lane.h reach single operations. This reaches whole requests too, as libtorc sends them. */
+WRAP(router_lane_add);
+void wrapped_router_lane_add(struct router_courier *courier, struct router_lane *lane,
+                             struct router_request *request)
+{
+    bool waits = (lane->kind == ROUTER_LANE_READS && TORC_MUTANT(OVERLOAD_READS_WAIT)) ||
+                 (lane->kind == ROUTER_LANE_DELETES && TORC_MUTANT(OVERLOAD_DELETES_WAIT));
+    real_router_lane_add(courier, waits ? &lane->group->lanes[ROUTER_LANE_WRITES] : lane, request);
+}
+
 WRAP(router_sweep_open);
 bool wrapped_router_sweep_open(const struct router_sweep *sweep, const struct router_map *map,
                                uint64_t *ret_token)

@@ -155,11 +155,12 @@ struct router_replica {
     bool explains; /* By its last WELCOME, the node explains slow requests. */
 };
 
+/* The reserve is computed anew even if the credit has not risen. A leader may repeat its credit until the
+ * courier has used all of it, and writes would then wait for ever. */
 static inline void router_replica_take_credit(struct router_replica *replica, uint64_t credit)
 {
     enum { RESERVED_SHARE = 32 };
-    if (credit < replica->credit)
-        return;
+    credit = credit > replica->credit ? credit : replica->credit;
     replica->credit = credit;
     replica->write_credit =
         credit - (credit - base_earlier(credit, replica->sequence)) / RESERVED_SHARE;

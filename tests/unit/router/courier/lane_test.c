@@ -82,6 +82,16 @@ Test(lane, others_pass_writes_that_lack_credit)
     expect_that_others_pass();
 }
 
+Test(lane, writes_use_the_reserve_if_the_credit_does_not_rise)
+{
+    put(RIG_CREDIT, 1);
+    for (uint64_t count; (count = sent(1)) > 0;) {
+        while (count-- > 0)
+            answer(WIRE_DONE, rig.answered_count + 1);
+    }
+    cr_assert_eq(rig.answered_count, RIG_CREDIT);
+}
+
 Test(lane, writes_that_wait_for_a_lock_leave_the_window)
 {
     put(IN_WINDOW, LARGE);

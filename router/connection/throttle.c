@@ -281,6 +281,8 @@ static struct router_connection *queue_serve(struct router *router,
     router_booking_begin(router->courier, &own->booking, queue->lane, own->work, false /* light */);
     bool hurries =
         7 * (router->now_us - own->since_us) > refusal_at_us(router, first) - router->now_us;
+    if (own->turn_work == 0)
+        router_lane_note_wait(router->courier, queue->lane, router->now_us - own->since_us);
     size_t limit = router_lane_limit(queue->lane);
     size_t share =
         (hurries ? HURRIED_ROUND_WINDOWS : ROUND_WINDOWS) * limit / queue->connections.count;

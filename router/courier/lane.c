@@ -112,6 +112,14 @@ enum router_lane_room router_lane_room(const struct router_courier *courier,
     return requests > bookings ? requests : bookings;
 }
 
+/* If shards share a disk, connections that use them all gather at the one with the smallest window, and wait
+ * several times longer than they need to. So a lane with long waits gets a larger part of the shared queue. */
+void router_lane_note_wait(const struct router_courier *courier, struct router_lane *lane,
+                           uint64_t waited_us)
+{
+    lane->window.urgency_us = (waited_us - base_earlier(waited_us, timeout_us(courier) / 3)) / 8;
+}
+
 static void watch(struct router_courier *courier, struct router_lane *lane)
 {
     courier->has_full_lane = lane->group->has_full_lane = true;
@@ -139,6 +147,7 @@ static void decay(const struct router_courier *courier, struct router_lane *lane
         router_window_shrink(&lane->window, lane->window.limit - kept);
     lane->window.has_met_limit &= courier->now_us < lane->window.used_us + DECAY_US;
     lane->peak_work = 0;
+    lane->window.urgency_us = 0;
     lane->decay_at_us = courier->now_us + DECAY_US;
 }
 

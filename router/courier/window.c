@@ -54,7 +54,7 @@ uint64_t router_window_target_us(const struct router_window *window, uint64_t ti
     if (window->earlier_us != BASE_NEVER && base_us(window) * 3 / 2 > most_us)
         most_us = base_earlier(base_us(window) * 3 / 2, timeout_us / 4);
     return base_us(window) + base_earlier(2 * base_us(window), most_us) + window->queue_us +
-           base_earlier(small_us, timeout_us / 10);
+           base_earlier(small_us + window->urgency_us, timeout_us / 10);
 }
 
 void router_window_shrink(struct router_window *window, size_t work)

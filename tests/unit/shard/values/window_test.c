@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/hlc.h"
-#include "router/courier/courier.h"
+#include "router/courier/lane.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"
 #include "lib/wire/body.h"
@@ -149,17 +149,17 @@ static void end(size_t count)
     counting_fini(&counting);
 }
 
-/* The writes are eight times the leader's queue. Only their first copies are refused. */
-Test(router_window, a_refused_write_is_sent_only_once_more)
+/* The writes are eight times the leader's queue. */
+Test(router_window, each_write_is_sent_only_once)
 {
     enum { COUNT = 1024 };
     begin();
     add(WIRE_OP_PUT, VALUE_SIZE, COUNT);
     end(COUNT);
-    cr_assert_lt(leader.large_copies, 2 * COUNT);
+    cr_assert_eq(leader.large_copies, COUNT);
 }
 
-Test(router_window, reads_and_small_writes_pass_the_writes_that_wait)
+Test(router_window, reads_and_light_writes_pass_the_writes_that_wait)
 {
     begin();
     add(WIRE_OP_PUT, VALUE_SIZE, 300);
@@ -167,10 +167,12 @@ Test(router_window, reads_and_small_writes_pass_the_writes_that_wait)
     for (size_t round = 1; round <= 3; round++) {
         add(WIRE_OP_GET, 0, 2);
         add(WIRE_OP_PUT, VALUE_SIZE, 1);
+        router_lanes_set_light(courier, true);
         add(WIRE_OP_PUT, 100, 1);
+        router_lanes_set_light(courier, false);
         turn(20);
         cr_assert_eq(leader.small_copies, 3 * round);
-        cr_assert_eq(leader.large_copies, 300);
+        cr_assert_eq(leader.large_copies, ROUTER_WINDOW_FIRST / VALUE_SIZE);
     }
     end(300 + 3 * 4);
 }
@@ -181,10 +183,14 @@ Test(router_window, writes_without_an_answer_hold_others_back_only_for_a_second)
     begin();
     add(WIRE_OP_PUT, VALUE_SIZE, 200);
     turn(1);
-    leader.queued_size = 0;
-    turn(900);
-    cr_assert_eq(leader.queued_size, 0);
-    turn(200);
-    cr_assert_eq(leader.queued_count, 200);
+    const uint64_t locked[] = {1, 2, 3, 4};
+    cr_assert_eq(leader.queued_count, 4);
+    leader.queued_count = leader.queued_size = 0;
+    for (int ms = 0; ms < 1000; ms += 20) {
+        decide();
+        turn(20);
+    }
+    cr_assert_eq(answered, 200 - 4);
+    answer_all(locked, 4, WIRE_DONE);
     end(200);
 }

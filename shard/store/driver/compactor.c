@@ -530,7 +530,8 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     compactor->path = strdup(config->path);
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
-    compactor->low_space = compactor->disabled = config->started_without;
+    compactor->low_space = config->started_without;
+    compactor->disabled = config->started_without;
     compactor->threads = compactor->threads_max = config->threads;
     compactor->set_threads = config->set_threads;
     compactor->bulk_key = config->bulk_key;

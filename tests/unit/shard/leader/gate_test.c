@@ -89,7 +89,7 @@ Test(gate, overdue_writes_leave_from_anywhere)
     enum { SENDERS = SHARD_GATE_QUEUES_MAX + 10 };
     struct shard_gate gate = gate_new();
     gate.count_max = SIZE_LIMIT;
-    for (uint8_t sender = 1; sender <= SENDERS; sender++)
+    for (uint8_t sender = 1; sender <= (uint8_t)SENDERS; sender++)
         cr_assert(add(&gate, sender, 10) && add_until(&gate, sender, 10, 5));
     cr_assert_null(shard_gate_take_overdue(&gate, 4));
     for (struct shard_held *held = shard_gate_take_overdue(&gate, 5); held != NULL;

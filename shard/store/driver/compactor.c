@@ -95,6 +95,8 @@ struct store_compactor {
     uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
     uint64_t dead_size; /* When it last grew or shrank. */
     struct store_shrinking shrinking;
+    /* RocksDB's number for its set of files: at the last check, and at the last purge. */
+    uint64_t files_version, purged_version;
     uint64_t errors; /* Errors in RocksDB's background threads so far. */
 };
 
@@ -445,6 +447,41 @@ static void empty_cache_if_shrunk(struct store_compactor *compactor,
     rocksdb_cache_set_capacity(compactor->block_cache, capacity);
 }
 
+/* ---- Obsolete files ---- */
+
+static inline void enable_with_force(void (*enable)(rocksdb_t *, unsigned char, char **),
+                                     rocksdb_t *db, char **error)
+{
+    enable(db, 0 /* force */, error);
+}
+
+static inline void enable_plainly(void (*enable)(rocksdb_t *, char **), rocksdb_t *db, char **error)
+{
+    enable(db, error);
+}
+
+/* RocksDB 9 has dropped the argument `force`, and the C header names no version. */
+#define ENABLE_DELETIONS(db, error)                                                                \
+    _Generic(&rocksdb_enable_file_deletions, void (*)(rocksdb_t *, char **)                        \
+             : enable_plainly, default                                                             \
+             : enable_with_force)(rocksdb_enable_file_deletions, db, error)
+
+/* A get may hold the inputs of a compaction until after its end. RocksDB then keeps those files until the next
+ * flush or compaction, which an idle store never has. But it also looks for obsolete files when deletions
+ * are enabled again. One check passes first, so that such gets have ended. */
+static void purge_if_idle(struct store_compactor *compactor, bool busy)
+{
+    uint64_t before = compactor->files_version;
+    compactor->files_version = property(compactor, "rocksdb.current-super-version-number");
+    if (busy || compactor->files_version != before || compactor->purged_version == before)
+        return;
+    compactor->purged_version = before;
+    char *error = NULL;
+    rocksdb_disable_file_deletions(compactor->db, &error);
+    ENABLE_DELETIONS(compactor->db, &error);
+    rocksdb_free(error); /* The files then stay until the next flush. */
+}
+
 /* ---- The thread ---- */
 
 /* Returns true if RocksDB runs a compaction, or is about to. */
@@ -473,6 +510,7 @@ static void check(struct store_compactor *compactor)
     bool busy = is_busy(compactor), is_early = store_compaction_is_early(&levels, busy);
     if (is_early != compactor->is_early)
         set_early(compactor, is_early);
+    purge_if_idle(compactor, busy);
     uint64_t unflushed = property(compactor, "rocksdb.cur-size-all-mem-tables");
     if (waits || store_background_now_ms() < compactor->retry_ms ||
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))

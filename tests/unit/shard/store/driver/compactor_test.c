@@ -1,7 +1,9 @@
 #include "shard/store/driver/compactor.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "shard/store/driver/background.h"
 #include "tests/lib/test_body.h"
@@ -114,6 +116,20 @@ TEST_BODY(compactor, level_0_is_compacted_when_the_writes_have_ended, rig_set_up
     cr_assert_geq(table_count(), FILES);
     for (uint64_t began_ms = store_background_now_ms(); table_count() >= FILES;)
         rig_pause(began_ms, "the files are merged");
+    store_kv_close(kv);
+}
+
+/* A get that holds the inputs of a compaction until after its end leaves such a file. */
+TEST_BODY(compactor, an_idle_store_deletes_its_obsolete_files, rig_set_up, rig_tear_down)
+{
+    char path[SCRATCH_PATH_SIZE + 16];
+    struct store_kv *kv = rig_open(NULL);
+    snprintf(path, sizeof(path), "%s/000002.sst", rig_path);
+    FILE *file = fopen(path, "we");
+    cr_assert(file != NULL && fclose(file) == 0);
+    rig_flush(kv);
+    for (uint64_t began_ms = store_background_now_ms(); access(path, F_OK) == 0;)
+        rig_pause(began_ms, "the file is deleted");
     store_kv_close(kv);
 }
 

@@ -101,14 +101,15 @@ static bool runs_one_by_one(const struct cost_case *of)
 }
 
 /* A round costs a trip over the network. So rounds may grow only with the levels of a tree, and with the
- * bytes that fill a message, however the work may grow. */
+ * bytes that fill a message, however the work may grow. A router also holds requests back while the disk has
+ * enough work (router/courier/window.h), and a trip costs little beside DISK_MS_PER_ROUND. */
 static uint64_t rounds_bound(const struct cost_case *of, const struct cost_counts counts[2])
 {
-    enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20 };
+    enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20, DISK_MS_PER_ROUND = 100 };
     uint64_t rounds = counts[0].of[COST_ROUNDS];
     bool walks_in_steps = of->axis == COST_KEYS && growth_of(of) == LINEAR;
     return (runs_one_by_one(of) || walks_in_steps ? 15 : 2) * rounds + SPARE_ROUNDS +
-           counts[1].message_bytes / BYTES_PER_ROUND;
+           counts[1].message_bytes / BYTES_PER_ROUND + counts[1].disk_ms / DISK_MS_PER_ROUND;
 }
 
 uint64_t cost_case_bound(const struct cost_case *of, enum cost_meter meter,

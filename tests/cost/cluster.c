@@ -139,7 +139,9 @@ static bool node_turn(void)
     if (!cost_disk_is_reading())
         return false;
     cost_counts.of[COST_DISK_ROUNDS]++;
-    cluster.now_ms += cost_disk_read();
+    uint32_t ms = cost_disk_read();
+    cluster.now_ms += ms;
+    cost_counts.disk_ms += ms;
     return true;
 }
 

@@ -24,6 +24,7 @@ enum cost_meter {
 struct cost_counts {
     uint64_t of[COST_METER_COUNT];
     uint64_t message_bytes; /* The bytes between router and node. */
+    uint64_t disk_ms;       /* How long the node has waited for rows. */
     uint64_t client_bytes;  /* The bytes of commands and replies. */
 };
 

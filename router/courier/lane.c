@@ -199,6 +199,16 @@ static void enqueue(struct router_courier *courier, struct router_request *reque
     watch(courier, request->lane);
 }
 
+/* An open stage holds locks, and the requests that fill the window may wait for those locks. A stage has only
+ * one part under way, so its first part's wait for room limits the load. */
+static bool continues_stage(const struct router_request *request)
+{
+    struct wire_request ops = router_request_encoded(request);
+    struct wire_op op;
+    return request->whole && wire_request_is_staged(&ops) &&
+           wire_op_next(&ops, &(size_t){0}, &op) && op.a > 0;
+}
+
 void router_lane_add(struct router_courier *courier, struct router_lane *lane,
                      struct router_request *request)
 {
@@ -219,7 +229,8 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
                     lane->light_work + request->work <= lane->window.limit;
     if (has_passed ||
         (!is_late && lane->queued_work == 0 && !(is_light && lane->group->has_full_lane) &&
-         router_lane_lets_pass(courier, lane, request->work))) {
+         router_lane_lets_pass(courier, lane, request->work)) ||
+        continues_stage(request)) {
         router_lane_pass(courier, request);
     } else if (is_light) {
         router_request_enter(courier, request, ROUTER_REQUEST_WAITING, lane->group);

@@ -38,6 +38,7 @@ static const char help[] =
     "  --history             a recorder writes points into an archive; goes with each of these\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "  --overload            more writes than the disks take; goes with no other scenario\n"
+    "  --partial             one lasting fault of a link or disk; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -108,6 +109,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--overload", AT(narrowing.overload), 0, 0},
+                                      {"--partial", AT(narrowing.partial), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
@@ -225,6 +227,13 @@ static void check(const struct sim_arguments *arguments)
     if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
                         n->long_transactions || n->history || n->confirm || n->faults != 0))
         refuse("--overload goes with no other scenario, and with no faults");
+    struct sim_narrowing rest = *n;
+    rest.partial = false;
+    rest.seconds = rest.clients = 0;
+    rest.operations = 0;
+    if (n->partial && (sim_narrowing_any(&rest) || arguments->shrink))
+        refuse("--partial chooses its cluster and its fault: only --seconds, --clients and "
+               "--operations make it smaller");
     if (n->bandwidth && n->routers == 1)
         refuse("--bandwidth needs two routers: the second one writes the large values");
     if (arguments->shrink && !arguments->one)

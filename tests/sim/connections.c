@@ -2,6 +2,7 @@
  * does with sockets. */
 #include "lib/base/assert.h"
 #include "tests/sim/overload/load.h"
+#include "tests/sim/partial/canaries.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
@@ -122,8 +123,9 @@ bool connections_act(struct sim *sim, struct sim_router *router,
     for (size_t i = 0; i < count; i++) {
         struct sim_stream *stream = router->streams[actions[i].connection];
         if (stream == NULL) {
-            again |= sim->load != NULL ? load_act(sim, router, &actions[i])
-                                       : caches_act(sim, router, &actions[i]);
+            again |= sim->load != NULL       ? load_act(sim, router, &actions[i])
+                     : sim->canaries != NULL ? canaries_act(sim, router, &actions[i])
+                                             : caches_act(sim, router, &actions[i]);
             continue;
         }
         switch (actions[i].type) {

@@ -148,7 +148,7 @@ static void start_job(struct sim *sim, struct sim_host *host)
     host->storing = true;
     limit_append(sim, host);
     uint64_t took_us = sim_draw(sim, sim->options.sync_us_min, sim->options.sync_us_max);
-    took_us += volume_wait_us(sim, host);
+    took_us += volume_wait_us(sim, host) + partial_fault_sync_us(sim, host);
     if (sim->now_us < host->slow_disk_until_us) {
         sim_happened(sim, SIM_FAULT_slow_disks);
         took_us *= host->slow_factor;

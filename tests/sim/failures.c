@@ -10,10 +10,11 @@ enum sim_failure_class sim_failure_class_of(const char *text)
 {
     char word[FAILURES_TEXT_SIZE];
     snprintf(word, sizeof(word), " %.*s ", (int)strcspn(text, ":"), text);
-    if (strstr(" bandwidth coverage idle work goodput rebound unknown debt reader deleter copy ",
+    if (strstr(" bandwidth coverage idle work goodput rebound unknown debt reader deleter copy "
+               "prompt ",
                word) != NULL)
         return FAILURE_EFFICIENCY;
-    if (strstr(" bounds liveness progress time ", word) != NULL)
+    if (strstr(" bounds liveness progress time served flapping verdict ", word) != NULL)
         return FAILURE_LIVENESS;
     return FAILURE_SAFETY;
 }

@@ -274,6 +274,8 @@ static uint32_t miss_ppm(const struct sim *sim, const struct sim_host *host)
     uint64_t seed = sim->options.seed / 12;
     if (sim->options.narrowing.overload)
         return 0; /* Slow reads of files would be a second limit. */
+    if (sim->options.narrowing.partial)
+        return sim->options.partial.kind == PARTIAL_SLOW_READS ? HOST_PPM / 2 : 0;
     return seed % 2 == 0 ? 0 : rates[(seed / 2 + host->id) % (sizeof(rates) / sizeof(rates[0]))];
 }
 
@@ -294,6 +296,8 @@ static struct store_kv *filter_new(struct sim *sim, const struct sim_host *host)
         {.bloom_size = 65536, .prefixes_max = 1000}};
     struct store_filter_config config =
         configs[(sim->options.seed / 5 + host->id) % (sizeof(configs) / sizeof(configs[0]))];
+    if (sim->options.partial.kind == PARTIAL_SLOW_READS)
+        config = configs[0]; /* Reads of absent keys must reach the files. */
     config.seed = sim->options.seed + host->id;
     return check_absent_new(sim, host, store_filter_new(sim->allocator, host->fetcher, &config));
 }
@@ -382,7 +386,8 @@ static void plan_reads(struct sim *sim, struct sim_host *host)
 {
     if (host->reads_end_us == 0 && store_sim_kv_is_reading(host->kv)) {
         bool is_slow = !sim->healed && sim_chance(sim, 20);
-        host->reads_end_us = sim->now_us + sim_draw(sim, 50, is_slow ? 100000 : 1000);
+        host->reads_end_us = sim->now_us + sim_draw(sim, 50, is_slow ? 100000 : 1000) +
+                             partial_fault_read_us(sim, host);
     }
     if (host->reads_end_us != 0)
         host_turn_at(sim, host, host->reads_end_us);
@@ -551,6 +556,8 @@ void host_turn(struct sim *sim, struct sim_host *host)
     tell_backlog(sim, host);
     set_faults(sim, host);
     end_reads(sim, host);
+    if (sim->options.narrowing.partial)
+        shard_node_fetch_facts(host->node, store_fetcher_stats(host->fetcher));
     struct shard_node_ready ready;
     uint64_t now_ms = host_now_ms(sim, host);
     if (!take_turn(sim, host, now_ms, &ready))
@@ -584,9 +591,8 @@ void host_turn(struct sim *sim, struct sim_host *host)
     note_info(sim, host);
     check_node_map(sim, host);
     faults_meet_stages(sim, host);
-    if (host->turns++ %
-            (sim->options.narrowing.overload ? HOST_OVERLOAD_CHECK_TURNS : HOST_CHECK_TURNS) ==
-        0)
+    bool has_large_windows = sim->options.narrowing.overload || sim->options.narrowing.partial;
+    if (host->turns++ % (has_large_windows ? HOST_OVERLOAD_CHECK_TURNS : HOST_CHECK_TURNS) == 0)
         shard_node_check(host->node);
     if (has_stepped)
         repairs_crash_at_step(sim, host);

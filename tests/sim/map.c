@@ -19,6 +19,13 @@ uint32_t map_consensus(const struct sim *sim, uint32_t group, uint32_t level)
                                                     : CLUSTER_CONSENSUS_PAXOS;
 }
 
+static uint32_t node_of(const struct sim *sim, uint32_t group, uint32_t replica)
+{
+    if (sim->options.partial.kind == PARTIAL_ZONES_APART)
+        return partial_plan_node_in(&sim->options, (group + replica) % PARTIAL_ZONES, group);
+    return 1 + (group + replica) % sim->map.node_count;
+}
+
 static void make_groups(struct sim *sim)
 {
     const struct sim_options *options = &sim->options;
@@ -30,11 +37,10 @@ static void make_groups(struct sim *sim)
         map->groups[g].consensus = map_consensus(sim, g, map->feature_level);
         map->groups[g].replica_count = options->replicas;
         for (uint32_t i = 0; i < options->replicas; i++)
-            map->groups[g].replicas[i] =
-                (struct cluster_map_replica){.id = map->next_replica++,
-                                             .node = 1 + (g + i) % map->node_count,
-                                             .voter = true,
-                                             .used = g == 0};
+            map->groups[g].replicas[i] = (struct cluster_map_replica){.id = map->next_replica++,
+                                                                      .node = node_of(sim, g, i),
+                                                                      .voter = true,
+                                                                      .used = g == 0};
     }
 }
 

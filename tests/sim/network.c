@@ -166,7 +166,8 @@ void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes
     packet->taken = 0;
     packet->is_dropped = false;
     memcpy(packet->bytes, bytes.data, bytes.size);
-    packet->copies = enqueue(sim, packet, bytes.data[5]);
+    packet->copies =
+        enqueue(sim, packet, bytes.data[5]) && partial_fault_carries(sim, packet, bytes.data[5]);
     if (packet->copies > 0 && !is_calm(sim) && !is_guarded(sim, &head))
         mistreat(sim, packet);
     sim_trace(sim, packet->copies == 0 ? "lost" : "send", head.from, head.to, bytes.data[5],

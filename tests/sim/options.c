@@ -55,7 +55,7 @@ static bool chance(struct base_prng *prng, uint32_t per_mille)
 static struct shard_node_config node_before_draws(void)
 {
     struct shard_node_config config = presets_node(PRESETS_MEMORY_SIZE);
-    /* No run balances leaders, or has a memory budget that its shards share. */
+    /* Only runs with --partial balance leaders. No drawn run has a memory budget that its shards share. */
     config.leader_balance = false;
     config.memory = (struct shard_memory){0};
     /* Only runs with repairs draw these two times. */
@@ -456,6 +456,8 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     print_weights(o, out);
     if (o->narrowing.overload)
         overload_plan_print(&o->overload, out);
+    if (o->narrowing.partial)
+        partial_plan_print(&o->partial, out);
     if (o->link_rate != 0)
         fprintf(out, " link_rate=%llu switch_us=%llu", (unsigned long long)o->link_rate,
                 (unsigned long long)o->switch_us);

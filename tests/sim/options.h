@@ -15,6 +15,7 @@
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/narrowing.h"
 #include "tests/sim/overload/plan.h"
+#include "tests/sim/partial/plan.h"
 
 enum {
     SIM_NODES_MAX = 5,
@@ -99,6 +100,7 @@ struct sim_options {
     uint32_t collections_share;                                     /* Per mille of jobs. */
 
     struct overload_plan overload;
+    struct partial_plan partial;
     struct wire_limits limits;      /* In the first cluster map. */
     struct shard_node_config node;  /* The settings that all nodes share. */
     struct sim_narrowing narrowing; /* The changes that the command line made. */

@@ -11,6 +11,7 @@
 #include "tests/lib/presets/router.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/jobs/jobs.h"
+#include "tests/sim/partial/canaries.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 #include "lib/wire/bundle.h"
@@ -23,6 +24,7 @@ enum {
     ROUTER_COURIER_INFLIGHT_MAX = 1024,
     ROUTER_OVERLOAD_SIZE = 256 << 20,  /* The memory for requests and clients in production. */
     ROUTER_OVERLOAD_CHECK_TURNS = 500, /* A check visits each of the thousands of commands. */
+    ROUTER_PARTIAL_CHECK_TURNS = 10,   /* A check visits each canary. */
     ROUTER_OPS_SIZE_MAX = 1 << 14,     /* More than the map's limit on requests. */
 };
 
@@ -47,7 +49,7 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
         router->is_whole ? sim->options.inflight_max : ROUTER_COURIER_INFLIGHT_MAX;
     /* As in production, the share for locked keys holds more than the largest requests. */
     config.inflight_size_max = sim->options.narrowing.bandwidth ? 4 << 20 : 1 << 20;
-    if (sim->options.narrowing.overload) {
+    if (sim->options.narrowing.overload || sim->options.narrowing.partial) {
         config.inflight_max = sim->options.inflight_max;
         config.inflight_size_max = ROUTER_OVERLOAD_SIZE;
     }
@@ -91,6 +93,10 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         config.client_inflight_max = presets_router().client_inflight_max;
         config.client_input_max = config.clients_size_max = ROUTER_OVERLOAD_SIZE;
     }
+    if (sim->options.narrowing.partial) {
+        config.clients_max += CANARIES_MAX;
+        config.tracked_keys_max = 0;
+    }
     config.version = "0";
     config.run_id = "0000000000000000000000000000000000000000";
     config.resp_address = "127.0.0.1:7379";
@@ -107,7 +113,7 @@ static bool is_whole(const struct sim *sim, uint32_t index)
     if (sim->options.narrowing.overload)
         return index == 0 || !sim->options.overload.has_library;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
-    return index == 0 || sim->options.narrowing.caches ||
+    return index == 0 || sim->options.narrowing.caches || sim->options.narrowing.partial ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }
 
@@ -333,7 +339,8 @@ void sim_router_on_event(struct sim *sim, struct sim_router *router)
 static void report_sometimes(struct sim *sim, struct sim_router *router)
 {
     static char listen[] = "127.0.0.1:7379";
-    if (sim->options.seed % 4 != 2 || sim->now_us < router->report_at_us)
+    bool reports = sim->options.seed % 4 == 2 || sim->options.narrowing.partial;
+    if (!reports || sim->now_us < router->report_at_us)
         return;
     Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
     report.listen = listen;
@@ -363,10 +370,16 @@ static void turn_whole(struct sim *sim, struct sim_router *router)
     wake_at(sim, router, ready.wake_at_us);
 }
 
+static uint32_t turns_per_check(const struct sim *sim)
+{
+    if (sim->options.narrowing.overload)
+        return ROUTER_OVERLOAD_CHECK_TURNS;
+    return sim->options.narrowing.partial ? ROUTER_PARTIAL_CHECK_TURNS : 1;
+}
+
 void sim_router_turn(struct sim *sim, struct sim_router *router)
 {
-    bool checks =
-        !sim->options.narrowing.overload || router->turns++ % ROUTER_OVERLOAD_CHECK_TURNS == 0;
+    bool checks = router->turns++ % turns_per_check(sim) == 0;
     if (router->is_whole) {
         turn_whole(sim, router);
         if (checks)

@@ -16,6 +16,7 @@
  *   zones.h    hosts and zones                recover.h   a lost majority
  *   stages.h   long transactions              bandwidth.h large values on slow links
  *   recording.h a recorder and its archive    overload/   more writes than the disks take
+ *   partial/   one lasting fault
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -35,6 +36,7 @@
 #include "tests/sim/figures.h"
 #include "tests/sim/host.h"
 #include "tests/sim/moves.h"
+#include "tests/sim/partial/fault.h"
 #include "tests/sim/recover.h"
 #include "tests/sim/router.h"
 #include "tests/sim/stages.h"
@@ -110,10 +112,12 @@ struct sim {
         uint32_t leader, leader_life, keeper, keeper_life;
         bool restarted;
     } usurped;
+    struct partial_fault partial;
 
     /* Clients. */
-    struct sim_caches *caches; /* NULL without --caches. */
-    struct sim_load *load;     /* NULL without --overload. */
+    struct sim_caches *caches;     /* NULL without --caches. */
+    struct sim_load *load;         /* NULL without --overload. */
+    struct sim_canaries *canaries; /* NULL without --partial. */
     struct sim_jobs *jobs;
     struct sim_key *keys;
     uint32_t key_count;

@@ -90,6 +90,7 @@ static const struct trace_kind {
     {"guard", TRACE_COURSE, {"witness", "until us", NULL}},
     {"flapping", TRACE_COURSE, {"@to", "times", NULL}},
     {"lossy links", TRACE_COURSE, {NULL}},
+    {"lasting fault", TRACE_COURSE, {"other node", "until us", NULL}},
     {"overload", TRACE_COURSE, {"until us", NULL, NULL}},
     {"late copy", TRACE_COURSE, {NULL}},
     {"quits", TRACE_COURSE, {"@router", "in flight", NULL}},

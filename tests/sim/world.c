@@ -10,6 +10,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/overload/load.h"
 #include "tests/sim/overload/run.h"
+#include "tests/sim/partial/run.h"
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
@@ -339,6 +340,8 @@ static void create_cluster(struct sim *sim)
         sim_push(sim, (struct sim_event){.at_us = sim->now_us + sim_draw(sim, 0, 50000),
                                          .type = SIM_CLIENT,
                                          .place = i});
+    if (sim->options.narrowing.partial)
+        return; /* Random faults would also repair links, and the random operator would pause moves. */
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + 1, .type = SIM_FAULT});
     upgrade_begin(sim);
     moves_begin(sim);
@@ -433,6 +436,8 @@ uint64_t sim_run(struct sim *sim)
         bandwidth_step(sim);
     if (sim->options.narrowing.overload)
         overload_run(sim);
+    else if (sim->options.narrowing.partial)
+        partial_run(sim);
     else
         run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)

@@ -1,0 +1,218 @@
+#include "tests/sim/partial/canaries.h"
+
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "ring/token.h"
+#include "tests/sim/jobs/jobs.h"
+#include "tests/sim/resp.h"
+#include "tests/sim/sim.h"
+
+enum {
+    PAUSE_US_MAX = 1000000,
+    LARGE_PAUSE_US_MAX = 12000000,
+    LARGE_SIZE_MIN = 2000,  /* More than a packet. */
+    LARGE_SIZE_MAX = 24000, /* From 16 KiB on, nodes send beacons. */
+};
+
+static const struct {
+    const char *name, *words;
+    enum canary_kind source; /* Of a listener. */
+} kinds[CANARY_KIND_COUNT] = {
+    [CANARY_GET] = {.name = "GET", .words = "GET"},
+    [CANARY_SET] = {.name = "SET", .words = "SET"},
+    [CANARY_LARGE_SET] = {.name = "large SET", .words = "SET"},
+    [CANARY_MSET] = {.name = "MSET", .words = "MSET"},
+    [CANARY_RPUSH] = {.name = "RPUSH", .words = "RPUSH"},
+    [CANARY_PUBLISH] = {.name = "PUBLISH", .words = "PUBLISH"},
+    [CANARY_TRACKING] = {"TRACKING", "HELLO 3\r\nCLIENT TRACKING ON BCAST PREFIX", CANARY_SET},
+    [CANARY_BLPOP] = {"BLPOP", "BLPOP", CANARY_RPUSH},
+    [CANARY_SUBSCRIBE] = {"SUBSCRIBE", "HELLO 3\r\nSUBSCRIBE", CANARY_PUBLISH},
+};
+
+static bool is_listener(const struct canary *canary)
+{
+    return canary->kind >= CANARY_TRACKING;
+}
+
+/* ---- Connections ---- */
+
+static uint32_t tag_of(const struct sim *sim, uint32_t group)
+{
+    uint32_t bits = sim->options.vnode_bits;
+    TORC_ASSERT(group <= CANARY_VNODES && sim->map.owners[group - 1] == group);
+    for (uint32_t tag = 0;; tag++) {
+        char key[16];
+        snprintf(key, sizeof(key), "{%u}", tag);
+        if (ring_vnode(ring_token(base_bytes_text(key), bits), bits) == group - 1)
+            return tag;
+    }
+}
+
+static void canary_open(struct sim *sim, enum canary_kind kind, uint32_t router, uint32_t group)
+{
+    static const struct router_peer peer = {"127.0.0.1:1027", "127.0.0.1:7379"};
+    struct canary *canary = &sim->canaries->list[sim->canaries->count++];
+    *canary = (struct canary){
+        .kind = kind,
+        .router = router,
+        .groups = {group, kind == CANARY_MSET ? 1 + group % sim->group_last : group},
+        .waits_since_us = BASE_NEVER};
+    snprintf(canary->name, sizeof(canary->name), "%s on router %u for group %u", kinds[kind].name,
+             router + 1, group);
+    sim_router_on_event(sim, &sim->routers[router]);
+    if (router_connection_opened(sim->routers[router].whole, &peer, &canary->connection) != TORC_OK)
+        sim_fail(sim, "setup", "router %u has no place for a canary", router + 1);
+    for (struct canary *at = sim->canaries->list; is_listener(canary) && at < canary; at++) {
+        if (at->kind == kinds[kind].source && at->router != router && at->groups[0] == group)
+            at->listener = canary;
+    }
+}
+
+void canaries_begin(struct sim *sim)
+{
+    const struct partial_plan *plan = &sim->options.partial;
+    enum canary_kind last = plan->has_subscriptions ? CANARY_SUBSCRIBE
+                            : plan->has_writes      ? CANARY_MSET
+                                                    : CANARY_GET;
+    sim->canaries = base_alloc_zero(sim->allocator, sizeof(*sim->canaries));
+    for (uint32_t group = 1; group <= sim->group_last; group++)
+        sim->canaries->tags[group] = tag_of(sim, group);
+    for (enum canary_kind kind = 0; kind <= last; kind++) {
+        /* A channel belongs to no shard, so each router has one, under the number of group 0. */
+        bool has_keys = kind != CANARY_PUBLISH && kind != CANARY_SUBSCRIBE;
+        for (uint32_t i = 0; i < SIM_ROUTERS_MAX * (has_keys ? sim->group_last : 1); i++)
+            canary_open(sim, kind, i % SIM_ROUTERS_MAX, has_keys ? 1 + i / SIM_ROUTERS_MAX : 0);
+    }
+}
+
+void canaries_end(struct sim *sim)
+{
+    for (uint32_t i = 0; i < SIM_ROUTERS_MAX; i++)
+        sim_router_kill(sim, &sim->routers[i]);
+    base_free(sim->allocator, sim->canaries, sizeof(*sim->canaries));
+    sim->canaries = NULL;
+}
+
+/* ---- Commands ---- */
+
+static void key_write(const struct sim *sim, const struct canary *canary, uint32_t group,
+                      struct base_builder *out)
+{
+    bool listens = is_listener(canary);
+    base_builder_format(out, " " JOBS_KEY_PREFIX "{%u}canary-%u-%u-%u", sim->canaries->tags[group],
+                        (unsigned)(listens ? kinds[canary->kind].source : canary->kind),
+                        listens ? 1 - canary->router : canary->router, canary->groups[0]);
+}
+
+static void command_write(struct sim *sim, const struct canary *canary, struct base_builder *out)
+{
+    base_builder_format(out, "%s", kinds[canary->kind].words);
+    key_write(sim, canary, canary->groups[0], out);
+    if (canary->kind == CANARY_MSET) {
+        base_builder_format(out, " 0");
+        key_write(sim, canary, canary->groups[1], out);
+    }
+    if (canary->kind ==
+        CANARY_GET) /* No cache knows a new key, so the node has to read its files. */
+        base_builder_format(out, "-%llu", (unsigned long long)sim->now_us);
+    else if (canary->kind == CANARY_LARGE_SET)
+        base_builder_format(out, " %0*d", (int)sim_draw(sim, LARGE_SIZE_MIN, LARGE_SIZE_MAX), 0);
+    else if (!is_listener(canary) || canary->kind == CANARY_BLPOP)
+        base_builder_format(out, " 0");
+    base_builder_format(out, "\r\n");
+}
+
+static void canary_send(struct sim *sim, struct canary *canary)
+{
+    struct sim_router *router = &sim->routers[canary->router];
+    struct base_builder out = base_builder_empty(sim->allocator);
+    command_write(sim, canary, &out);
+    canary->next_us = BASE_NEVER;
+    canary->asked_us = sim->now_us;
+    if (!is_listener(canary))
+        canary->waits_since_us = base_earlier(canary->waits_since_us, sim->now_us);
+    if (sim->trace)
+        printf("%12llu      canary sends %s\n", (unsigned long long)sim->now_us, canary->name);
+    sim_router_on_event(sim, router);
+    router_connection_bytes(router->whole, canary->connection, base_builder_bytes(&out));
+    base_builder_fini(&out);
+}
+
+void canaries_step(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->canaries->count; i++) {
+        if (sim->now_us >= sim->canaries->list[i].next_us)
+            canary_send(sim, &sim->canaries->list[i]);
+    }
+}
+
+/* ---- Replies ---- */
+
+uint64_t canary_wait_us(const struct sim *sim, const struct canary *canary, uint64_t from_us)
+{
+    uint64_t since_us = canary->waits_since_us > from_us ? canary->waits_since_us : from_us;
+    return sim->now_us > since_us ? sim->now_us - since_us : 0;
+}
+
+/* A router that has lost its subscription invalidates all keys, and names none. That is safe, but no service. */
+static bool names_key(const struct resp_reply *push)
+{
+    return push->type == '>' && memchr(push->bytes.data, '{', push->bytes.size) != NULL;
+}
+
+static void note_served(struct sim *sim, struct canary *canary)
+{
+    uint64_t wait_us = canary_wait_us(sim, canary, 0 /* from_us */);
+    struct canary *listener = canary->listener;
+    if (sim->trace)
+        printf("%12llu      canary has waited %llu us: %s\n", (unsigned long long)sim->now_us,
+               (unsigned long long)wait_us, canary->name);
+    canary->slow_us += wait_us > CANARY_SLOW_US ? wait_us : 0;
+    canary->waits_since_us = BASE_NEVER;
+    canary->served_us = sim->now_us;
+    if (listener != NULL && listener->served_us < canary->asked_us)
+        listener->waits_since_us = base_earlier(listener->waits_since_us, sim->now_us);
+}
+
+static void reply_take(struct sim *sim, struct canary *canary, const struct resp_reply *reply)
+{
+    if (reply->type == '-') {
+        snprintf(canary->error, sizeof(canary->error), "%.*s", (int)reply->bytes.size,
+                 (const char *)reply->bytes.data);
+        canary->failed_us = sim->now_us;
+        canary->next_us = sim->now_us + PAUSE_US_MAX / 10;
+    } else if (!is_listener(canary)) {
+        note_served(sim, canary);
+        canary->next_us =
+            sim->now_us +
+            sim_draw(sim, 1, canary->kind == CANARY_LARGE_SET ? LARGE_PAUSE_US_MAX : PAUSE_US_MAX);
+    } else if (canary->kind == CANARY_BLPOP) {
+        note_served(sim, canary);
+        canary->next_us = sim->now_us;
+    } else if (names_key(reply)) {
+        note_served(sim, canary);
+    }
+}
+
+bool canaries_act(struct sim *sim, struct sim_router *router, const struct router_action *action)
+{
+    struct canary *canary = sim->canaries->list;
+    while (canary->router != router->index || canary->connection != action->connection) {
+        canary++;
+        TORC_ASSERT(canary < sim->canaries->list + sim->canaries->count);
+    }
+    if (action->type == ROUTER_CLOSE)
+        sim_fail(sim, "resp", "the router closes the connection of %s", canary->name);
+    if (action->type != ROUTER_WRITE)
+        return false;
+    for (struct base_bytes rest = action->bytes; rest.size > 0;) {
+        struct resp_reply reply;
+        size_t size;
+        if (resp_read(rest, &reply, &size) != RESP_WHOLE)
+            sim_fail(sim, "resp", "%s gets bytes that are no reply", canary->name);
+        reply_take(sim, canary, &reply);
+        rest = base_bytes_of(rest.data + size, rest.size - size);
+    }
+    return router_connection_written(router->whole, action->connection);
+}

@@ -102,16 +102,20 @@ cc_library(
     deps = ["//lib/base"],
 )
 
-# The bodies, unpacked into an arena, and bundles of them. Pure.
+# The bodies, unpacked into an arena, bundles of them, and their paths through proxies. Pure.
 cc_library(
     name = "body",
     srcs = [
         "body.c",
         "bundle.c",
+        "forward.c",
+        "paths.c",
     ],
     hdrs = [
         "body.h",
         "bundle.h",
+        "forward.h",
+        "paths.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],
@@ -146,6 +150,7 @@ genrule(
     name = "proto_generate",
     srcs = [
         "backup.proto",
+        "forward.proto",
         "map.proto",
         "routers.proto",
         "snapshot.proto",
@@ -155,6 +160,8 @@ genrule(
     outs = [
         "backup.pb-c.c",
         "backup.pb-c.h",
+        "forward.pb-c.c",
+        "forward.pb-c.h",
         "map.pb-c.c",
         "map.pb-c.h",
         "routers.pb-c.c",
@@ -175,6 +182,7 @@ cc_library(
     name = "proto",
     srcs = [
         "backup.pb-c.c",
+        "forward.pb-c.c",
         "map.pb-c.c",
         "routers.pb-c.c",
         "snapshot.pb-c.c",
@@ -183,6 +191,7 @@ cc_library(
     ],
     hdrs = [
         "backup.pb-c.h",
+        "forward.pb-c.h",
         "map.pb-c.h",
         "routers.pb-c.h",
         "snapshot.pb-c.h",

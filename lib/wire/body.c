@@ -160,6 +160,8 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__requests__descriptor;
     case WIRE_TYPE_REPLIES:
         return &torc__wire__replies__descriptor;
+    case WIRE_TYPE_FORWARD:
+        return &torc__wire__forward__descriptor;
     case WIRE_TYPE_USAGE:
         return &torc__wire__usage__descriptor;
     case WIRE_TYPE_DIAGNOSE:

@@ -179,6 +179,8 @@ const char *wire_type_name(enum wire_type type)
         return "replies";
     case WIRE_TYPE_USAGE:
         return "usage";
+    case WIRE_TYPE_FORWARD:
+        return "forward";
     case WIRE_TYPE_DIAGNOSE:
         return "diagnose";
     case WIRE_TYPE_DIAGNOSTICS:

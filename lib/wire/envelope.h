@@ -63,7 +63,8 @@ enum { WIRE_ENVELOPE_SIZE = 96, WIRE_ENVELOPE_VERSION = 1, WIRE_ID_SIZE = 16 };
     X(WIRE_TYPE_REPLIES, 26)        /* node -> router: answers of many groups */                   \
     X(WIRE_TYPE_USAGE, 27)          /* leader of group 0 <-> node: for automatic balancing */      \
     X(WIRE_TYPE_DIAGNOSE, 34)       /* admin -> node: for a bug report */                          \
-    X(WIRE_TYPE_DIAGNOSTICS, 35)    /* the answer: recent events and metrics */
+    X(WIRE_TYPE_DIAGNOSTICS, 35)    /* the answer: recent events and metrics */                    \
+    X(WIRE_TYPE_FORWARD, 36)        /* another message, on its way through a proxy */
 
 enum wire_type {
 #define WIRE_TYPE_ENUM(name, number) name = (number),
@@ -81,6 +82,7 @@ struct wire_envelope {
     struct wire_id cluster, storage;
     uint32_t node, incarnation;
     uint32_t to_node, to_incarnation;
+    uint32_t proxy; /* The node that has forwarded the message, or 0. Not a part of the head. */
     uint64_t number;
     uint64_t durable_batch;
     uint64_t wall_ms;

@@ -23,6 +23,7 @@ cc_library(
     hdrs = [
         "courier.h",
         "covered.h",
+        "health.h",
         "lane.h",
         "map.h",
         "cluster_choice.h",

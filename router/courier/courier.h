@@ -310,6 +310,10 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
  * its own address. Any node may send a map: that is how the courier finds nodes that have moved. */
 bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
                            const struct wire_envelope *envelope);
+/* Takes the answer out of a FORWARD. The caller then handles that answer like any other. It is valid as long as
+ * `outer`, and until the next call. False: the message is rejected. */
+bool router_courier_unwrap(struct router_courier *courier, const struct wire_envelope *outer,
+                           struct wire_envelope *ret_inner);
 /* The connection to a peer broke. If it led a group, the other replicas are asked at once. */
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);
 

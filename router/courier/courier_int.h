@@ -18,10 +18,12 @@
 #include "router/courier/courier.h"
 #include "lib/value/cost.h"
 #include "router/courier/cluster_choice.h"
+#include "router/courier/health.h"
 #include "router/courier/lane.h"
 #include "router/courier/seed_answers.h"
 #include "router/courier/users.h"
 #include "lib/wire/body.h"
+#include "lib/wire/paths.h"
 #include "lib/wire/waits.h"
 
 enum {
@@ -247,6 +249,7 @@ struct router_group {
     uint64_t rounds_until_us;       /* Until then, no read goes without a round. */
     struct router_timeouts timeouts;
     struct router_group *removed_next;
+    struct router_group_health health;
 };
 
 /* ---- The whole ---- */
@@ -405,6 +408,10 @@ struct router_courier {
     struct router_roster *roster; /* Borrowed. NULL: the owner has no cluster port. */
     struct router_courier_counters counters;
     struct router_explainer waits;
+    struct wire_paths paths;
+    struct wire_bulk bulk;            /* Its large messages. */
+    struct wire_arena *forward_arena; /* NULL until the first FORWARD. */
+    struct router_health health;
 };
 
 /* Counts bytes that are copied in this turn. If they are many, large requests wait for the next. */

@@ -61,11 +61,14 @@ void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, e
         node_send(node, to, 0, type, body, payload);
         return;
     }
-    uint64_t hash = base_hash_seeded(payload, topic);
-    if (!node_may_exchange(node, peer, type) || shard_link_carries(&peer->link, hash, node->now_ms))
+    uint32_t proxy = wire_paths_proxy(&node->paths, to);
+    struct shard_link *link = proxy == 0 ? &peer->link : &node_find_peer(node, proxy)->link;
+    /* The proxy may get the same payload for its own replica, and for other nodes. */
+    uint64_t hash = base_hash_seeded(payload, topic) + (proxy == 0 ? 0 : to);
+    if (!node_may_exchange(node, peer, type) || shard_link_carries(link, hash, node->now_ms))
         return;
     node_send(node, to, 0, type, body, payload);
-    shard_link_loaded(&peer->link, hash, node->now_ms);
+    shard_link_loaded(link, hash, node->now_ms);
 }
 
 bool node_is_delivering(struct node_core *node, uint32_t to, uint64_t topic,

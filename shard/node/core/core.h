@@ -24,6 +24,7 @@
 #include "shard/store/state/intake.h"
 #include "lib/wire/body.h"
 #include "lib/wire/dedup.h"
+#include "lib/wire/paths.h"
 
 enum {
     NODE_PLACE_INTERVAL_MS = 300, /* A node repeats a request to the placement group after this. */
@@ -77,6 +78,20 @@ struct node_requesters {
     uint64_t push_at_ms; /* More subscribers get the map then. BASE_NEVER: all have it. */
     uint64_t look_at_ms; /* The node may look for requesters that have left again then. */
     uint64_t refused_ms; /* When the node last had no place for one. 0: not yet. */
+};
+
+/* A router, client or node whose messages a proxy brings. It has a route of its own, like any other sender. */
+struct node_origin {
+    uint64_t route;
+    uint64_t proxy_route;    /* Leads from this node to the proxy, */
+    uint64_t route_at_proxy; /* and from there to the origin. */
+    uint64_t heard_ms;
+};
+
+struct node_origins {
+    struct node_origin *list; /* Ascending by route. */
+    size_t count, capacity;
+    uint64_t last_number;
 };
 
 struct node_level {          /* Feature levels of the stored data. */
@@ -153,6 +168,7 @@ struct node_sends {
     size_t trailer_size;
     uint8_t *body; /* Scratch: a body with the trailer. */
     size_t body_capacity;
+    struct wire_bulk answers;                        /* The large ones, to any requester. */
     struct base_builder bundle_body, bundle_payload; /* Scratch: the replies to one requester. */
 };
 
@@ -198,6 +214,7 @@ struct node_core {
 
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
+    struct wire_paths paths;
     struct node_addresses addresses;
     bool greeting;    /* The node has just started, and runs no replica yet. */
     bool has_welcome; /* A peer has answered the handshake. */
@@ -205,6 +222,7 @@ struct node_core {
     bool works_with_peers;
     uint64_t greeting_until_ms, greet_at_ms;
     struct node_requesters requesters;
+    struct node_origins origins;
 
     struct cluster_map map;
     bool has_new_map;       /* See node_take_map_event. */

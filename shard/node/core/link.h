@@ -32,6 +32,7 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
+    uint64_t pad_at_ms; /* See shard_link_padding. */
     struct shard_link_load {
         uint64_t hash, number, sent_ms, until_ms;
     } loads[SHARD_LINK_LOADS_MAX]; /* A ring of the newest large payloads. */
@@ -75,5 +76,7 @@ uint32_t shard_link_pulse_heard(struct shard_link *link, const Torc__Wire__Pulse
 uint64_t shard_link_beacon_at(const struct shard_link *link, uint64_t now_ms);
 /* Makes the beacon that is due, without `worst_ms`. */
 Torc__Wire__Beacon shard_link_beacon(struct shard_link *link, uint64_t now_ms);
+/* The size of the payload for the beacon that is due. A link that loses large packets loses such a beacon too. */
+size_t shard_link_padding(struct shard_link *link, uint64_t now_ms);
 
 #endif /* TORC_SHARD_NODE_CORE_LINK_H */

@@ -113,6 +113,9 @@ struct shard_scrub_facts {
 struct shard_speed {
     uint32_t disk_ms, link_ms; /* A sync of the log, and a round trip to a peer. */
     bool is_slow;              /* A peer should lead instead of this node. */
+    const char *cause;         /* With is_slow: as StatusReply.slow_cause. Otherwise NULL. */
+    uint32_t wait_ms;          /* With is_slow: for how long that work waits. */
+    bool wants_read;           /* The driver should read from the disk, which measures the disk. */
 };
 
 struct shard_snapshot_counts { /* The snapshots that one replica has got since the start. */

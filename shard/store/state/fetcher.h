@@ -31,6 +31,7 @@ struct store_fetcher_stats {
     uint64_t fetched;    /* Rows that were read in the background. */
     uint64_t waited_for; /* Gets of the newest state that had to wait for the disk. */
     size_t size;         /* Bytes of the rows that are kept or on their way. */
+    size_t reading;      /* Fetches that the store below has begun and not ended. */
 };
 struct store_fetcher_stats store_fetcher_stats(const struct store_kv *kv);
 

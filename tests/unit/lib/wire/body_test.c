@@ -75,6 +75,7 @@ Test(wire, body_of_each_type)
                   {WIRE_TYPE_REQUESTS, "torc.wire.Requests"},
                   {WIRE_TYPE_REPLIES, "torc.wire.Replies"},
                   {WIRE_TYPE_USAGE, "torc.wire.Usage"},
+                  {WIRE_TYPE_FORWARD, "torc.wire.Forward"},
                   {WIRE_TYPE_DIAGNOSE, "torc.wire.Diagnose"},
                   {WIRE_TYPE_DIAGNOSTICS, "torc.wire.Diagnostics"},
                   {WIRE_TYPE_BACKUP_REPLY, "torc.wire.Result"}};

@@ -1,0 +1,53 @@
+/*
+ * router/courier/health -- tells for which shards the router's clients have kept failing (docs/understand/routers.md).
+ *
+ * It has two sources: the errors that clients get, and probes of shards that have sent nothing lately. A command
+ * that succeeds costs nothing here. With config.sends_reports, router_courier_report probes, and reports the result.
+ */
+#ifndef TORC_ROUTER_COURIER_HEALTH_H
+#define TORC_ROUTER_COURIER_HEALTH_H
+
+#include "router/courier/courier.h"
+
+enum {
+    ROUTER_HEALTH_UNANSWERED_MIN = 5, /* Seconds of probes without a leader's answer. */
+    ROUTER_HEALTH_LISTED_MAX = 24,    /* Shards in one report. */
+    ROUTER_HEALTH_PROBES_MAX = 16,    /* Per second, while all are answered. */
+};
+
+struct router_group_health { /* Only health.c uses the fields of these two. */
+    uint64_t answered_us;    /* The group's value at the last check. */
+    uint32_t probes;         /* Checks that have probed since the last answer. */
+    /* The present series of failed commands. `last_us` is 0 if there is none. */
+    uint64_t first_us, last_us, gap_us;
+    uint32_t reads, writes, overloaded;
+    uint32_t outages; /* How often the end of an outage has reset the series. */
+};
+
+struct router_health {
+    uint64_t checked_us;
+    uint64_t excused_until_us; /* Commands that fail until then began during an outage. */
+    size_t next_probed;        /* An index of the courier's groups. */
+};
+
+/* A client has got an error for this outcome. Ignores outcomes for which the cluster is not to blame. */
+void router_health_note(struct router_courier *courier, const struct router_outcome *outcome,
+                        bool writes);
+
+/* Ends series of failures, and probes. Call it about once per second. Further calls probe nothing. */
+void router_health_check(struct router_courier *courier);
+
+struct router_failures {
+    uint32_t group;
+    uint32_t unanswered_s; /* Not 0: no leader has answered for so long. */
+    /* Commands that have failed in the last `failing_s` seconds. `overloaded` of them were refused for overload. */
+    uint32_t failing_s, reads, writes, overloaded;
+};
+
+/* Finds the next shard with lasting failures. `*cursor` is 0 at first. False: there is no further one. */
+bool router_health_next(const struct router_courier *courier, size_t *cursor,
+                        struct router_failures *ret_failures);
+/* Whether no leader of any shard has answered for ROUTER_HEALTH_UNANSWERED_MIN seconds. */
+bool router_health_serves_nothing(const struct router_courier *courier);
+
+#endif /* TORC_ROUTER_COURIER_HEALTH_H */

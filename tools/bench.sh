@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|redis|etcd|torc|capacity|cuts|micro|layout|instructions DIR [PART...] -- installs and builds the programs
+# bench.sh all|redis|etcd|torc|capacity|cuts|faults|micro|layout|instructions DIR [PART...] -- installs and builds the programs
 # that ./dev bench measures. The PARTs are those of `capacity`.
 set -euo pipefail
 
@@ -47,6 +47,7 @@ capacity)
     ;;
 redis) install_packages redis-server ;;
 etcd) install_peers etcd-server etcd-client ;;
+faults) install_peers etcd-server iproute2 nftables strace ;;
 *)
     mapfile -t names < <(package_names <benchmarks/packages.txt)
     install_peers "${names[@]}"

@@ -20,6 +20,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 import capacity  # noqa: E402
 import cgroups  # noqa: E402
+import faults  # noqa: E402
 import figures  # noqa: E402
 import outputs  # noqa: E402
 import overload  # noqa: E402
@@ -55,6 +56,7 @@ MODES = {
     "capacity": Mode("capacity", "quick only rounds seconds value quota"),
     "bulk": Mode("torc", "quick keys rounds against"),
     "overload": Mode("torc", "quick only seconds against"),
+    "faults": Mode("faults", "quick only seconds"),
     "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -144,6 +146,7 @@ def make_parser() -> Parser:
     words = "run only these peers, operations, numbers of clients, xPIPELINE, choices of keys, or pinned cases"
     words += f"; with --capacity: {', '.join(capacity.WORDS)}, or numbers of nodes"
     words += f"; with --overload: {', '.join(overload.WORDS)}"
+    words += f"; with --faults: {', '.join(faults.WORDS)}"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -191,6 +194,8 @@ def make_parser() -> Parser:
     overloaded = "only offer half to ten times the writes that the disk or a CPU takes, beside etcd and Kvrocks"
     parser.add_argument("--overload", action="store_true", help=overloaded)
     parser.add_argument("--beside", metavar="FILE", help="--overload: also show the curves of this earlier result")
+    faulty = "only measure the pauses of clients while a node, link or disk fails, beside etcd"
+    parser.add_argument("--faults", action="store_true", help=faulty)
     fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
     parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -248,6 +253,14 @@ def read_overload_options(parser: Parser, options: argparse.Namespace) -> None:
     options.seconds = options.seconds or (4 if options.quick else overload.SECONDS)
 
 
+def read_faults_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        faults.chosen(options.only)
+    except ValueError as error:
+        parser.error(str(error))
+    options.seconds = options.seconds or (4 if options.quick else faults.SECONDS)
+
+
 def read_options(arguments: list[str]) -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args(arguments)
@@ -257,6 +270,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--quota goes with --capacity")
     elif options.overload:
         read_overload_options(parser, options)
+    elif options.faults:
+        read_faults_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)

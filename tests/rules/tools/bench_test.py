@@ -13,12 +13,33 @@ import unittest
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
 sys.path.insert(0, os.path.join(ROOT, "benchmarks/run"))
 
+import fault_trial  # noqa: E402
+import faults  # noqa: E402
 import move  # noqa: E402
 import outputs  # noqa: E402
 import protocols  # noqa: E402
 import soak  # noqa: E402
 import spent  # noqa: E402
 from processes import Refusal  # noqa: E402
+
+
+class FaultsTest(unittest.TestCase):
+    def text(self, *spans):
+        return faults.pauses_text({"pauses": {"reads": fault_trial.pauses(spans, 100, 120)}}, 20)
+
+    def test_a_pause_counts_only_during_the_fault(self):
+        self.assertEqual(self.text((90, 99), (99, 102), (102, 102.1), (119.9, float("inf"))), "2.0")
+
+    def test_an_operation_that_never_ends_is_shown(self):
+        self.assertEqual(self.text((100, 101), (101, float("inf"))), ">19.0 †")
+
+    def test_short_pauses_that_continue_are_shown(self):
+        self.assertEqual(self.text(*((at, at + 1) for at in range(100, 120, 2))), "1.0 †")
+
+    def test_etcd_gets_only_the_faults_that_it_can_have(self):
+        self.assertEqual(faults.chosen("raft,etcd,link,router"), {"link": ["raft", "etcd"], "router": ["raft"]})
+        self.assertRaisesRegex(ValueError, "etcd cannot have", faults.chosen, "etcd,router")
+        self.assertRaisesRegex(ValueError, "there are paxos", faults.chosen, "links")
 
 
 class BenchTest(unittest.TestCase):

@@ -61,6 +61,16 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the commands in {{ $labels.job }} time out"
           runbook_url: docs/reference/alerts.md#torccommandstimeout
 
+      # The rule above misses a small share that always fails. A change of the reason must not restart the wait.
+      # TorcShardUnreachable covers a shard that stays unreachable.
+      - alert: TorcShardFailing
+        expr: max without (reason) (max_over_time(torc_groups_failing{reason!="unreachable"}[1m])) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Commands keep failing in the router {{ $labels.instance }}"
+          runbook_url: docs/reference/alerts.md#torcshardfailing
+
       - alert: TorcDiskFull
         expr: torc_disk_free_bytes < torc_disk_needed_bytes
         for: 30s
@@ -112,6 +122,14 @@ groups:
         annotations:
           summary: "A router of {{ $labels.job }} is unreachable, or its key is refused"
           runbook_url: docs/reference/alerts.md#torcrouternotserving
+
+      - alert: TorcLinkDown
+        expr: torc_nodes_proxied > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The process {{ $labels.instance }} reaches a node only through other nodes"
+          runbook_url: docs/reference/alerts.md#torclinkdown
 
       - alert: TorcShardDegraded
         expr: sum by (job) (torc_groups_degraded) > 0

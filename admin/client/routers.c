@@ -253,6 +253,12 @@ const char *admin_router_instance(const struct admin_router *router,
     return text;
 }
 
+bool admin_router_is_ready(const struct admin_router *router)
+{
+    return router->state == WIRE_ROUTER_SERVING &&
+           (router->report == NULL || !router->report->serves_nothing);
+}
+
 uint64_t admin_router_expiry_ms(const struct admin_router *router)
 {
     const uint64_t last_s = UINT64_C(253402300799); /* X.509 has no date after the year 9999. */
@@ -272,6 +278,8 @@ json_t *admin_router_json(const struct admin_router *router)
     json_object_set_new(
         json, "tls", report == &none ? json_null() : json_boolean(report->tls_listen[0] != '\0'));
     json_object_set_new(json, "state", json_string(wire_router_state_name(router->state)));
+    json_object_set_new(json, "cut_off",
+                        is_current ? json_boolean(report->serves_nothing) : json_null());
     json_object_set_new(json, "silent_ms", admin_json_number(true, router->silent_ms));
     json_object_set_new(json, "id", admin_json_label(report->id));
     json_object_set_new(json, "instance", json_string(admin_router_instance(router, instance)));

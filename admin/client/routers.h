@@ -52,6 +52,9 @@ void admin_routers_free(struct admin_routers *routers);
 const char *admin_router_instance(const struct admin_router *router,
                                   char text[ADMIN_ROUTER_INSTANCE_SIZE]);
 
+/* Whether it runs, and does not say that it reaches no shard. */
+bool admin_router_is_ready(const struct admin_router *router);
+
 /* The Unix time at which its certificate expires. 0: it has none, or does not tell. */
 uint64_t admin_router_expiry_ms(const struct admin_router *router);
 
@@ -65,6 +68,7 @@ json_t *admin_router_json(const struct admin_router *router);
     "              each start), host, peer (its IP address as nodes see it), zone, key, listen,\n" \
     "              tls_listen, cluster_address (for cluster and Sentinel clients), version,\n"     \
     "              uptime_ms, clients, commands_per_s and certificate_expires_ms (Unix time).\n"   \
-    "              throttled_clients are held back by overload. What is not known is null\n"
+    "              throttled_clients are held back by overload. cut_off: it reaches no shard.\n"   \
+    "              What is not known is null\n"
 
 #endif /* TORC_ADMIN_CLIENT_ROUTERS_H */

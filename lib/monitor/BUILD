@@ -37,3 +37,16 @@ cc_library(
     visibility = [":users"],
     deps = ["//lib/base"],
 )
+
+# Which failures of a router's clients are problems. Pure.
+cc_library(
+    name = "failures",
+    srcs = ["failures.c"],
+    hdrs = ["failures.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        "//lib/base",
+        "//lib/wire:proto",
+    ],
+)

@@ -28,6 +28,7 @@ package_group(
         "//admin/devcluster/...",
         "//benchmarks/...",
         "//lib/access",
+        "//lib/monitor",
         "//lib/net/...",
         "//lib/value",
         "//ring/balancer",

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "router/courier/health.h"
 #include "router/resp/reply.h"
 
 enum router_begun router_fail(struct router *router, struct router_connection *connection)
@@ -107,12 +108,17 @@ static const char *refusal_text(const struct router_map *map, const struct route
     return outcome->reason != NULL ? outcome->reason : torc_status_text(outcome->status);
 }
 
+static bool may_write(const struct router_call *call)
+{
+    return (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
+}
+
 /* Appends the beginning of the error. Returns whether the command may have changed something. */
 static bool append_outcome(const struct router_map *map, const struct router_call *call,
                            struct base_builder *text)
 {
     const struct router_tally *tally = &call->tally;
-    bool writes = (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
+    bool writes = may_write(call);
     bool walks = call->command->walk != NULL;
     bool partial = writes && !walks && call->part_count > 1 &&
                    tally->nothing_done + tally->refused < call->part_count;
@@ -156,6 +162,7 @@ void router_command_error(struct router *router, struct router_call *call, struc
         if (worst->status == TORC_FULL)
             base_builder_text(text, "; delete keys, or free space on that disk");
     } else if (worst->type != 0) {
+        router_health_note(router->courier, worst, may_write(call));
         base_builder_text(text, worst->reason);
         append_where(router, worst, text);
         base_builder_text(text, unknown ? "; read what is there before you write it again"

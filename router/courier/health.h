@@ -37,17 +37,27 @@ void router_health_note(struct router_courier *courier, const struct router_outc
 /* Ends series of failures, and probes. Call it about once per second. Further calls probe nothing. */
 void router_health_check(struct router_courier *courier);
 
-struct router_failures {
-    uint32_t group;
-    uint32_t unanswered_s; /* Not 0: no leader has answered for so long. */
-    /* Commands that have failed in the last `failing_s` seconds. `overloaded` of them were refused for overload. */
-    uint32_t failing_s, reads, writes, overloaded;
-};
-
-/* Finds the next shard with lasting failures. `*cursor` is 0 at first. False: there is no further one. */
-bool router_health_next(const struct router_courier *courier, size_t *cursor,
-                        struct router_failures *ret_failures);
+/* In both, `index` is that of a group in the courier's map. */
+bool router_health_is_unreachable(const struct router_courier *courier, size_t index);
+/* False: the shard has no lasting failures. */
+bool router_health_failures(const struct router_courier *courier, size_t index,
+                            Torc__Wire__ShardFailures *ret_failures);
 /* Whether no leader of any shard has answered for ROUTER_HEALTH_UNANSWERED_MIN seconds. */
 bool router_health_serves_nothing(const struct router_courier *courier);
+/* Whether the node has answered only through a proxy for some seconds. */
+bool router_health_is_proxied(const struct router_courier *courier, uint32_t node);
+
+/* ---- In reports.c ---- */
+
+struct router_report_lists {
+    Torc__Wire__ShardFailures failures[ROUTER_HEALTH_LISTED_MAX];
+    Torc__Wire__ShardFailures *pointers[ROUTER_HEALTH_LISTED_MAX];
+    uint32_t proxied_nodes[ROUTER_HEALTH_LISTED_MAX];
+};
+
+/* Adds the router's health to the report, which then points into `lists`. */
+void router_courier_fill_report(const struct router_courier *courier,
+                                Torc__Wire__RouterReport *report,
+                                struct router_report_lists *lists);
 
 #endif /* TORC_ROUTER_COURIER_HEALTH_H */

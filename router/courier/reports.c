@@ -52,11 +52,38 @@ static size_t ask_voters(struct router_courier *courier, Torc__Wire__RouterRepor
     return count;
 }
 
+void router_courier_fill_report(const struct router_courier *courier,
+                                Torc__Wire__RouterReport *report, struct router_report_lists *lists)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < courier->group_count && count < ROUTER_HEALTH_LISTED_MAX; i++) {
+        lists->pointers[count] = &lists->failures[count];
+        count += router_health_failures(courier, i, &lists->failures[count]);
+    }
+    report->failures = lists->pointers;
+    report->n_failures = count;
+    report->serves_nothing = router_health_serves_nothing(courier);
+    report->proxied_nodes = lists->proxied_nodes;
+    report->n_proxied_nodes = 0;
+    for (size_t i = 0; courier->map != NULL && i < courier->map->node_count; i++) {
+        uint32_t node = courier->map->nodes[i].id;
+        if (report->n_proxied_nodes < ROUTER_HEALTH_LISTED_MAX &&
+            router_health_is_proxied(courier, node))
+            lists->proxied_nodes[report->n_proxied_nodes++] = node;
+    }
+}
+
 size_t router_courier_report(struct router_courier *courier, Torc__Wire__RouterReport *report)
 {
     if (router_courier_trouble(courier) != NULL)
         return 0;
-    size_t count = ask_voters(courier, report);
+    struct router_report_lists lists;
+    Torc__Wire__RouterReport whole = *report;
+    if (courier->config.sends_reports) {
+        router_health_check(courier);
+        router_courier_fill_report(courier, &whole, &lists);
+    }
+    size_t count = ask_voters(courier, &whole);
     if (courier->received_at_report == courier->counters.messages_received)
         ask_other_nodes(courier);
     courier->received_at_report = courier->counters.messages_received;

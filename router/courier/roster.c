@@ -27,7 +27,7 @@ struct list {      /* The last answer of one voter. */
 struct router_roster {
     const struct base_allocator *allocator;
     struct router_member self; /* Its rank is 0 while it does not want to be listed. */
-    bool has_left;
+    bool has_left, is_unready;
     uint64_t now_us, unix_us;
     uint64_t settles_at_us;
     uint64_t ask_allowed_us, asked_us; /* The latter is of the last question. */
@@ -147,6 +147,15 @@ void router_roster_leave(struct router_roster *roster)
     roster->self.rank = 0;
 }
 
+void router_roster_set_ready(struct router_roster *roster, bool is_ready)
+{
+    roster->is_unready = !is_ready;
+    if (!is_ready && roster->self.rank != 0) {
+        roster->self.rank = 0;
+        roster->wants_to_ask = true;
+    }
+}
+
 static void join(struct router_roster *roster)
 {
     uint64_t rank = roster->count > 0 ? roster->members[roster->count - 1].rank + 1 : 1;
@@ -247,7 +256,7 @@ bool router_roster_take(struct router_roster *roster, uint32_t node,
         list_fill(roster, list, answer);
         unite(roster);
     }
-    if (roster->self.rank == 0 && !roster->has_left)
+    if (roster->self.rank == 0 && !roster->has_left && !roster->is_unready)
         join(roster);
     return true;
 }

@@ -33,6 +33,8 @@ void router_roster_free(struct router_roster *roster); /* NULL is a no-op. */
 void router_roster_turn(struct router_roster *roster, uint64_t now_us, uint64_t unix_us);
 /* The router asks not to be listed from now on. */
 void router_roster_leave(struct router_roster *roster);
+/* A router that is not ready asks the same. Once it is ready again, it joins as the youngest member. */
+void router_roster_set_ready(struct router_roster *roster, bool is_ready);
 
 /* ---- Messages ---- */
 

@@ -2,9 +2,11 @@
  * router/dispatch/metrics -- the metrics of a router's core (lib/monitor/metrics.def). Every label comes from
  * this file or from a table of the router, so no byte of a client reaches one.
  */
+#include "lib/monitor/failures.h"
 #include "lib/monitor/page.h"
 #include "router/cache/cache.h"
 #include "router/command/command_int.h"
+#include "router/courier/health.h"
 #include "router/script/script.h"
 #include "router/transaction/scheduler.h"
 
@@ -50,6 +52,25 @@ static void write_courier(const struct router_courier *courier, struct monitor_p
                         router_courier_inflight_size(courier));
 }
 
+static void write_failures(const struct router_courier *courier, struct monitor_page *page)
+{
+    const struct router_map *map = router_courier_map(courier);
+    uint64_t counts[MONITOR_FAILURE_COUNT] = {0};
+    uint64_t proxied = 0;
+    for (size_t i = 0; map != NULL && i < map->node_count; i++)
+        proxied += router_health_is_proxied(courier, map->nodes[i].id);
+    monitor_page_add(page, MONITOR_nodes_proxied, proxied);
+    for (size_t i = 0; map != NULL && i < map->group_count; i++) {
+        Torc__Wire__ShardFailures failures;
+        if (router_health_failures(courier, i, &failures))
+            counts[monitor_failure_kind(&failures)]++;
+    }
+    monitor_page_add_by(page, MONITOR_groups_failing, "unreachable",
+                        counts[MONITOR_FAILURE_UNREACHABLE]);
+    monitor_page_add_by(page, MONITOR_groups_failing, "timeouts", counts[MONITOR_FAILURE_TIMEOUTS]);
+    monitor_page_add_by(page, MONITOR_groups_failing, "overload", counts[MONITOR_FAILURE_OVERLOAD]);
+}
+
 static void write_transactions(const struct router *router, struct monitor_page *page)
 {
     const char *reason;
@@ -84,6 +105,7 @@ void router_metrics(const struct router *router, struct monitor_page *page)
     write_commands(router->command_state, page);
     write_errors(&router->stats, page);
     write_courier(router->courier, page);
+    write_failures(router->courier, page);
     write_transactions(router, page);
     write_caches(router, page);
     monitor_page_add(page, MONITOR_clients, router->connection_count);

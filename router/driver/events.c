@@ -5,6 +5,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/search.h"
+#include "router/courier/health.h"
 
 enum {
     NO_MAP_MS = 3000,
@@ -79,8 +80,8 @@ static void log_silence(struct router_events *events, const struct router_courie
     }
 }
 
-/* The router looks for another leader only when requests wait. So a silent leader of a shard without
- * requests tells nothing new. */
+/* Without requests, the router looks for another leader only after a probe has failed. So a silent leader of an
+ * idle shard tells nothing yet. */
 static bool is_unreachable(const struct router_events *events, const struct router_group_info *info)
 {
     return info->is_unreachable || (base_conditions_hold(&events->silent, info->leader_node) &&
@@ -94,7 +95,7 @@ static void log_unreachable(struct router_events *events, const struct router_co
     struct router_group_info info;
     events->unreachable_count = 0;
     for (size_t i = 0; router_courier_group_info(courier, i, &info); i++) {
-        bool holds = is_unreachable(events, &info);
+        bool holds = is_unreachable(events, &info) || router_health_is_unreachable(courier, i);
         base_conditions_note(&events->unreachable, info.group, holds, 0, now_ms);
         events->unreachable_count += holds;
     }

@@ -7,6 +7,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "lib/wire/routers.h"
+#include "router/courier/health.h"
 
 enum {
     /* Reports are counted, and not seconds, so that a pause of this process does not look like silence. */
@@ -29,7 +30,8 @@ struct router_reporter {
     uint32_t unanswered;               /* Reports since the last such message. */
 };
 
-_Static_assert(sizeof(struct router_reporter) <= WIRE_ROUTER_REPORT_SIZE_MAX,
+_Static_assert(sizeof(struct router_reporter) + sizeof(struct router_report_lists) <=
+                   WIRE_ROUTER_REPORT_SIZE_MAX,
                "nodes take the longest report");
 
 struct router_reporter *router_reporter_new(const struct router_driver_config *config,
@@ -112,12 +114,14 @@ size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, 
     return count;
 }
 
-/* Nodes send nothing to a revoked key, so the router cannot tell these causes apart. */
 const char *router_reporter_trouble(const struct router_reporter *reporter)
 {
-    return reporter->unanswered > UNANSWERED_MAX && reporter->received == received(reporter)
-               ? "no node has answered for 5 seconds: the nodes are down or cut off, or they "
-                 "refuse "
-                 "this router's key"
-               : NULL;
+    /* Nodes send nothing to a revoked key, so the router cannot tell these causes apart. */
+    if (reporter->unanswered > UNANSWERED_MAX && reporter->received == received(reporter))
+        return "no node has answered for 5 seconds: the nodes are down or cut off, or they refuse "
+               "this router's key";
+    if (router_health_serves_nothing(router_courier(reporter->router)))
+        return "no leader of any shard has answered for 5 seconds: most nodes are down or cut off, "
+               "or they refuse this router or its key";
+    return NULL;
 }

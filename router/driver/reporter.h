@@ -31,7 +31,7 @@ void router_reporter_set_paced(struct router_reporter *reporter, uint64_t paced_
 /* Call it every second, within a turn of the router. Returns the number of nodes that get the report. */
 size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, uint64_t now_ms);
 
-/* Returns a reason for /readyz if no node has sent anything during the last five reports, else NULL. */
+/* Returns a reason for /readyz if no node, or no leader, has sent anything during the last five reports, else NULL. */
 const char *router_reporter_trouble(const struct router_reporter *reporter);
 
 #endif /* TORC_ROUTER_DRIVER_REPORTER_H */

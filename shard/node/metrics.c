@@ -299,6 +299,14 @@ static void write_balancer(const struct shard_node *node, struct monitor_page *p
     monitor_page_add(page, MONITOR_balance_recommendations_total, facts->recommendations);
 }
 
+static uint64_t proxied_count(const struct node_core *core)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < core->peer_count; i++)
+        count += wire_paths_is_broken(&core->paths, core->peers[i].id);
+    return count;
+}
+
 static void write_routers(struct shard_node *node, struct monitor_page *page)
 {
     uint64_t counts[WIRE_ROUTER_STATE_COUNT] = {0};
@@ -375,6 +383,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     monitor_page_add(page, MONITOR_map_version, core->map.version);
     monitor_page_add(page, MONITOR_groups, core->map.group_count);
     monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));
+    monitor_page_add(page, MONITOR_nodes_proxied, proxied_count(core));
     monitor_page_add(page, MONITOR_slow, node_speed(node->health).is_slow);
     /* Peers choose their clocks, so the product may overflow. Unsigned numbers may. */
     monitor_page_add_time(page, MONITOR_clock_offset_seconds,

@@ -25,6 +25,7 @@ cc_library(
         "//lib/base:jansson",
         "//lib/base:log",
         "//lib/monitor",
+        "//lib/monitor:failures",
         "//lib/net:address",
         "//lib/net:key",
         "//lib/wire:op",

@@ -487,6 +487,60 @@ bool admin_health_is_stray(const struct admin_status *status, const struct admin
             admin_failure_refusal(node->reason) == NET_REFUSAL_CLOSED);
 }
 
+static void slowness_judge(const Torc__Wire__StatusReply *reply, struct admin_health *health)
+{
+    static const struct {
+        const char *name, *work, *part;
+    } causes[] = {
+        {"sync", "a sync", "the disk of its log"},
+        {"read", "a read", "the disk of its state"},
+        {"apply", "a write to RocksDB", "the disk of its state"},
+        {"link", "a message to its peers", "its link for loss, saturation or a wrong MTU"},
+        {"cpu", "a wait for the CPU", "its CPU quota, swapping, and pauses of its machine"},
+    };
+    for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
+        if (strcmp(reply->slow_cause, causes[i].name) != 0)
+            continue;
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+                         "node %u is slow, and lets others lead: %s takes %u ms; " ADMIN_ADVICE
+                         "check %s, or drain the node (docs/run/repair.md#a-slow-disk-or-link)",
+                         reply->node, causes[i].work, reply->slow_wait_ms, causes[i].part);
+        return;
+    }
+    admin_health_add(
+        health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+        "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
+        "(docs/run/repair.md#a-slow-disk-or-link)",
+        reply->node, reply->disk_ms, reply->link_ms);
+}
+
+static bool misses_heartbeats(const Torc__Wire__StatusReply *reply, uint32_t peer)
+{
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        if (reply->silent_peers[i]->node == peer)
+            return true;
+    }
+    return false;
+}
+
+/* Reports links that carry heartbeats, and yet lose other messages. */
+static void proxies_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                          struct admin_health *health)
+{
+    for (size_t i = 0; i < reply->n_proxied_nodes; i++) {
+        for (size_t j = 0; j < status->count; j++) {
+            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
+            if (peer != NULL && peer->node == reply->proxied_nodes[i] &&
+                peer->uptime_ms > ADMIN_STARTED_MS && !misses_heartbeats(reply, peer->node) &&
+                !misses_heartbeats(peer, reply->node))
+                admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                                 "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
+                                 "check the network between them, and its MTU",
+                                 reply->node, peer->node);
+        }
+    }
+}
+
 /* Reports what the node has measured about itself and its peers. */
 static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
                            struct admin_health *health)
@@ -520,11 +574,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
             "or let programs share a router (docs/use/limits.md#the-cluster)",
             reply->node, reply->requesters);
     if (reply->slow)
-        admin_health_add(
-            health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
-            "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-            "(docs/run/repair.md#a-slow-disk-or-link)",
-            reply->node, reply->disk_ms, reply->link_ms);
+        slowness_judge(reply, health);
     if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
                          "node %u sets no expiry: %s. " ADMIN_ADVICE
@@ -594,6 +644,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
                          "node %u at %s: %s", id, node->address, node->reply->trouble);
     disk_judge(node, health);
     measures_judge(status, node->reply, health);
+    proxies_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
         size_t leader_node;

@@ -2,6 +2,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
+#include "admin/inspect/status/failures.h"
 #include "ring/cluster/map.h"
 
 enum {
@@ -108,6 +109,7 @@ void admin_routers_judge(const struct admin_status *status, struct admin_health 
         absence_judge(&routers, health);
     for (size_t i = 0; i < routers.count; i++)
         state_judge(&routers.list[i], health);
+    admin_failures_judge(status, &routers, health);
     certificates_judge(&routers, admin_unix_ms(), health);
     if (routers.is_full)
         admin_health_note(health, "more than %d routers serve, and the others are not listed",

@@ -75,12 +75,15 @@ static void nodes_print(const struct admin_status *status, struct admin_screen *
 static void routers_print(const struct admin_routers *routers, struct admin_screen *screen)
 {
     char clients[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE];
+    size_t ready = 0;
+    for (size_t i = 0; i < routers->count; i++)
+        ready += admin_router_is_ready(&routers->list[i]);
     if (routers->count == 0)
         admin_screen_row(screen, "routers:  %s", routers->is_complete ? "none" : "not known");
     else
         admin_screen_row(screen, "routers:  %zu of %zu serving; %s client%s, %s commands/s%s",
-                         routers->counts[WIRE_ROUTER_SERVING], routers->count,
-                         admin_count(routers->clients, clients), routers->clients == 1 ? "" : "s",
+                         ready, routers->count, admin_count(routers->clients, clients),
+                         routers->clients == 1 ? "" : "s",
                          admin_count(routers->commands_per_s, rate),
                          routers->is_complete ? "" : "; there may be more");
 }

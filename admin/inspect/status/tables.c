@@ -193,7 +193,8 @@ static void router_print(const struct admin_router *router, int address_width, i
     date[strcspn(date, "T")] = '\0';
     admin_screen_row(screen, ROUTER_ROW, address_width, router->address, zone_width, zone_width,
                      router->zone[0] == '\0' ? "-" : router->zone,
-                     wire_router_state_name(router->state),
+                     has_figures && report->serves_nothing ? "cut off"
+                                                           : wire_router_state_name(router->state),
                      report == NULL ? "old" : report->version,
                      has_figures ? admin_count(report->clients, clients) : "-",
                      has_figures ? admin_count(report->commands_per_s, rate) : "-", date);

@@ -111,6 +111,7 @@ static enum rank rank_of(const struct admin_problem *problem)
     case ADMIN_NODE_ADDRESS_WRONG:
     case ADMIN_NODE_SILENT:
     case ADMIN_REPLICA_LOST:
+    case ADMIN_ROUTER_CUT_OFF:
     case ADMIN_ROUTER_REFUSED:
     case ADMIN_ROUTER_UNREACHABLE:
         return PART_MISSING;
@@ -183,7 +184,8 @@ static void subjects_add(const struct admin_verdict *verdict, const struct admin
         numbers_add(text, kind->groups, kind->group_count, kind->count);
         admin_text_add(text, LINE_SIZE, ")");
     } else {
-        bool is_of_routers = kind->first.code == ADMIN_ROUTER_REFUSED ||
+        bool is_of_routers = kind->first.code == ADMIN_ROUTER_CUT_OFF ||
+                             kind->first.code == ADMIN_ROUTER_REFUSED ||
                              kind->first.code == ADMIN_ROUTER_UNREACHABLE ||
                              kind->first.code == ADMIN_CERTIFICATE_EXPIRING;
         admin_text_add(text, LINE_SIZE, "%s %s", count, is_of_routers ? "routers" : "times");

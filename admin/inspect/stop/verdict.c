@@ -279,7 +279,7 @@ static bool judge_group(struct group *group, const struct admin_stop_marks *mark
 
 static const char *router_flaw(const struct admin_router *router, uint64_t settle_ms)
 {
-    if (router->state != WIRE_ROUTER_SERVING || router->silent_ms > ROUTER_SILENT_MS)
+    if (!admin_router_is_ready(router) || router->silent_ms > ROUTER_SILENT_MS)
         return "does not serve";
     bool is_new = router->report != NULL && router->report->uptime_ms < settle_ms;
     return is_new ? "has only just started" : NULL;
@@ -294,7 +294,7 @@ static void judge_routers(const struct admin_routers *routers,
         const struct admin_router *router = &routers->list[i];
         bool serves = router->state == WIRE_ROUTER_SERVING;
         if (subject->has_router(subject->context, router))
-            stopping = serves ? router : stopping;
+            stopping = admin_router_is_ready(router) ? router : stopping;
         else if (router_flaw(router, subject->settle_ms) == NULL)
             return;
         else if (other == NULL || serves)

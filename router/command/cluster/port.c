@@ -44,8 +44,9 @@ void router_connection_use_cluster_port(struct router *router, uint32_t slot)
     connection->is_on_cluster_port = true;
     if (!router->cluster_port->is_closed)
         return;
-    router_reply_error(&connection->output,
-                       "CLUSTERDOWN this router is not ready: it reaches no node. Use another one");
+    router_reply_error(
+        &connection->output,
+        "CLUSTERDOWN this router is not ready: it reaches no shard. Use another one");
     connection->state = ROUTER_CONNECTION_CLOSING;
     router_connection_touch(router, connection);
 }
@@ -57,6 +58,7 @@ void router_set_ready(struct router *router, bool is_ready)
     if (port == NULL || router->is_leaving || port->is_closed == !is_ready)
         return;
     port->is_closed = !is_ready;
+    router_roster_set_ready(router->roster, is_ready);
     for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
         if (!is_ready && at->is_on_cluster_port && at->state < ROUTER_CONNECTION_KILLED) {
             at->state = ROUTER_CONNECTION_KILLED;

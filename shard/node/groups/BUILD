@@ -12,6 +12,7 @@ cc_library(
         "//shard/node/lifecycle:__pkg__",
         "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
+        "//shard/node/status:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -31,6 +31,8 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
                                const struct snapshot_start *start);
 /* Ends the replica, and answers all clients that still wait for it. */
 void node_end_replica(struct node_groups *groups, struct node_replica *replica);
+/* For how long a leader that serves has done so. */
+uint64_t node_replica_serving_ms(const struct node_core *node, const struct node_replica *replica);
 /* Whether a stopped replica is a follower that has nothing left to store or to apply. */
 bool node_replica_is_at_rest(const struct node_replica *replica);
 /* Starts consensus and state of a stopped replica anew, from its rows and from the entries that it has not

@@ -20,6 +20,7 @@ struct node_replica_groups { /* Each replica with consensus has one. */
     /* While it rests: when its next turn is due, so that no turn of the node has to ask. */
     bool rests;
     uint64_t rests_until_ms;
+    uint64_t unserving_ms; /* Its last turn in which it did not serve as the leader. */
 };
 
 struct node_groups {

@@ -254,6 +254,11 @@ static bool follows_nobody(const struct node_replica *replica)
     return info.role == CONSENSUS_FOLLOWER && info.leader == 0;
 }
 
+uint64_t node_replica_serving_ms(const struct node_core *node, const struct node_replica *replica)
+{
+    return node->now_ms - replica->groups->unserving_ms;
+}
+
 bool node_replica_is_at_rest(const struct node_replica *replica)
 {
     return !replica->dirty && shard_group_is_idle(replica->consensus) && follows_nobody(replica);
@@ -288,6 +293,8 @@ void node_run_replica(struct node_core *node, struct node_replica *replica,
         bring_to_rest(node, replica);
     shard_group_info(replica->consensus, ret_info);
     shard_group_note_holdup(replica->consensus, ret_info, node->now_ms);
+    if (!ret_info->serving)
+        replica->groups->unserving_ms = node->now_ms;
     if (replica->is_stopped || !ret_info->resting ||
         (replica->service != NULL && shard_service_awaits_rows(replica->service)))
         return;

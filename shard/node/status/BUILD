@@ -14,6 +14,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/monitor",
+        "//lib/monitor:failures",
         "//lib/wire:status_counters",
         "//ring",
         "//shard/leader",
@@ -21,6 +22,7 @@ cc_library(
         "//shard/node/backup",
         "//shard/node/balancer",
         "//shard/node/core",
+        "//shard/node/groups",
         "//shard/node/health",
         "//shard/node/hot",
         "//shard/node/lifecycle",

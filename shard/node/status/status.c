@@ -5,10 +5,12 @@
 
 #include "lib/base/troubles.h"
 #include "lib/base/version.h"
+#include "lib/monitor/failures.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/state/journal.h"
 #include "shard/machine/vnodes/vnodes.h"
+#include "shard/node/groups/groups.h"
 #include "shard/node/status/status_int.h"
 #include "lib/wire/status_counters.h"
 
@@ -208,6 +210,8 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
         status->lost = replica->trouble_stays;
         if (replica->consensus != NULL) {
             fill_consensus(replica, status, &message->generations[message->count]);
+            status->is_new_leader =
+                status->serving && node_replica_serving_ms(node, replica) < MONITOR_NEW_LEADER_MS;
             node_status_of_repair(node, replica, &message->repairs[message->count], status);
         }
         if (replica->state == NODE_REPLICA_RUNNING)

@@ -17,6 +17,7 @@ void node_status_of_repair(const struct node_core *node, const struct node_repli
                            struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status);
 struct node_peers_status {
     Torc__Wire__SilentPeer list[CLUSTER_MAP_NODES_MAX], *pointers[CLUSTER_MAP_NODES_MAX];
+    uint32_t proxied[CLUSTER_MAP_NODES_MAX];
 };
 void node_status_of_peers(const struct node_status *facts, struct node_peers_status *memory,
                           Torc__Wire__StatusReply *reply);

@@ -41,8 +41,11 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
     reply->disk_ms = speed.disk_ms;
     reply->link_ms = speed.link_ms;
     reply->slow = speed.is_slow;
+    reply->proxied_nodes = memory->proxied;
     reply->silent_peers = memory->pointers;
     for (size_t i = 0; i < node->peer_count; i++) {
+        if (wire_paths_is_broken(&node->paths, node->peers[i].id))
+            memory->proxied[reply->n_proxied_nodes++] = node->peers[i].id;
         Torc__Wire__SilentPeer *silent = &memory->list[i];
         torc__wire__silent_peer__init(silent);
         silent->node = node->peers[i].id;

@@ -100,6 +100,7 @@ cc_library(
     for name in [
         "courier/claims_test",
         "courier/group_test",
+        "courier/health_test",
         "courier/lane_test",
         "courier/linger_test",
         "courier/outbox_test",

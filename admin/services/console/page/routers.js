@@ -13,7 +13,7 @@ function row(router) {
   return [
     el("span.mono.name", router.address),
     el("span.name", router.zone || UNKNOWN),
-    pill(TONES[router.state], router.state),
+    router.cut_off ? pill("unavailable", "cut off") : pill(TONES[router.state], router.state),
     router.version || UNKNOWN,
     count(router.clients),
     count(router.commands_per_s),
@@ -23,8 +23,8 @@ function row(router) {
 
 /** @param {import("./types.js").Cluster} cluster */
 export function showRouters({ routers, knows_all_routers: knowsAll }) {
-  const serving = routers.filter(({ state }) => state === "serving");
-  const others = routers.filter(({ state }) => state !== "serving");
+  const serving = routers.filter((router) => router.state === "serving" && !router.cut_off);
+  const others = routers.filter((router) => !serving.includes(router));
   const clients = plural(sum(serving, (router) => router.clients || 0), "client");
   const heads = ["Address", "Zone", "State", "Version", "#Clients", "#Commands/s", "#Cert expires"];
   const none = knowsAll ? "No router is connected." : "The nodes cannot tell now which routers are connected.";

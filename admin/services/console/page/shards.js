@@ -13,6 +13,8 @@ import { LOAD_HEADS, loadCells, missingRemark, shardFigure } from "./usage.js";
 const ROWS = 50;
 const MOVES_SHOWN_MAX = 8;
 const HOUR_S = 3600;
+/** @type {Record<string, string>} The state of a shard whose clients have this problem. */
+const FAILURES = { commands_failing: "times out", group_overloaded: "overloaded", group_unreachable: "unreachable" };
 
 const chart = new Chart("moves-chart", { height: 110, top: 10 }, short, [
   { label: "to move", colour: "#4f7df3", column: (series) => series.vnodes_left },
@@ -64,7 +66,7 @@ function showMoves({ left, paused, moves, decided_by: decidedBy }) {
  * @param {import("./types.js").Report} report
  * @param {Cluster} cluster
  */
-export function showShards({ series }, { ring, shards }) {
+export function showShards({ series }, { problems, ring, shards }) {
   byId("moves-chart").hidden = !series.vnodes_left.some(Boolean);
   if (!byId("moves-chart").hidden) chart.show(series, HOUR_S);
   showMoves(ring);
@@ -77,9 +79,10 @@ export function showShards({ series }, { ring, shards }) {
   const rows = found.slice(page * ROWS, (page + 1) * ROWS).map((shard) => {
     const vnodes = (owned.get(shard.shard) || []).length;
     const isMap = shard.shard === 0;
+    const failure = problems.find((problem) => problem.shard === shard.shard && problem.code in FAILURES);
     return [
       shardName(shard.shard),
-      shard.starts ? pill("change", "starting")
+      shard.starts ? pill("change", "starting") : failure ? pill(failure.health, FAILURES[failure.code])
         : [pill("healthy", "serves"), pill("degraded", "degraded"), pill("unavailable", "no leader")][trouble(shard)],
       shard.leader === null ? UNKNOWN : `node ${shard.leader}`,
       el("div.chips", shard.replicas.map((replica) => replicaChip({ shard, replica }, String(replica.node)))),

@@ -81,7 +81,8 @@
  *   bytes: number | null, starts: boolean, replicas: Replica[]}} Shard
  *   A shard that starts has neither a leader nor vnodes yet, which is no outage.
  * @typedef {{address: string, state: string, zone: string | null, version: string | null, clients: number | null,
- *   commands_per_s: number | null, certificate_expires_ms: number | null}} Router As in `torc-admin status --json`.
+ *   commands_per_s: number | null, certificate_expires_ms: number | null,
+ *   cut_off: boolean | null}} Router As in `torc-admin status --json`.
  * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move
  * @typedef {{owners: number[], targets: number[], decided_by: Column, came_from: number[], left: number, paused: boolean,
  *   moves: Move[]}} Ring came_from has the previous shard of a vnode whose move the console has seen, and else 0 or nothing.

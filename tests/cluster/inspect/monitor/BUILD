@@ -26,3 +26,25 @@ cc_binary(
         ("alerts", ["//packaging:dashboard.json"]),
     ]
 ]
+
+torc_python_test(
+    name = "failures_test",
+    script = "failures.py",
+    args = [
+        "only_writes_time_out",
+        "an_idle_router_loses_one_shard",
+        "an_idle_router_is_in_the_minority",
+    ],
+)
+
+# On a loaded machine leaders move, and overloaded commands may fail for other reasons.
+torc_python_test(
+    name = "failures_alone_test",
+    script = "failures.py",
+    alone = True,
+    args = [
+        "a_link_is_reported_though_clients_are_served",
+        "lasting_overload_is_a_problem",
+    ],
+    tags = ["long"],
+)

@@ -50,3 +50,13 @@ torc_purity_test(
     name = "purity_test",
     core = "//lib/monitor",
 )
+
+torc_unit_test(
+    name = "failures_test",
+    deps = ["//lib/monitor:failures"],
+)
+
+torc_purity_test(
+    name = "failures_purity_test",
+    core = "//lib/monitor:failures",
+)

@@ -104,6 +104,19 @@ Test(router_roster, a_router_that_hears_no_voter_keeps_its_list_and_loses_its_ra
     cr_assert_eq(rank(), 3);
 }
 
+/* It may still hear a voter that is cut off together with it. */
+Test(router_roster, a_router_that_is_not_ready_stays_out_and_returns_as_the_youngest)
+{
+    answer(1, "");
+    answer(1, "s1b2");
+    router_roster_set_ready(roster, false);
+    answer(1, "b2");
+    cr_assert_eq(rank(), 0);
+    router_roster_set_ready(roster, true);
+    answer(1, "b2");
+    cr_assert_eq(rank(), 3);
+}
+
 /* Other routers may still take the earlier process for the oldest router. */
 Test(router_roster, a_quick_restart_replaces_the_earlier_process_and_settles_later)
 {

@@ -11,6 +11,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "logins_test",
         "problems_test",
         "rebuilds_test",
+        "failures_test",
         "routers_test",
     ]
 ]

@@ -454,6 +454,29 @@ Test(health, measures_of_a_node_have_codes, .init = set_up)
     expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
 }
 
+Test(health, a_slow_node_names_its_cause, .init = set_up)
+{
+    static char cause[] = "read";
+    replies[1].slow = 1;
+    replies[1].slow_cause = cause;
+    replies[1].slow_wait_ms = 900;
+    expect_code("node_slow", 2, NONE, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "a read takes 900 ms; check the disk"));
+}
+
+Test(health, a_link_with_a_proxy_is_reported_once, .init = set_up)
+{
+    static Torc__Wire__SilentPeer peer = {.node = 3}, *peers[] = {&peer};
+    replies[1].proxied_nodes = &peer.node;
+    replies[1].n_proxied_nodes = 1;
+    replies[2].uptime_ms = 60000;
+    expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
+    replies[1].silent_peers = peers;
+    replies[1].n_silent_peers = 1;
+    expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+}
+
 Test(health, measures_of_a_leader_have_codes, .init = set_up)
 {
     reported[0].lock_age_ms = 10000;

@@ -27,15 +27,17 @@ Test(problems, released_codes_stay)
     cr_assert_str_eq(
         all,
         "certificate_expiring "
-        "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
+        "clock_wrong cluster_id_shared cluster_unreachable commands_failing copy_differs disk_full "
         "disk_low group_clock_wrong group_degraded group_leaderless "
-        "group_misplaced history_behind history_incomplete import_stopped "
+        "group_misplaced group_overloaded group_unreachable "
+        "history_behind history_incomplete import_stopped "
         "journal_full link_down log_contradicted no_router "
         "node_address_wrong node_copying node_inactive "
         "node_mapless node_removed node_silent node_slow recorder_missing recorder_stuck "
         "recovery_unfinished "
         "replacement_blocked "
         "replica_differs replica_lost requesters_refused restore_unfinished "
+        "router_cut_off router_link_down "
         "router_refused router_unreachable standby_behind standby_loader_missing standby_stuck "
         "state_damaged time_unknown transaction_old writes_refused ");
 }

@@ -181,6 +181,11 @@ Test(stop_verdict, the_last_router_may_not_stop)
     expect("1", ADMIN_STOP_NOT_NOW, "b:1 has only just started");
     report.uptime_ms = SETTLE_MS;
     expect("1", ADMIN_STOP_YES, "");
+    report.serves_nothing = true;
+    expect("1", ADMIN_STOP_NOT_NOW, "b:1 does not serve");
+    list[0].report = &report;
+    expect("1", ADMIN_STOP_YES, "");
+    report.serves_nothing = false;
     list[1].state = WIRE_ROUTER_STOPPED;
     expect("1", ADMIN_STOP_NOT_NOW, "b:1 does not serve");
     list[0].state = WIRE_ROUTER_REFUSED;

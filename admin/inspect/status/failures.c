@@ -1,0 +1,210 @@
+#include "admin/inspect/status/failures.h"
+
+#include <stdlib.h>
+
+#include "admin/cli/report.h"
+#include "lib/base/assert.h"
+#include "lib/monitor/failures.h"
+
+enum { TEXT_SIZE = ADMIN_ROUTER_ADDRESS_SIZE + 64 };
+
+struct sum { /* One kind of failures of one shard, over all routers. */
+    const struct admin_router *first;
+    size_t routers;
+    uint64_t reads, writes;
+    uint32_t seconds;
+};
+
+struct shard {
+    uint32_t id, leader_node;
+    bool is_settled;
+    struct sum sums[MONITOR_FAILURE_COUNT];
+};
+
+struct shards { /* The shards that a router has named. */
+    struct shard *list;
+    size_t count;
+};
+
+static bool has_report(const struct admin_router *router)
+{
+    return router->state == WIRE_ROUTER_SERVING && router->report != NULL;
+}
+
+static struct shard *shard_find(const struct shards *shards, uint32_t id)
+{
+    for (size_t i = 0; i < shards->count; i++) {
+        if (shards->list[i].id == id)
+            return &shards->list[i];
+    }
+    return NULL;
+}
+
+/* Adds only shards with a leader: the others have a problem already, or do not exist. */
+static void shard_add(struct shards *shards, const struct admin_status *status, uint32_t id)
+{
+    size_t at;
+    const Torc__Wire__ReplicaStatus *leader =
+        shard_find(shards, id) == NULL ? admin_status_leader(status, id, &at) : NULL;
+    if (leader == NULL)
+        return;
+    const Torc__Wire__StatusReply *node = status->nodes[at].reply;
+    struct shard *list = realloc(shards->list, (shards->count + 1) * sizeof(*list));
+    TORC_ASSERT(list != NULL);
+    shards->list = list;
+    /* Earlier versions do not send is_new_leader. */
+    list[shards->count++] = (struct shard){.id = id,
+                                           .leader_node = node->node,
+                                           .is_settled = !leader->is_new_leader &&
+                                                         node->uptime_ms >= MONITOR_NEW_LEADER_MS};
+}
+
+static bool is_settled(const void *shards, uint32_t id)
+{
+    const struct shard *shard = shard_find(shards, id);
+    return shard != NULL && shard->is_settled;
+}
+
+/* Returns whether a shard serves that the router does not reach. A router that serves nothing is in no sum. */
+static bool sums_add(struct shards *shards, const struct admin_status *status,
+                     const struct admin_router *router)
+{
+    const Torc__Wire__RouterReport *report = router->report;
+    bool misses_shard = false;
+    for (size_t i = 0; i < report->n_failures; i++)
+        shard_add(shards, status, report->failures[i]->group);
+    for (size_t i = 0; i < report->n_failures; i++) {
+        const Torc__Wire__ShardFailures *failures = report->failures[i];
+        struct shard *shard = shard_find(shards, failures->group);
+        enum monitor_failure kind =
+            monitor_failure_judge(report, i, (struct monitor_leaders){is_settled, shards});
+        misses_shard |= kind == MONITOR_FAILURE_UNREACHABLE;
+        if (shard == NULL || report->serves_nothing)
+            continue;
+        struct sum *sum = &shard->sums[kind];
+        uint32_t seconds =
+            failures->unanswered_s > 0 ? failures->unanswered_s : failures->failing_s;
+        sum->first = sum->routers++ == 0 ? router : sum->first;
+        sum->reads += failures->reads;
+        sum->writes += failures->writes;
+        sum->seconds = seconds > sum->seconds ? seconds : sum->seconds;
+    }
+    return misses_shard;
+}
+
+/* ---- Texts ---- */
+
+static const char *routers_text(const struct sum *sum, char text[TEXT_SIZE])
+{
+    text[0] = '\0';
+    admin_text_add(text, TEXT_SIZE, "the router at %s", sum->first->address);
+    if (sum->routers > 1)
+        admin_text_add(text, TEXT_SIZE, " and %zu more", sum->routers - 1);
+    return text;
+}
+
+static const char *commands_text(const struct sum *sum, char text[TEXT_SIZE])
+{
+    char reads[ADMIN_NUMBER_SIZE], writes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
+    text[0] = '\0';
+    admin_text_add(text, TEXT_SIZE, "%s read%s and %s write%s in %s",
+                   admin_count(sum->reads, reads), sum->reads == 1 ? "" : "s",
+                   admin_count(sum->writes, writes), sum->writes == 1 ? "" : "s",
+                   admin_duration(sum->seconds * UINT64_C(1000), time));
+    return text;
+}
+
+static const char *timeouts_advice(const struct shard *shard, const struct admin_health *health)
+{
+    const char *advice = "no cause is known. `SLOWLOG GET 10 WITHCAUSES` on that router says what "
+                         "the commands waited for";
+    for (const struct admin_problem *at = health->problems; at < health->problems + health->count;
+         at++) {
+        if (at->code == ADMIN_LINK_DOWN || at->code == ADMIN_ROUTER_LINK_DOWN)
+            return "a broken link is the likely cause, so repair that first";
+        if (at->code == ADMIN_NODE_SLOW && at->node == shard->leader_node)
+            return "its slow leader is the likely cause, so repair or drain that node";
+        if (at->code == ADMIN_TRANSACTION_OLD && at->group == shard->id)
+            advice = "locked keys are the likely cause, and `torc-admin txn list` shows them";
+    }
+    return advice;
+}
+
+/* ---- Problems ---- */
+
+static void shard_judge(const struct shard *shard, struct admin_health *health)
+{
+    char routers[TEXT_SIZE], commands[TEXT_SIZE], time[ADMIN_NUMBER_SIZE];
+    struct admin_about about = {.code = ADMIN_GROUP_UNREACHABLE, .group = shard->id};
+    const struct sum *sum = &shard->sums[MONITOR_FAILURE_UNREACHABLE];
+    if (sum->routers > 0)
+        admin_health_add(
+            health, admin_about_outage(about),
+            "shard %u has not answered %s for %s, though node %u leads it: " ADMIN_ADVICE
+            "check the network between them, and send clients to other routers",
+            shard->id, routers_text(sum, routers),
+            admin_duration(sum->seconds * UINT64_C(1000), time), shard->leader_node);
+    about.code = ADMIN_COMMANDS_FAILING;
+    sum = &shard->sums[MONITOR_FAILURE_TIMEOUTS];
+    if (sum->routers > 0)
+        admin_health_add(
+            health, admin_about_outage(about),
+            "commands on shard %u, which node %u leads, keep timing out in %s (%s): " ADMIN_ADVICE
+            "%s",
+            shard->id, shard->leader_node, routers_text(sum, routers), commands_text(sum, commands),
+            timeouts_advice(shard, health));
+    about.code = ADMIN_GROUP_OVERLOADED;
+    sum = &shard->sums[MONITOR_FAILURE_OVERLOAD];
+    if (sum->routers > 0)
+        admin_health_add(
+            health, about,
+            "shard %u is so overloaded that commands keep failing in %s (%s): " ADMIN_ADVICE
+            "send less, or add machines. `torc-admin hot` shows the busiest keys",
+            shard->id, routers_text(sum, routers), commands_text(sum, commands));
+}
+
+/* A node that is down, or has only just started, explains why the router does not reach it. */
+static void links_judge(const struct admin_routers *routers, const struct admin_status_node *node,
+                        struct admin_health *health)
+{
+    char text[TEXT_SIZE];
+    struct sum sum = {0};
+    if (node->reply == NULL || node->reply->uptime_ms < MONITOR_NEW_LEADER_MS)
+        return;
+    for (size_t r = 0; r < routers->count; r++) {
+        const struct admin_router *at = &routers->list[r];
+        for (size_t i = 0; has_report(at) && i < at->report->n_proxied_nodes; i++) {
+            if (at->report->proxied_nodes[i] == node->reply->node && sum.routers++ == 0)
+                sum.first = at;
+        }
+    }
+    if (sum.first != NULL)
+        admin_health_add(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->reply->node),
+                         "node %u answers %s only through other nodes: " ADMIN_ADVICE
+                         "check the network and the firewall between the router and %s",
+                         node->reply->node, routers_text(&sum, text), node->address);
+}
+
+void admin_failures_judge(const struct admin_status *status, const struct admin_routers *routers,
+                          struct admin_health *health)
+{
+    struct shards shards = {0};
+    /* Load balancers avoid a router that is not ready, so the cluster is available while another one is. */
+    struct admin_about cut_off = admin_about_outage(admin_about_cluster(ADMIN_ROUTER_CUT_OFF));
+    for (size_t i = 0; i < routers->count; i++)
+        cut_off.is_outage &= !admin_router_is_ready(&routers->list[i]);
+    for (size_t i = 0; i < status->count; i++)
+        links_judge(routers, &status->nodes[i], health);
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        if (has_report(router) && sums_add(&shards, status, router) &&
+            router->report->serves_nothing)
+            admin_health_add(health, cut_off,
+                             "the router at %s reaches no shard, and is not ready: " ADMIN_ADVICE
+                             "check its network, and send its clients to other routers",
+                             router->address);
+    }
+    for (size_t i = 0; i < shards.count; i++)
+        shard_judge(&shards.list[i], health);
+    free(shards.list);
+}

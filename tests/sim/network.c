@@ -242,6 +242,8 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
         give_to_node(sim, packet, &envelope);
     else if (packet->head.to != SIM_TOOL)
         give_to_router(sim, packet, &envelope);
+    else if (sim->options.narrowing.partial)
+        partial_verdict_receive(sim, &envelope);
     else if (recording_has_route(packet->head.to_route))
         recording_receive(sim, &packet->head, &envelope);
     else

@@ -58,6 +58,7 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
     config.message_size_max = sim->options.router_message_max;
     config.confirm_reads = sim->options.confirm_reads;
     config.read_linger_us = sim->options.narrowing.confirm ? 5000 : 0;
+    config.sends_reports = sim->options.narrowing.partial;
     config.witness = check_confirm_used;
     config.witness_context = sim;
     config.fetches_users = false; /* No simulated client logs in. */
@@ -144,6 +145,9 @@ void sim_router_start(struct sim *sim, uint32_t index)
 {
     struct sim_router *router = &sim->routers[index];
     router->index = index;
+    /* Nodes tell the reports of routers apart by the incarnation, which is random in production. */
+    if (sim->options.narrowing.partial && router->life == 0)
+        router->life = 100 * index;
     router->life++;
     router->message_number = 0;
     router->wake_us = BASE_NEVER;
@@ -338,12 +342,13 @@ void sim_router_on_event(struct sim *sim, struct sim_router *router)
 /* One run in four has reports, so that the others still meet routers as earlier versions are. */
 static void report_sometimes(struct sim *sim, struct sim_router *router)
 {
-    static char listen[] = "127.0.0.1:7379";
+    /* A node takes a second router at one address for the successor of the first. */
+    static char addresses[SIM_ROUTERS_MAX][16] = {"127.0.0.1:7379", "127.0.0.1:7380"};
     bool reports = sim->options.seed % 4 == 2 || sim->options.narrowing.partial;
     if (!reports || sim->now_us < router->report_at_us)
         return;
     Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
-    report.listen = listen;
+    report.listen = addresses[sim->options.narrowing.partial ? router->index : 0];
     router->report_at_us = sim->now_us + 1000000;
     router_report(router->whole, &report);
 }

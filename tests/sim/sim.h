@@ -37,6 +37,7 @@
 #include "tests/sim/host.h"
 #include "tests/sim/moves.h"
 #include "tests/sim/partial/fault.h"
+#include "tests/sim/partial/verdict.h"
 #include "tests/sim/recover.h"
 #include "tests/sim/router.h"
 #include "tests/sim/stages.h"
@@ -141,6 +142,7 @@ struct sim {
     struct sim_recovery recovery;
     struct sim_stages stages;
     struct sim_bandwidth bandwidth;
+    struct partial_verdict verdict;
     struct sim_owner owners[SIM_VNODES_MAX];
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
     size_t states_capacity[SIM_GROUPS_MAX];

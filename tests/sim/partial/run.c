@@ -17,6 +17,7 @@ enum {
     STEP_US = 20000,
     CALM_US = 3000000,
     REPAIRED_US = 5000000,
+    REPAIRED_US_MAX = 60000000,   /* The checker `verdict` fails earlier if a problem stays. */
     MOVE_PAUSE_US_MAX = 10000000, /* Leaders are balanced only between moves. */
 
     /* A stalled connection ends after 5 s, and a request that was sent just before then has another 5 s. */
@@ -179,7 +180,8 @@ static void print_second(const struct run *run)
     printf("%4u s %-9s wait_ms=%-6u leaders=", (unsigned)(sim->now_us / SECOND_US), run->phase.name,
            (unsigned)(run->second_wait_us / 1000));
     for (uint32_t g = 0; g <= sim->group_last; g++)
-        printf("%u%c", run->leaders[g], g < sim->group_last ? '/' : '\n');
+        printf("%u%c", run->leaders[g], g < sim->group_last ? '/' : ' ');
+    puts(sim->verdict.problem != NULL ? sim->verdict.problem : "healthy");
 }
 
 static void step(struct run *run)
@@ -188,13 +190,17 @@ static void step(struct run *run)
     canaries_step(sim);
     if (sim->options.partial.has_moves)
         move_step(run);
-    sim_run_until(sim, sim->now_us + STEP_US);
+    bool ends_second = (sim->now_us + STEP_US) % SECOND_US < STEP_US;
+    if (ends_second)
+        partial_verdict_check(sim, STEP_US);
+    else
+        sim_run_until(sim, sim->now_us + STEP_US);
     check_served(run);
     for (uint32_t g = 0; g <= sim->group_last; g++)
         check_leader(run, g);
     if (run->phase.has_fault)
         run->longest_wait_us = greater(run->longest_wait_us, run->second_wait_us);
-    if (sim->now_us % SECOND_US >= STEP_US)
+    if (!ends_second)
         return;
     if (sim->is_alone)
         print_second(run);
@@ -236,6 +242,8 @@ void partial_run(struct sim *sim)
     partial_fault_end(sim);
     run_phase(&run, (struct phase){.name = "repair"}, SETTLE_US);
     run_phase(&run, (struct phase){.name = "repaired", .is_settled = true}, REPAIRED_US);
+    while (sim->verdict.problem != NULL && sim->now_us < sim->partial.until_us + REPAIRED_US_MAX)
+        step(&run);
     canaries_end(sim);
     sim_run_until(sim, sim->now_us + SECOND_US); /* The usual clients notice the restarts. */
 }

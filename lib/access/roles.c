@@ -68,6 +68,7 @@ static struct right right_of(const struct wire_envelope *envelope, const Protobu
     case WIRE_TYPE_MAP_REQUEST:
         return (struct right){CLIENT | READER | ROUTER | VIEWER | BACKUP | ADMIN,
                               "read the cluster map"};
+    case WIRE_TYPE_FORWARD: /* The target checks the message inside. */
     case WIRE_TYPE_HELLO:
     case WIRE_TYPE_REQUEST:
     case WIRE_TYPE_REQUESTS:

@@ -12,6 +12,7 @@ exports_files(
         "confirm.c",
         "cover.c",
         "envelope.c",
+        "forward.c",
         "op.c",
         "relay.c",
         "routers.c",

@@ -1,5 +1,5 @@
 /*
- * lib/wire/forward -- puts a message into a FORWARD, and takes it out (docs/understand/forwarding.md).
+ * lib/wire/forward -- puts a message into a FORWARD, and takes it out (docs/understand/messages.md#proxies).
  *
  * The *origin* is a router or node that cannot reach a node, its *target*. The *proxy* is a node that reaches both.
  * A FORWARD has the head and body of the inner message in its body. Both have the same payload, so wrapping copies

@@ -10,9 +10,6 @@ enum {
     SLOW_ROUND_MS = 1000,
     SILENT_ROUNDS = 3, /* After so many rounds without an answer, a path counts as down. */
     PROOF_MS = WIRE_PATH_ROUND_MS * 3 / 4,
-    /* A gap in the answers adds LOSS_WEIGHT to `losses`, and any other answer subtracts 1. */
-    LOSS_WEIGHT = 8,
-    LOSSES_MAX = 3 * LOSS_WEIGHT,
     /* The direct link must answer so many probes in a row. Each relapse multiplies that number. */
     CLEAN_ROUNDS_MIN = 5,
     CLEAN_ROUNDS_MAX = 150,
@@ -40,8 +37,7 @@ struct wire_path {
     uint32_t vain_rounds;     /* Rounds since any path has brought an answer. */
     uint32_t next_candidate;
     uint64_t direct_round, proxied_round; /* The last rounds that were answered. */
-    uint32_t direct_streak, proxied_streak;
-    uint32_t losses;
+    uint32_t direct_streak; /* Rounds in a row that the direct link has answered in time. */
 
     uint32_t needed_streak;                   /* 0: this incarnation has never needed a proxy. */
     uint64_t left_ms, failed_ms, returned_ms; /* These are about the direct link. */
@@ -71,10 +67,9 @@ static inline struct wire_path *find(const struct wire_paths *paths, uint32_t no
 
 static inline uint64_t round_at_ms(const struct wire_path *path)
 {
-    bool is_trusted = path->proxy == 0 && path->losses == 0;
-    if (is_trusted && !path->waits)
+    if (path->proxy == 0 && !path->waits)
         return BASE_NEVER;
-    if (is_trusted && path->silent_rounds == 0)
+    if (path->proxy == 0 && path->silent_rounds == 0)
         return path->sent_ms + WIRE_PATH_ROUND_MS;
     return path->round_ms + (path->vain_rounds < QUICK_ROUNDS ? WIRE_PATH_ROUND_MS : SLOW_ROUND_MS);
 }
@@ -177,15 +172,6 @@ void wire_paths_greeted(struct wire_paths *paths, const struct wire_envelope *gr
     paths->has_proxies |= forwards;
 }
 
-void wire_paths_suspect(struct wire_paths *paths, uint32_t node)
-{
-    struct wire_path *path = find(paths, node);
-    if (path == NULL || !paths->has_proxies || path->losses >= LOSS_WEIGHT)
-        return;
-    path->losses = LOSS_WEIGHT;
-    schedule(paths, path);
-}
-
 /* ---- Probing ---- */
 
 struct prober {
@@ -214,7 +200,8 @@ static void probe_candidates(const struct wire_paths *paths, struct wire_path *p
 {
     TORC_ASSERT(count > 0);
     size_t stride = (count + CANDIDATES_MAX - 1) / CANDIDATES_MAX;
-    path->next_candidate += path->proof_round + 1 != path->round;
+    bool has_found = path->proof_round != 0 && path->proxied_round + SILENT_ROUNDS >= path->round;
+    path->next_candidate += !has_found;
     size_t rank = (size_t)path->node + path->next_candidate;
     for (size_t i = 0; i < paths->count; i++) {
         const struct wire_probe probe = {
@@ -231,7 +218,6 @@ static void run_round(const struct wire_paths *paths, struct wire_path *path, ui
     size_t candidate_count = count_candidates(paths, path);
     if (candidate_count == 0 && path->proxy == 0) {
         end_wait(path);
-        path->losses = 0;
         return;
     }
     struct wire_probe probe = {.node = path->node, .proxy = path->proxy, .round = ++path->round};
@@ -242,7 +228,7 @@ static void run_round(const struct wire_paths *paths, struct wire_path *path, ui
         probe.padding = base_bytes_of(padding, path->direct_streak > 0 ? sizeof(padding) : 0);
         prober.send(prober.context, &probe);
     }
-    if (candidate_count > 0 && (path->silent_rounds > 0 || path->losses > LOSS_WEIGHT))
+    if (candidate_count > 0 && path->silent_rounds > 0)
         probe_candidates(paths, path, candidate_count, prober);
     begin_wait(path, now_ms);
     path->round_ms = now_ms;
@@ -264,20 +250,17 @@ void wire_paths_probe(struct wire_paths *paths, uint64_t now_ms,
 
 /* ---- Choosing ---- */
 
-/* Returns whether the direct link should be used. */
-static bool take_direct_echo(struct wire_path *path, uint64_t round)
+/* Returns whether the direct link should replace a proxy. */
+static bool take_direct_echo(struct wire_path *path, uint64_t round, uint64_t now_ms)
 {
     if (round <= path->direct_round)
         return false;
     bool has_gap = round > path->direct_round + 1;
     path->direct_round = round;
-    if (path->proxy == 0) {
-        path->losses = has_gap ? (uint32_t)base_earlier(path->losses + LOSS_WEIGHT, LOSSES_MAX)
-                               : path->losses - (path->losses > 0);
-        return true;
-    }
     /* TCP repeats lost packets, so a lossy link shows as answers that come after those of a later round. */
     path->direct_streak = has_gap || round < path->proxied_round ? 0 : path->direct_streak + 1;
+    if (path->direct_streak == 0)
+        path->failed_ms = now_ms;
     bool is_proxy_down = path->silent_rounds >= SILENT_ROUNDS;
     return path->direct_streak >= (is_proxy_down ? 2 : path->needed_streak);
 }
@@ -286,7 +269,6 @@ static void count_proxied_echo(struct wire_path *path, uint64_t round, uint64_t 
 {
     if (round <= path->proxied_round)
         return;
-    path->proxied_streak = round == path->proxied_round + 1 ? path->proxied_streak + 1 : 1;
     path->proxied_round = round;
     if (round > path->direct_round + 1) {
         path->direct_streak = 0;
@@ -299,8 +281,6 @@ static void count_proxied_echo(struct wire_path *path, uint64_t round, uint64_t 
  * the node runs. The present path must stay silent until a probe from after that answer has returned too. */
 static bool take_candidate_echo(struct wire_path *path, struct wire_echo echo, uint64_t now_ms)
 {
-    if (path->losses == LOSSES_MAX && path->proxied_streak >= CLEAN_ROUNDS_MIN)
-        return true;
     if (path->silent_rounds == 0)
         return false;
     if (path->proof_round == 0) {
@@ -324,7 +304,6 @@ static void change(struct wire_path *path, uint32_t proxy, uint64_t now_ms)
         path->direct_streak = 0;
     }
     path->proxy = proxy;
-    path->losses = 0;
     end_wait(path);
 }
 
@@ -336,7 +315,7 @@ bool wire_paths_take_echo(struct wire_paths *paths, const struct wire_envelope *
         return false;
     bool changes = answer->proxy != path->proxy;
     if (answer->proxy == 0) {
-        changes &= take_direct_echo(path, echo.round);
+        changes &= take_direct_echo(path, echo.round, now_ms);
     } else {
         const struct wire_path *proxy = find(paths, answer->proxy);
         count_proxied_echo(path, echo.round, now_ms);

@@ -1,6 +1,6 @@
 /*
  * lib/wire/paths -- chooses for each node whether messages go to it directly or through a proxy
- * (docs/understand/forwarding.md). Routers, libtorc and nodes all use it.
+ * (docs/understand/messages.md#proxies). Routers, libtorc and nodes all use it.
  *
  * A path changes only when probes prove that another one works while the present one does not. So a node that is
  * dead, paused or overloaded changes nothing. A probe is a HELLO for no group, which every version answers.
@@ -53,8 +53,6 @@ void wire_paths_heard(struct wire_paths *paths, const struct wire_envelope *answ
 /* Takes the field `forwards` of a node's HELLO or WELCOME. */
 void wire_paths_greeted(struct wire_paths *paths, const struct wire_envelope *greeting,
                         bool forwards);
-/* The node answers, but a message may have been lost. A few probes then test the link. */
-void wire_paths_suspect(struct wire_paths *paths, uint32_t node);
 
 struct wire_probe {
     uint32_t node, proxy;

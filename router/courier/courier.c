@@ -9,6 +9,7 @@
 #include "router/courier/outbox.h"
 #include "router/courier/voters.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 #include "router/courier/waits.h"
 
 enum {
@@ -89,6 +90,8 @@ void router_courier_free(struct router_courier *courier)
     base_builder_fini(&courier->payloads);
     router_waits_fini(courier);
     wire_arena_free(courier->arena);
+    wire_arena_free(courier->forward_arena);
+    wire_paths_fini(&courier->paths, allocator);
     access_record_fini(&courier->users.record);
     cluster_addresses_fini(&courier->addresses);
     router_map_free(courier->first_map);
@@ -164,8 +167,11 @@ static void welcome_take(struct router_courier *courier, const struct wire_envel
 {
     router_courier_map_version(courier, envelope->node, welcome->map_version);
     struct router_group *group = router_courier_group(courier, welcome->group);
+    wire_paths_greeted(&courier->paths, envelope, welcome->forwards);
     if (group != NULL)
         router_group_welcome(courier, group, envelope, welcome);
+    else if (welcome->group == 0 && welcome->echo_us != 0)
+        router_paths_take_echo(courier, envelope, welcome);
     else
         courier->counters.messages_rejected++;
 }
@@ -233,6 +239,8 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
         courier->counters.messages_rejected++;
         return;
     }
+    if (known)
+        wire_paths_heard(&courier->paths, envelope);
     if (users_take(courier, envelope, body))
         return;
     if (envelope->type == WIRE_TYPE_MAP) {
@@ -246,6 +254,25 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
     } else {
         courier->counters.messages_rejected++;
     }
+}
+
+bool router_courier_unwrap(struct router_courier *courier, const struct wire_envelope *outer,
+                           struct wire_envelope *ret_inner)
+{
+    struct wire_forwarded forwarded;
+    if (courier->forward_arena == NULL)
+        courier->forward_arena = wire_arena_new(courier->allocator, WIRE_FORWARD_ARENA_SIZE);
+    /* The proxy speaks for another node, so it must be in the map. */
+    if (courier->map == NULL || router_map_node_find(courier->map, outer->node) == NULL ||
+        !is_of_cluster(courier, outer) || !has_known_storage(courier, outer) ||
+        wire_forward_read(courier->forward_arena, outer, &forwarded) != TORC_OK ||
+        forwarded.leg != WIRE_LEG_TO_ORIGIN) {
+        courier->counters.messages_rejected++;
+        return false;
+    }
+    wire_paths_heard(&courier->paths, outer);
+    *ret_inner = forwarded.inner;
+    return true;
 }
 
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
@@ -294,7 +321,11 @@ size_t router_courier_messages(struct router_courier *courier,
     /* In the next turn, another group may be the first to send a large request. */
     courier->group_first += courier->turn_large > 0;
     router_voters_ask(courier);
+    if (wire_paths_wake_at(&courier->paths) <= courier->now_us / 1000)
+        router_paths_probe(courier);
     router_outbox_finish(courier);
+    if (wire_paths_wake_at(&courier->paths) != BASE_NEVER)
+        router_courier_wake(courier, wire_paths_wake_at(&courier->paths) * 1000);
     *ret_messages = courier->messages;
     return courier->message_count;
 }

@@ -680,6 +680,14 @@ void router_leader_probe(struct router_courier *courier, struct router_group *gr
 void router_hello_send(struct router_courier *courier, struct router_group *group,
                        struct router_replica *replica);
 
+/* ---- paths.c ---- */
+
+void router_paths_follow_map(struct router_courier *courier);
+void router_paths_probe(struct router_courier *courier);
+/* Takes a WELCOME for no group. */
+void router_paths_take_echo(struct router_courier *courier, const struct wire_envelope *envelope,
+                            const Torc__Wire__Welcome *welcome);
+
 /* ---- answers.c ---- */
 
 void router_group_reply(struct router_courier *courier, struct router_group *group,

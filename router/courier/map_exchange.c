@@ -54,6 +54,7 @@ static void map_adopt(struct router_courier *courier, struct router_map *map)
     struct router_group **former = courier->groups;
     size_t former_count = courier->group_count;
     courier->map = map;
+    router_paths_follow_map(courier);
     struct router_group **groups =
         base_alloc(courier->allocator, map->group_count * sizeof(*groups));
     for (size_t i = 0; i < map->group_count; i++) {
@@ -101,6 +102,7 @@ static void map_forget(struct router_courier *courier)
     router_map_free(courier->first_map);
     router_map_free(courier->map);
     cluster_addresses_fini(&courier->addresses);
+    wire_paths_fini(&courier->paths, courier->allocator);
     router_users_forget(courier);
     courier->first_map = NULL;
     courier->map = NULL;

@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 
 bool router_courier_knows_access(const struct router_courier *courier)
 {
@@ -20,6 +21,41 @@ void router_courier_wake(struct router_courier *courier, uint64_t at_us)
 BASE_COUNTER(router_courier_counters, messages_sent, "messages_sent", TOTAL, "messages",
              "Messages to nodes.");
 
+static uint32_t peer_of(struct router_courier *courier, uint32_t node)
+{
+    return router_courier_node_peer(courier, router_map_node_find(courier->map, node));
+}
+
+/* Turns the newest message into a FORWARD to the proxy. This may move courier->peers. */
+static void message_wrap(struct router_courier *courier, struct router_message *message,
+                         uint32_t proxy)
+{
+    size_t body_at = courier->bodies.size - message->body.size;
+    const struct wire_envelope inner = {
+        .type = message->type,
+        .to_node = message->node,
+        .to_incarnation = message->incarnation,
+        .body = base_bytes_of(courier->bodies.data + body_at, message->body.size)};
+    const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, &inner);
+    struct base_builder packed = base_builder_empty(courier->allocator);
+    wire_bundle_append(&packed, &body.base);
+    courier->bodies.size = body_at;
+    base_builder_append(&courier->bodies, base_builder_bytes(&packed));
+    *message = (struct router_message){.peer = peer_of(courier, proxy),
+                                       .node = proxy,
+                                       .type = WIRE_TYPE_FORWARD,
+                                       .body.size = packed.size,
+                                       .payload = message->payload};
+    base_builder_fini(&packed);
+}
+
+static void message_route(struct router_courier *courier, struct router_message *message)
+{
+    uint32_t proxy = wire_paths_send(&courier->paths, message->node, courier->now_us / 1000);
+    if (proxy != 0)
+        message_wrap(courier, message, proxy);
+}
+
 /* Adds a message whose body is what `bodies` has got since it had `body_at` bytes. */
 static struct router_message *message_add(struct router_courier *courier, uint32_t peer,
                                           uint32_t node, enum wire_type type, size_t body_at)
@@ -35,13 +71,42 @@ static struct router_message *message_add(struct router_courier *courier, uint32
     return message;
 }
 
-struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
+static struct router_message *message_pack(struct router_courier *courier, uint32_t peer,
                                            uint32_t node, enum wire_type type,
                                            const ProtobufCMessage *body)
 {
     size_t body_at = courier->bodies.size;
     wire_bundle_append(&courier->bodies, body);
     return message_add(courier, peer, node, type, body_at);
+}
+
+struct router_message *router_courier_send(struct router_courier *courier, uint32_t peer,
+                                           uint32_t node, enum wire_type type,
+                                           const ProtobufCMessage *body)
+{
+    struct router_message *message = message_pack(courier, peer, node, type, body);
+    message_route(courier, message);
+    return message;
+}
+
+void router_outbox_send_requests(struct router_courier *courier, const struct router_replica *to,
+                                 const Torc__Wire__Request *head, size_t size)
+{
+    struct router_message *message =
+        message_pack(courier, to->peer, to->node, WIRE_TYPE_REQUEST, &head->base);
+    message->incarnation = to->incarnation;
+    message->payload.size = size;
+    message_route(courier, message);
+}
+
+void router_outbox_send_probe(struct router_courier *courier, const struct wire_probe *probe,
+                              const Torc__Wire__Hello *hello)
+{
+    struct router_message *message = message_pack(courier, peer_of(courier, probe->node),
+                                                  probe->node, WIRE_TYPE_HELLO, &hello->base);
+    message->payload = probe->padding;
+    if (probe->proxy != 0)
+        message_wrap(courier, message, probe->proxy);
 }
 
 /* Sets the pointers of the messages, now that the buffers do not grow any more. Bodies and payloads
@@ -53,6 +118,8 @@ static void messages_set_pointers(struct router_courier *courier)
         struct router_message *message = &courier->messages[i];
         message->body.data = courier->bodies.data + body;
         body += message->body.size;
+        if (message->payload.size >= WIRE_BULK_SIZE_MIN)
+            wire_bulk_note(&courier->bulk, message->payload.size, courier->now_us / 1000);
         if (message->payload.size == 0 || message->payload.data != NULL)
             continue; /* No payload, or the bytes of a large request. */
         message->payload.data = courier->payloads.data + payload;
@@ -135,6 +202,7 @@ void router_outbox_flush(struct router_courier *courier, uint32_t peer)
     if (outbox->part_count > 0 && router_request_is_large(courier->parts[outbox->first].first))
         message->payload = base_builder_bytes(&courier->parts[outbox->first].first->bytes);
     *outbox = (struct router_outbox){0};
+    message_route(courier, message);
 }
 
 /* A message is for one start of one node. After a restart, the groups learn the new incarnation one by one. */
@@ -152,8 +220,10 @@ void router_outbox_add(struct router_courier *courier, struct router_part part)
     _Static_assert((int)WIRE_BUNDLE_SIZE_MAX <= (int)ROUTER_LARGE_MIN, "a large request is alone");
     const struct router_replica *leader = &part.group->replicas[part.group->leader];
     struct router_outbox *outbox = &courier->peers[leader->peer].outbox;
-    if (!may_join(courier, outbox, leader, part.size))
+    if (!may_join(courier, outbox, leader, part.size)) {
         router_outbox_flush(courier, leader->peer);
+        outbox = &courier->peers[leader->peer].outbox;
+    }
     size_t at = courier->part_count++;
     courier->parts = base_array_reserve(courier->allocator, courier->parts, &courier->part_capacity,
                                         courier->part_count, sizeof(*courier->parts));

@@ -23,7 +23,14 @@ bool router_outbox_takes_question(const struct router_courier *courier,
 void router_outbox_ask(struct router_courier *courier, uint32_t group,
                        const struct router_replica *replica);
 
-/* Sends what waits for the peer now, so that the next message to it comes behind that. */
+/* Sends the last `size` bytes of courier->payloads as a REQUEST of their own. */
+void router_outbox_send_requests(struct router_courier *courier, const struct router_replica *to,
+                                 const Torc__Wire__Request *head, size_t size);
+/* Sends the HELLO on the probe's path, which need not be the present one. */
+void router_outbox_send_probe(struct router_courier *courier, const struct wire_probe *probe,
+                              const Torc__Wire__Hello *hello);
+
+/* Sends what waits for the peer now, so that the next message to it comes behind that. May move courier->peers. */
 void router_outbox_flush(struct router_courier *courier, uint32_t peer);
 /* Sends what waits for any peer, and sets the pointers of all messages of the turn. */
 void router_outbox_finish(struct router_courier *courier);

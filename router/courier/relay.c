@@ -380,13 +380,19 @@ struct base_bytes router_relay_receive(struct router_relay *relay,
         relay->courier->counters.messages_rejected++;
         return none;
     }
+    /* A DELIVER answers nothing, so it counts only if answers may have waited behind it. */
+    if (body->step != TORC__WIRE__RELAY__STEP__DELIVER ||
+        envelope->payload.size >= WIRE_BULK_SIZE_MIN)
+        wire_paths_heard(&relay->courier->paths, envelope);
     if (body->step == TORC__WIRE__RELAY__STEP__PUBLISHED ||
         body->step == TORC__WIRE__RELAY__STEP__BUSY) {
         batch_answered(relay, body);
         return none;
     }
     bool delivers = body->step == TORC__WIRE__RELAY__STEP__DELIVER;
-    for (size_t i = 0; i < relay->link_count; i++) {
+    /* After a change of the path, the node keeps the former listener for a while, with a position of its own. */
+    bool is_on_path = envelope->proxy == wire_paths_proxy(&relay->courier->paths, envelope->node);
+    for (size_t i = 0; i < relay->link_count && is_on_path; i++) {
         struct link *link = &relay->links[i];
         if (link->node != envelope->node)
             continue;

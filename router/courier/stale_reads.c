@@ -95,8 +95,5 @@ void router_stale_reads_turn(struct router_courier *courier, struct router_group
     if (head.request_count == 0)
         return;
     replica->copied_us = courier->now_us;
-    struct router_message *message =
-        router_courier_send(courier, replica->peer, replica->node, WIRE_TYPE_REQUEST, &head.base);
-    message->incarnation = replica->incarnation;
-    message->payload.size = courier->payloads.size - start;
+    router_outbox_send_requests(courier, replica, &head, courier->payloads.size - start);
 }

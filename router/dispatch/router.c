@@ -256,6 +256,12 @@ bool router_drained(const struct router *router)
 
 void router_receive(struct router *router, const struct wire_envelope *envelope)
 {
+    struct wire_envelope inner;
+    if (envelope->type == WIRE_TYPE_FORWARD) {
+        if (!router_courier_unwrap(router->courier, envelope, &inner))
+            return;
+        envelope = &inner;
+    }
     if (envelope->type == WIRE_TYPE_MAP && router->cluster_port != NULL)
         router->cluster_port->has_news = true;
     if (envelope->type == WIRE_TYPE_RELAY)

@@ -354,6 +354,12 @@ void libtorc_client_turn(struct libtorc_client *client, uint64_t now_us, uint64_
 
 void libtorc_client_receive(struct libtorc_client *client, const struct wire_envelope *envelope)
 {
+    struct wire_envelope inner;
+    if (envelope->type == WIRE_TYPE_FORWARD) {
+        if (!router_courier_unwrap(client->courier, envelope, &inner))
+            return;
+        envelope = &inner;
+    }
     if (envelope->type == WIRE_TYPE_RELAY) /* Only answers: the library never listens. */
         (void)router_relay_receive(client->relay, envelope);
     else

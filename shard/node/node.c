@@ -116,6 +116,7 @@ void shard_node_free(struct shard_node *node)
         forget_replica(node, node->core.replicas[i]);
     base_free(allocator, node->entries, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     wire_arena_free(node->arena);
+    wire_arena_free(node->forwarding.arena);
     shard_relay_fini(&node->relay);
     node_status_fini(&node->status);
     node_routers_free(node->routers);
@@ -354,6 +355,8 @@ static uint64_t turn_parts(struct shard_node *node)
     }
     node_removed_answers_turn(node->groups);
     node_routers_turn(node->routers);
+    if (core->origins.count > 0)
+        node_forwarding_turn(node);
     node_status_turn(&node->status);
     node_pace_turn(&node->pace, core); /* Before the pulse, which tells the share. */
     uint64_t at_ms = node_backups_turn(node->backups);
@@ -452,7 +455,8 @@ void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *re
     if (ends(core, ret_ready)) /* A replica of the placement group may have brought a fatal map. */
         return;
     node_send_collected(core);
-    uint64_t wake_at_ms = base_earlier(node->wake_at_ms, node_send_beacons(core));
+    uint64_t wake_at_ms = base_earlier(node->wake_at_ms, node_probe_paths(core));
+    wake_at_ms = base_earlier(wake_at_ms, node_send_beacons(core));
     node_sweep_replicas(node);
     finish_ready(node, wake_at_ms, ret_ready);
 }

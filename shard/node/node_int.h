@@ -28,6 +28,13 @@ struct node_watch { /* The memory of metrics.c. No turn reads it. */
     struct node_rising_sum elections, moved_bytes, committed, aborted, slowed_writes;
 };
 
+struct node_forwarding {
+    struct wire_arena *arena; /* Holds the body of one FORWARD. NULL until the first. */
+    uint64_t spent_size,
+        budget_until_ms; /* The bytes that were passed on in the interval, and its end. */
+    uint64_t sweep_at_ms;
+};
+
 struct shard_node {
     struct node_core core;
     struct node_groups *groups;
@@ -42,6 +49,7 @@ struct shard_node {
     struct node_pace pace;
     struct node_recounts recounts;
     struct shard_relay relay;
+    struct node_forwarding forwarding;
     struct node_watch watch;
 
     /* From shard_node_work, for shard_node_finish_turn. */
@@ -70,6 +78,22 @@ bool node_refuses_old_router(struct node_core *core, const struct node_sender *s
 /* Begins the audit of a message, if it is a tool's change. Call it before the message is handled. */
 void node_audit_message(struct node_core *core, const struct node_sender *sender,
                         const struct wire_envelope *envelope, const ProtobufCMessage *body);
+
+/* forward.c */
+struct
+    node_inner { /* The message inside a FORWARD. Valid as long as that, and until the next one. */
+    bool is_for_this_node;
+    struct wire_envelope envelope;
+    struct access_caller caller;
+    uint64_t route;
+};
+
+/* Takes a FORWARD whose head was checked. TORC_MALFORMED, TORC_FOREIGN, TORC_STALE, TORC_DENIED, TORC_FULL. */
+enum torc_status node_receive_forward(struct shard_node *node, const struct node_sender *sender,
+                                      bool on_dealer, const struct wire_envelope *outer,
+                                      struct node_inner *ret_inner) TORC_MUST_CHECK;
+/* Forgets origins that have long been silent. Needs no timer of its own. */
+void node_forwarding_turn(struct shard_node *node);
 
 /* node.c */
 /* Tells the parts if the core has taken a new map. Call it after everything that may bring a map, and

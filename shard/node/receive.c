@@ -95,6 +95,7 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
     Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
     struct wire_present present;
     welcome.group = hello->group;
+    welcome.forwards = true;
     welcome.map_version = core->map.version;
     welcome.request_time_max_ms = core->config.request_time_max_ms;
     const struct node_peer *peer =
@@ -103,6 +104,8 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         welcome.seen_batch = peer->durable_batch;
         if (memcmp(&peer->storage, &envelope->storage, sizeof(peer->storage)) != 0)
             welcome.status = TORC_FOREIGN;
+        else
+            node_path_greeted(core, envelope, hello->forwards);
     }
     if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))
         welcome.lost_in = lost_in(core, envelope);
@@ -132,7 +135,12 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         welcome.echo_us = hello->sent_us;
         welcome.delay_ms = node_present_delay_ms(core, core->turn.delay);
     }
-    node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+    if (hello->group == 0)
+        welcome.bulk_ms = wire_bulk_ms(&core->sends.answers, core->now_ms);
+    /* A probe's padding returns, since a link may lose large packets in one direction only. */
+    struct base_bytes padding = envelope->payload;
+    padding.size = base_earlier(padding.size, WIRE_PATH_PADDING_SIZE);
+    node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, padding);
 }
 
 /* ---- Requests ---- */
@@ -314,6 +322,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
             node_space_take_report(node->repair, peer->id, usage->report);
         return node_balancer_receive(node->balancer, peer, usage);
     }
+    if (envelope->type == WIRE_TYPE_WELCOME)
+        node_path_welcomed(&node->core, envelope, (const Torc__Wire__Welcome *)body);
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         receive_consensus(node, peer, (const Torc__Wire__Consensus *)body, envelope->payload);
     else if (envelope->type == WIRE_TYPE_BEACON)
@@ -452,7 +462,9 @@ static enum torc_status check_node(struct shard_node *node, uint64_t route, bool
     if (peer == NULL)
         return TORC_OK;
     enum torc_status status = node_check_peer(core, peer, on_dealer, envelope);
-    if (status == TORC_OK) {
+    /* Neither a forwarded message nor the answer to a probe shows that the peer's replicas reach this node. */
+    if (status == TORC_OK && envelope->proxy == 0 &&
+        (envelope->type != WIRE_TYPE_WELCOME || !peer->welcomed)) {
         node_pulse_peer_heard(node->health, peer);
         node_peer_heard(core, peer, envelope);
     }
@@ -482,13 +494,14 @@ static enum torc_status receive_admitted(struct shard_node *node, const struct n
     }
     /* A question must come on a connection that can carry the answer back, and an answer on the one
      * on which this node asked. */
-    if (on_dealer ? !is_from_peer(envelope->type) : is_answer(envelope->type)) {
+    if (on_dealer ? !is_from_peer(envelope->type) && envelope->type != WIRE_TYPE_FORWARD
+                  : is_answer(envelope->type)) {
         core->counters.refused_malformed++;
         return TORC_MALFORMED;
     }
     struct node_peer *peer;
     enum torc_status status = check_node(node, sender->route, on_dealer, envelope, &peer);
-    if (status != TORC_OK)
+    if (status != TORC_OK || envelope->type == WIRE_TYPE_FORWARD)
         return status;
     const ProtobufCMessage *body;
     status = wire_body_read(node->arena, envelope, &body);
@@ -503,6 +516,27 @@ static enum torc_status receive_admitted(struct shard_node *node, const struct n
     return status;
 }
 
+/* Sets the sender's role, and handles the message. Of a FORWARD it only checks the head. */
+static enum torc_status receive(struct shard_node *node, struct node_sender *sender, bool on_dealer,
+                                const struct wire_envelope *envelope)
+{
+    sender->role = access_caller_role(sender->caller, &node->core.access.record);
+    enum torc_status status = node_check_role(node, sender, envelope);
+    return status == TORC_OK ? receive_admitted(node, sender, on_dealer, envelope) : status;
+}
+
+/* The inner message passes all checks again, as a message of its origin. */
+static enum torc_status receive_inner(struct shard_node *node, const struct node_sender *sender,
+                                      bool on_dealer, const struct wire_envelope *outer)
+{
+    struct node_inner inner;
+    enum torc_status status = node_receive_forward(node, sender, on_dealer, outer, &inner);
+    if (status != TORC_OK || !inner.is_for_this_node)
+        return status;
+    struct node_sender origin = {.caller = &inner.caller, .route = inner.route};
+    return receive(node, &origin, on_dealer, &inner.envelope);
+}
+
 enum torc_status shard_node_receive(struct shard_node *node, const struct access_caller *caller,
                                     uint64_t route, bool on_dealer,
                                     const struct wire_envelope *envelope, uint64_t now_ms)
@@ -511,7 +545,8 @@ enum torc_status shard_node_receive(struct shard_node *node, const struct access
     TORC_ASSERT(now_ms >= node->core.now_ms);
     node_set_time(&node->core, now_ms);
     struct node_sender sender = {.caller = caller == NULL ? &plain : caller, .route = route};
-    sender.role = access_caller_role(sender.caller, &node->core.access.record);
-    enum torc_status status = node_check_role(node, &sender, envelope);
-    return status == TORC_OK ? receive_admitted(node, &sender, on_dealer, envelope) : status;
+    enum torc_status status = receive(node, &sender, on_dealer, envelope);
+    if (status != TORC_OK || envelope->type != WIRE_TYPE_FORWARD)
+        return status;
+    return receive_inner(node, &sender, on_dealer, envelope);
 }

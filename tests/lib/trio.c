@@ -311,13 +311,14 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     }
     struct trio_host *to = &trio->hosts[message->to - 1];
     bool cut = message->from != 0 && (to->isolated || trio->hosts[message->from - 1].isolated);
-    if (to->node == NULL || cut)
+    if (to->node == NULL || cut || to->is_cut_from[message->from])
         return;
     enum torc_status status =
         shard_node_receive(to->node, message->from == 0 ? trio->caller : NULL, message->route,
                            message->on_dealer, &envelope, trio->now_ms);
-    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN ||
-                (status == TORC_DENIED && message->from == 0));
+    TORC_ASSERT(
+        status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN ||
+        (status == TORC_DENIED && (message->from == 0 || envelope.type == WIRE_TYPE_FORWARD)));
 }
 
 static bool has_snapshot_payload(struct base_bytes message)
@@ -421,6 +422,11 @@ void trio_check_rarely(struct trio *trio)
 void trio_isolate(struct trio *trio, uint32_t node, bool cut)
 {
     trio->hosts[node - 1].isolated = cut;
+}
+
+void trio_cut(struct trio *trio, uint32_t from, uint32_t to, bool cut)
+{
+    trio->hosts[to - 1].is_cut_from[from] = cut;
 }
 
 /* ---- The client ---- */

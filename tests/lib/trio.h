@@ -64,6 +64,8 @@ const char *trio_start_fails(struct trio *trio, uint32_t id);
 struct shard_node_config *trio_config(struct trio *trio);
 /* Cuts (or restores) the connections between a node and all others. */
 void trio_isolate(struct trio *trio, uint32_t id, bool cut);
+/* Loses (or passes again) all messages from one node to another. */
+void trio_cut(struct trio *trio, uint32_t from, uint32_t to, bool cut);
 
 /* From now on, loses all messages of this type between nodes. 0: loses none. */
 void trio_lose(struct trio *trio, enum wire_type type);

@@ -33,6 +33,7 @@ struct trio_host {
     uint64_t saved_batch;
     uint32_t saved_incarnation;
     bool isolated, holds;
+    bool is_cut_from[TRIO_NODES + 1]; /* By sender. */
     /* Log batches that wait for trio_disk_hold(false). */
     struct shard_log_batch *held[TRIO_HELD_MAX];
     uint32_t held_count;

@@ -7,6 +7,7 @@
 #include "lib/base/mutant.h"
 #include "shard/store/state/filter.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/forwarded.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/protocol.h"
@@ -424,7 +425,9 @@ static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_
         struct wire_envelope envelope;
         if (wire_envelope_read(send->message, &envelope) != TORC_OK)
             sim_fail(sim, "codec", "node %u made a message that does not decode", host->id);
-        check_sent(sim, host, &head, &envelope);
+        struct sim_head whole_path = head;
+        envelope = forwarded_original(sim, &envelope, &whole_path);
+        check_sent(sim, host, &whole_path, &envelope);
         network_send(sim, head, send->message);
         if (faults_trip(sim, host, SIM_POINT_SENDING))
             return false;

@@ -10,6 +10,7 @@
 #include "tests/lib/presets/courier.h"
 #include "tests/lib/presets/router.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/forwarded.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/partial/canaries.h"
 #include "tests/sim/sim.h"
@@ -282,7 +283,8 @@ static void send_message(struct sim *sim, struct sim_router *router,
     sim->message =
         base_array_reserve(sim->allocator, sim->message, &sim->message_capacity, size, 1);
     wire_envelope_write(&envelope, sim->message);
-    if (wire_type_has_requests(message->type)) {
+    envelope = forwarded_original(sim, &envelope, NULL /* head */);
+    if (wire_type_has_requests(envelope.type)) {
         check_confirm_asked(sim, router, &envelope);
         check_request_sent(sim, router, message);
         check_credit_used(sim, router, &envelope);
@@ -450,6 +452,12 @@ void sim_router_add_request(struct sim *sim, struct sim_router *router, struct s
 static void receive(struct sim *sim, struct sim_router *router,
                     const struct wire_envelope *envelope)
 {
+    struct wire_envelope inner;
+    if (envelope->type == WIRE_TYPE_FORWARD) {
+        struct router_courier *courier = (void *)(uintptr_t)sim_router_courier(router);
+        if (router_courier_unwrap(courier, envelope, &inner))
+            envelope = &inner;
+    }
     check_confirm_heard(sim, router, envelope);
     if (router->is_whole) {
         sim_router_on_event(sim, router);

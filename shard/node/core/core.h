@@ -88,6 +88,8 @@ struct node_origin {
     uint64_t heard_ms;
 };
 
+#define NODE_ORIGIN_ROUTES (UINT64_C(1) << 63) /* The routes of the driver are below this number. */
+
 struct node_origins {
     struct node_origin *list; /* Ascending by route. */
     size_t count, capacity;
@@ -354,13 +356,24 @@ void node_audit_denial(struct node_core *node, const struct access_caller *calle
 size_t node_finish_audits(struct node_core *node);
 void node_free_audits(struct node_core *node);
 
+/* origins.c */
+/* Finds or adds the origin with this `proxy_route` and `route_at_proxy`, and returns its route. 0: there is no room. */
+uint64_t node_origin_heard(struct node_core *node, struct node_origin origin);
+const struct node_origin *node_find_origin(const struct node_core *node, uint64_t route);
+void node_remove_origin(struct node_core *node, size_t index);
+void node_free_origins(struct node_core *node);
+
 /* send.c */
-/* Queues a message to the node `to`, or to the route if `to` is 0. Drops it unless node_may_exchange. */
+/* Queues a message to the node `to`, or to the route if `to` is 0. Drops it unless node_may_exchange. Sends it through
+ * a proxy if the path or the route has one. */
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload);
 /* Queues a message along the route whose body is packed already. */
 void node_send_packed(struct node_core *node, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload);
+/* Queues the HELLO on the probe's path, which need not be the present one. */
+void node_send_probe(struct node_core *node, const struct wire_probe *probe,
+                     const Torc__Wire__Hello *hello);
 /* Answers a step of a recovery. Sets `id` in the reply. */
 void node_send_recover_reply(struct node_core *node, uint64_t route,
                              const Torc__Wire__Recover *request, Torc__Wire__RecoverReply *reply);
@@ -403,6 +416,7 @@ uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay d
 uint64_t node_send_beacons(struct node_core *node);
 
 /* greeting.c */
+Torc__Wire__Hello node_hello(const struct node_core *node);
 /* Keeps the node from running replicas until all peers have answered, or greeting_timeout_ms has passed. */
 void node_greet(struct node_core *node);
 /* Has the next turn ask the peers that have not answered. Call it when one may have become reachable. */
@@ -411,6 +425,14 @@ void node_greeting_turn(struct node_core *node);
 uint64_t node_greeting_wake_at(const struct node_core *node);
 void node_handle_welcome(struct node_core *node, struct node_peer *peer,
                          const Torc__Wire__Welcome *welcome);
+
+/* paths.c */
+/* Returns when it is due again. */
+uint64_t node_probe_paths(struct node_core *node);
+/* These two take a peer's HELLO and WELCOME. */
+void node_path_greeted(struct node_core *node, const struct wire_envelope *envelope, bool forwards);
+void node_path_welcomed(struct node_core *node, const struct wire_envelope *envelope,
+                        const Torc__Wire__Welcome *welcome);
 
 /* place.c */
 /* Has the next turn ask a peer for a newer map. */

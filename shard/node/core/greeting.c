@@ -40,12 +40,19 @@ static void end_waits(struct node_core *node)
     node_wake_replicas(node);
 }
 
-static void send_hellos(struct node_core *node)
+Torc__Wire__Hello node_hello(const struct node_core *node)
 {
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.map_version = node->map.version;
     hello.level_min = TORC_LEVEL_MIN;
     hello.level_max = TORC_LEVEL_MAX;
+    hello.forwards = true;
+    return hello;
+}
+
+static void send_hellos(struct node_core *node)
+{
+    const Torc__Wire__Hello hello = node_hello(node);
     node->greet_at_ms = BASE_NEVER;
     for (size_t i = 0; i < node->peer_count; i++) {
         if (node->peers[i].welcomed)

@@ -29,6 +29,14 @@ static void find_shared_groups(struct node_core *node)
     }
 }
 
+static void rebuild_paths(struct node_core *node)
+{
+    uint32_t ids[CLUSTER_MAP_NODES_MAX];
+    for (size_t i = 0; i < node->peer_count; i++)
+        ids[i] = node->peers[i].id;
+    wire_paths_set_nodes(&node->paths, node->allocator, ids, node->peer_count);
+}
+
 void node_rebuild_peers(struct node_core *node)
 {
     size_t count = 0;
@@ -59,6 +67,7 @@ void node_rebuild_peers(struct node_core *node)
     node->peers = peers;
     node->peer_count = count;
     find_shared_groups(node);
+    rebuild_paths(node);
 }
 
 void node_free_peers(struct node_core *node)
@@ -81,6 +90,11 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
         node->counters.refused_repeated++;
         return TORC_STALE;
     }
+    if (on_dealer)
+        wire_paths_heard(&node->paths, envelope);
+    if (envelope->proxy !=
+        0) /* Each hop has refused duplicates. The rest is about the direct link. */
+        return TORC_OK;
     bool is_beacon = envelope->type == WIRE_TYPE_BEACON;
     struct wire_window *window = is_beacon   ? &peer->beacons
                                  : on_dealer ? &peer->from_router

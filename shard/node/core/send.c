@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 #include "shard/node/core/core.h"
 
 enum {
@@ -60,6 +62,8 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     wire_envelope_write(&envelope, at);
     if (peer != NULL && !is_beacon)
         shard_link_sent(&peer->link, envelope.number, size, node->now_ms);
+    if (size >= WIRE_BULK_SIZE_MIN && to == 0)
+        wire_bulk_note(&sends->answers, size, node->now_ms);
     sends->list = base_array_reserve(node->allocator, sends->list, &sends->capacity,
                                      sends->count + 1, sizeof(*sends->list));
     /* Later messages may move the shared buffer, so node_finish_sends fills in addresses there. */
@@ -72,6 +76,42 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     sends->size += is_large ? 0 : size;
 }
 
+static void send_directly(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
+                          const ProtobufCMessage *body, struct base_bytes payload)
+{
+    size_t body_size = protobuf_c_message_get_packed_size(body);
+    uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body_size + payload.size);
+    protobuf_c_message_pack(body, at + WIRE_ENVELOPE_SIZE);
+    end_message(node, at, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size),
+                payload);
+}
+
+static void answer_origin(struct node_core *node, uint64_t route, const struct wire_envelope *inner)
+{
+    const struct node_origin *origin = node_find_origin(node, route);
+    if (origin == NULL || !wire_leg_carries(WIRE_LEG_FROM_TARGET, inner->type))
+        return;
+    Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_TARGET, inner);
+    body.route = origin->route_at_proxy;
+    send_directly(node, 0, origin->proxy_route, WIRE_TYPE_FORWARD, &body.base, inner->payload);
+}
+
+/* Sends through the proxy, or along the route of an origin if `proxy` is 0. */
+static void pack_and_forward(struct node_core *node, uint32_t proxy, uint64_t route,
+                             struct wire_envelope inner, const ProtobufCMessage *inner_body)
+{
+    struct base_builder packed = base_builder_empty(node->allocator);
+    wire_bundle_append(&packed, inner_body);
+    inner.body = base_builder_bytes(&packed);
+    if (proxy == 0) {
+        answer_origin(node, route, &inner);
+    } else {
+        const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, &inner);
+        send_directly(node, proxy, 0, WIRE_TYPE_FORWARD, &body.base, inner.payload);
+    }
+    base_builder_fini(&packed);
+}
+
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
@@ -80,16 +120,35 @@ void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_ty
         return;
     if (type == WIRE_TYPE_RESULT || type == WIRE_TYPE_BACKUP_REPLY)
         node_audit_answer(node, route, (const Torc__Wire__Result *)body);
-    size_t body_size = protobuf_c_message_get_packed_size(body);
-    uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body_size + payload.size);
-    protobuf_c_message_pack(body, at + WIRE_ENVELOPE_SIZE);
-    end_message(node, at, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size),
-                payload);
+    uint32_t proxy = peer != NULL && wire_leg_carries(WIRE_LEG_FROM_ORIGIN, type)
+                         ? wire_paths_send(&node->paths, to, node->now_ms)
+                         : 0;
+    if (proxy == 0 && route < NODE_ORIGIN_ROUTES)
+        send_directly(node, to, route, type, body, payload);
+    else
+        pack_and_forward(node, proxy, route,
+                         (struct wire_envelope){.type = type, .to_node = to, .payload = payload},
+                         body);
+}
+
+void node_send_probe(struct node_core *node, const struct wire_probe *probe,
+                     const Torc__Wire__Hello *hello)
+{
+    const struct wire_envelope inner = {.type = WIRE_TYPE_HELLO, .to_node = probe->node};
+    if (probe->proxy == 0)
+        send_directly(node, probe->node, 0, inner.type, &hello->base, probe->padding);
+    else
+        pack_and_forward(node, probe->proxy, 0 /* route */, inner, &hello->base);
 }
 
 void node_send_packed(struct node_core *node, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload)
 {
+    if (route >= NODE_ORIGIN_ROUTES) {
+        answer_origin(node, route,
+                      &(struct wire_envelope){.type = type, .body = body, .payload = payload});
+        return;
+    }
     uint8_t *at = begin_message(node, 0, WIRE_ENVELOPE_SIZE + body.size + payload.size);
     end_message(node, at, 0, route, type, body, payload);
 }

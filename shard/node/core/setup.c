@@ -43,6 +43,8 @@ void node_core_fini(struct node_core *node)
 {
     node_free_replicas(node);
     node_free_peers(node);
+    wire_paths_fini(&node->paths, node->allocator);
+    node_free_origins(node);
     node_free_log(node);
     shard_replies_free(&node->turn.replies, node->allocator);
     base_array_free(node->allocator, node->turn.loads, &node->turn.loads_capacity,

@@ -211,6 +211,7 @@ bool world_note_message(struct world *world, const struct world_message *message
     else if (envelope.type == WIRE_TYPE_REPLY)
         name = note_reply(world, message, envelope.payload);
     else if (world->client_waits && !base_generation_is_none(world->first_generation) &&
+             (message->from == LOCKSTEP_CLIENT || message->to == LOCKSTEP_CLIENT) &&
              (envelope.type == WIRE_TYPE_HELLO || envelope.type == WIRE_TYPE_WELCOME))
         name = wire_type_name(envelope.type); /* The client looks for the leader. */
     return name == NULL || count_message(world, name);

@@ -93,6 +93,7 @@ torc_unit_test(
         "node/backup/backups_test",
         "node/backup/steps_test",
         "node/lifecycle/publish_test",
+        "node/forward_test",
         "node/receive_test",
         "node/relay_test",
         "node/lifecycle/removals_test",

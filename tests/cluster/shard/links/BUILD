@@ -16,3 +16,9 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         ("defaults_test", [], {"TORC_TEST_DEFAULTS": "1"}, ["exclusive", "long"]),
     ]
 ]
+
+torc_python_test(
+    name = "broken_test",
+    size = "medium",
+    script = "broken.py",
+)

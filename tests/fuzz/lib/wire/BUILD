@@ -246,3 +246,26 @@ torc_planted_bugs_test(
     fuzz = "waits_fuzz",
     deps = ["//lib/wire:op"],
 )
+
+filegroup(
+    name = "forward_corpus",
+    srcs = glob(["corpus/forward/*"]),
+)
+
+torc_fuzz_test(
+    name = "forward_fuzz",
+    corpus = [":forward_corpus"],
+    deps = ["//lib/wire:body"],
+)
+
+torc_planted_bugs_test(
+    name = "forward_bugs_test",
+    bugs = {
+        "anybody": "s/outer->node != 0/outer != NULL/",
+        "nested": "s/type == WIRE_TYPE_RELAY/type >= WIRE_TYPE_RELAY/",
+    },
+    core = "//lib/wire:forward.c",
+    corpus = ":forward_corpus",
+    fuzz = "forward_fuzz",
+    deps = ["//lib/wire:body"],
+)

@@ -94,3 +94,13 @@ torc_purity_test(
     name = "relay_purity_test",
     core = "//lib/wire:relay",
 )
+
+torc_unit_test(
+    name = "forward_test",
+    deps = ["//lib/wire:body"],
+)
+
+torc_unit_test(
+    name = "paths_test",
+    deps = ["//lib/wire:body"],
+)

@@ -63,8 +63,10 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     if (answer->status == WIRE_DONE && answer->number == 0 && courier->sink.report != NULL)
         courier->sink.report(courier->sink.context, group->id, answer);
     struct router_request *request = router_request_by_number(courier, answer->number);
-    if (request == NULL)
+    if (request == NULL) {
+        courier->unasked_count += answer->number == 0 || answer->status == WIRE_WAKE;
         return; /* The request has ended: this answers another copy, or comes after the deadline. */
+    }
     if (!request->stamped || request->group != group) {
         courier->counters.messages_rejected++;
         return;

@@ -202,7 +202,9 @@ static void replies_take(struct router_courier *courier, const struct wire_envel
                            ((const Torc__Wire__Replies *)body)->confirmations);
     struct wire_envelope part = *envelope;
     const Torc__Wire__Reply *reply;
+    uint64_t count = 0, unasked_before = courier->unasked_count;
     while ((reply = wire_bundle_next_reply(&bundle, &part.payload)) != NULL) {
+        count += reply->answer_count;
         router_courier_map_version(courier, envelope->node, reply->map_version);
         struct router_group *group = router_courier_group(courier, reply->group);
         if (group != NULL)
@@ -210,6 +212,8 @@ static void replies_take(struct router_courier *courier, const struct wire_envel
         else
             courier->counters.messages_rejected++;
     }
+    router_paths_heard(courier, envelope,
+                       count > 0 && courier->unasked_count - unasked_before == count);
 }
 
 /* False: the message is not about users, or is malformed. */
@@ -239,8 +243,10 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
         courier->counters.messages_rejected++;
         return;
     }
-    if (known)
-        wire_paths_heard(&courier->paths, envelope);
+    if (known && !wire_type_has_replies(envelope->type))
+        router_paths_heard(courier, envelope,
+                           envelope->type == WIRE_TYPE_MAP &&
+                               ((const Torc__Wire__MapReply *)body)->map != NULL);
     if (users_take(courier, envelope, body))
         return;
     if (envelope->type == WIRE_TYPE_MAP) {

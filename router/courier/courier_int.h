@@ -409,7 +409,8 @@ struct router_courier {
     struct router_courier_counters counters;
     struct router_explainer waits;
     struct wire_paths paths;
-    struct wire_bulk bulk;            /* Its large messages. */
+    uint64_t unasked_count; /* Answers without a request: reports of changes, and wakes. */
+    struct wire_bulk bulk;  /* Its large messages. */
     struct wire_arena *forward_arena; /* NULL until the first FORWARD. */
     struct router_health health;
 };
@@ -681,6 +682,15 @@ void router_hello_send(struct router_courier *courier, struct router_group *grou
                        struct router_replica *replica);
 
 /* ---- paths.c ---- */
+
+/* A message that a node may have sent unasked does not show that the courier's messages arrive. So it counts only if
+ * it is so large that answers may have waited behind it. */
+static inline void router_paths_heard(struct router_courier *courier,
+                                      const struct wire_envelope *envelope, bool is_unasked)
+{
+    if (!is_unasked || envelope->payload.size >= WIRE_BULK_SIZE_MIN)
+        wire_paths_heard(&courier->paths, envelope);
+}
 
 void router_paths_follow_map(struct router_courier *courier);
 void router_paths_probe(struct router_courier *courier);

@@ -380,10 +380,7 @@ struct base_bytes router_relay_receive(struct router_relay *relay,
         relay->courier->counters.messages_rejected++;
         return none;
     }
-    /* A DELIVER answers nothing, so it counts only if answers may have waited behind it. */
-    if (body->step != TORC__WIRE__RELAY__STEP__DELIVER ||
-        envelope->payload.size >= WIRE_BULK_SIZE_MIN)
-        wire_paths_heard(&relay->courier->paths, envelope);
+    router_paths_heard(relay->courier, envelope, body->step == TORC__WIRE__RELAY__STEP__DELIVER);
     if (body->step == TORC__WIRE__RELAY__STEP__PUBLISHED ||
         body->step == TORC__WIRE__RELAY__STEP__BUSY) {
         batch_answered(relay, body);

@@ -104,6 +104,7 @@ cc_library(
         "courier/lane_test",
         "courier/linger_test",
         "courier/outbox_test",
+        "courier/paths_test",
         "courier/refusal_test",
         "courier/reports_test",
         "courier/state_test",

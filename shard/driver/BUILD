@@ -124,6 +124,17 @@ cc_library(
     ],
 )
 
+cc_library(
+    name = "read_probe",
+    srcs = ["read_probe.c"],
+    hdrs = ["read_probe.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//lib/base",
+        "//shard/store/driver:readers",
+    ],
+)
+
 # Has the cluster replace the replicas of a damaged node, and empties the node's data directory.
 cc_library(
     name = "rebuild",
@@ -304,6 +315,7 @@ cc_library(
         ":events",
         ":identity",
         ":processors",
+        ":read_probe",
         ":recovery_file",
         ":refusal",
         ":renewal",

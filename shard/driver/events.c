@@ -364,9 +364,10 @@ static void log_slowness(struct shard_events *events, uint64_t now_ms)
         else
             base_log(
                 BASE_LOG_WARN, "node_slow",
-                "node=%u for_s=%u sync_ms=%u round_trip_ms=%u why=\"this node's disk or network "
-                "is much slower than another node's, so it hands its shards over\"",
-                events->id, news.seconds, speed.disk_ms, speed.link_ms);
+                "node=%u for_s=%u sync_ms=%u round_trip_ms=%u cause=%s wait_ms=%u why=\"work waits "
+                "much longer for this node than for another, so it hands its shards over\"",
+                events->id, news.seconds, speed.disk_ms, speed.link_ms,
+                speed.is_slow ? speed.cause : "none", speed.wait_ms);
     }
 }
 

@@ -24,6 +24,7 @@
 #include "shard/driver/identity.h"
 #include "shard/driver/older_copy.h"
 #include "shard/driver/processors.h"
+#include "shard/driver/read_probe.h"
 #include "shard/driver/recovery_file.h"
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
@@ -87,6 +88,7 @@ struct host {
     struct shard_access_file *access_file;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
     struct shard_processors processors;
+    struct shard_read_probe read_probe;
     struct shard_clock_watch clocks;
     struct host_gap {
         uint32_t node; /* Its clock shows the gap. */
@@ -364,6 +366,18 @@ static void tell_busy(struct host *host)
         shard_node_was_busy(host->node, busy_ms, now_ms());
 }
 
+/* To the node, a probe is one more fetch. */
+static void tell_reads(struct host *host)
+{
+    struct store_fetcher_stats stats = store_fetcher_stats(host->storage.fetcher);
+    if (stats.reading == 0 && shard_node_speed(host->node).wants_read)
+        shard_read_probe_start(&host->read_probe, store_rocks_readers(host->storage.rocks),
+                               store_directory_state_path(host->storage.directory));
+    stats.fetched += host->read_probe.ended_count;
+    stats.reading += host->read_probe.is_running;
+    shard_node_fetch_facts(host->node, stats);
+}
+
 /* The node paces at multiples of the interval, so it gets the facts in the same turn. */
 static void tell_store_facts(struct host *host, uint64_t now)
 {
@@ -372,6 +386,7 @@ static void tell_store_facts(struct host *host, uint64_t now)
     host->store_facts_ms = now;
     const struct store_intake_facts facts = store_rocks_intake_facts(host->storage.rocks);
     shard_node_store_facts(host->node, &facts, now);
+    tell_reads(host);
 }
 
 static void take_turn(struct host *host)
@@ -568,7 +583,6 @@ static void on_facts(uv_timer_t *timer)
 {
     struct host *host = timer->data;
     host_storage_watch(&host->storage, host->node);
-    shard_node_fetch_facts(host->node, store_fetcher_stats(host->storage.fetcher));
     shard_disk_check_log(host->disk, host->config);
     shard_disk_ask_facts(host->disk);
     follow_settings(host);

@@ -237,6 +237,7 @@ void shard_node_fetch_facts(struct shard_node *node, struct store_fetcher_stats 
 {
     node->core.counters.rows_fetched = stats.fetched;
     node->core.counters.rows_waited_for = stats.waited_for;
+    node_waits_note_reads(node->health, stats.fetched, stats.reading);
 }
 
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes)
@@ -407,6 +408,8 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
         node_pulse_submitted(node->health, ret_ready->log);
     if (ret_ready->log != NULL && node->status.log_wait.batches++ == 0)
         node->status.log_wait.since_ms = core->now_ms;
+    if (core->sends.size >= NODE_BULK_SIZE)
+        node_waits_note_bulk(node->health);
     ret_ready->send_count = node_finish_sends(core);
     ret_ready->sends = core->sends.list;
     ret_ready->audit_count = node_finish_audits(core);

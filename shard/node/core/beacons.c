@@ -88,6 +88,7 @@ uint32_t node_present_delay_ms(const struct node_core *node, struct base_delay d
 
 uint64_t node_send_beacons(struct node_core *node)
 {
+    static const uint8_t padding[SHARD_LINK_PADDING_SIZE];
     uint64_t at_ms = BASE_NEVER;
     if (node->map.feature_level < CLUSTER_LEVEL_STEADY)
         return at_ms;
@@ -97,7 +98,8 @@ uint64_t node_send_beacons(struct node_core *node)
             Torc__Wire__Beacon beacon = shard_link_beacon(&peer->link, node->now_ms);
             /* Delays that peers have reported stay out, or two nodes would keep each other's alive. */
             beacon.worst_ms = node_present_delay_ms(node, node->own_delay);
-            node_send(node, peer->id, 0, WIRE_TYPE_BEACON, &beacon.base, base_bytes_of(NULL, 0));
+            node_send(node, peer->id, 0, WIRE_TYPE_BEACON, &beacon.base,
+                      base_bytes_of(padding, shard_link_padding(&peer->link, node->now_ms)));
         }
         at_ms = base_earlier(at_ms, shard_link_beacon_at(&peer->link, node->now_ms));
     }

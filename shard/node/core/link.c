@@ -12,6 +12,9 @@ enum { LINK_RECENT_INTERVALS = 3 };
 
 enum { LINK_MUCH_SIZE = 128 << 10 };
 
+/* See shard_link_padding. */
+enum { LINK_PAD_AFTER_MS = 500, LINK_PAD_INTERVAL_MS = 1000 };
+
 /* The lateness of pulses fades by this part of the time that passes. So neither clocks of different speeds nor
  * a route that has become longer look like a queue for ever. */
 enum { LINK_LATE_FADES_DIVISOR = 8 };
@@ -24,6 +27,8 @@ static uint64_t recent_ms(const struct shard_link *link)
 void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms)
 {
     TORC_ASSERT(number > link->sent);
+    if (link->confirmed == link->sent)
+        link->pad_at_ms = now_ms + LINK_PAD_AFTER_MS;
     link->sent = number;
     if (now_ms - link->counted_ms >= link->interval_ms) {
         link->counted_ms = now_ms;
@@ -76,6 +81,7 @@ static void confirm(struct shard_link *link, uint64_t number, uint64_t now_ms)
         load->until_ms = base_earlier(load->until_ms, now_ms + pause_ms);
     }
     link->confirmed = number;
+    link->pad_at_ms = now_ms + LINK_PAD_AFTER_MS;
 }
 
 /* A peer that has restarted numbers its messages from 1 again. */
@@ -193,4 +199,15 @@ Torc__Wire__Beacon shard_link_beacon(struct shard_link *link, uint64_t now_ms)
         link->ask_at_ms = now_ms + link->interval_ms;
     link->owes_answer = false;
     return beacon;
+}
+
+/* Small beacons pass a link with a wrong MTU, and would keep a leader in office whose entries never arrive. TCP keeps
+ * the order, so one lost beacon holds up all later ones. A peer that does not answer needs no such test. */
+size_t shard_link_padding(struct shard_link *link, uint64_t now_ms)
+{
+    if (link->confirmed == link->sent || now_ms < link->pad_at_ms ||
+        now_ms - link->beacon_ms >= recent_ms(link))
+        return 0;
+    link->pad_at_ms = now_ms + LINK_PAD_INTERVAL_MS;
+    return SHARD_LINK_PADDING_SIZE;
 }

@@ -17,6 +17,7 @@
 
 enum {
     SHARD_LINK_BULK_SIZE = 16 << 10, /* So many bytes within one interval are bulk. */
+    SHARD_LINK_PADDING_SIZE = 9000,  /* Fills a jumbo frame. */
     SHARD_LINK_MARKS_MAX = 8,
     SHARD_LINK_LOADS_MAX = 8,
 };

@@ -28,8 +28,8 @@ static bool is_troubled(const struct node_health *health, const struct node_peer
 {
     const struct node_peer_health *state = node_peer_health(health, peer);
     return peer->shares_group &&
-           (health->node->now_ms - peer->heard_ms >= BALANCE_INTERVAL_MS || state->room.full ||
-            health->node->now_ms < state->pulse.slowness.peer_slow_until_ms);
+           (health->node->now_ms - peer->reached_ms >= BALANCE_INTERVAL_MS || state->room.full ||
+            health->node->now_ms < state->progress.slowness.peer_slow_until_ms);
 }
 
 static bool members_change(const struct cluster_map *map)
@@ -46,7 +46,7 @@ static bool is_calm(struct node_health *health)
 {
     const struct node_core *node = health->node;
     struct node_balance *balance = &health->balance;
-    bool has_trouble = health->pulse.is_slow || health->room.full || members_change(&node->map);
+    bool has_trouble = health->progress.is_slow || health->room.full || members_change(&node->map);
     uint64_t starts = 0;
     for (size_t i = 0; i < node->peer_count; i++) {
         has_trouble |= is_troubled(health, &node->peers[i]);

@@ -33,7 +33,7 @@ static bool is_better(struct node_health *health, const struct cluster_map_repli
         return true;
     const struct node_peer_health *state = node_peer_health(health, peer);
     return is_active(node, other->node) && !state->room.full &&
-           (reason == NODE_DRAINS || state->pulse.is_faster);
+           (reason == NODE_DRAINS || state->progress.is_faster);
 }
 
 bool node_hand_over(struct node_health *health, struct node_replica *replica,
@@ -65,7 +65,7 @@ void node_handover_turn(struct node_health *health)
         return;
     health->handover_at_ms = node_next_tick(node, HANDOVER_INTERVAL_MS);
     bool drains = !is_active(node, node->config.id);
-    for (size_t i = 0; i < node->replica_count && (drains || health->pulse.is_slow); i++) {
+    for (size_t i = 0; i < node->replica_count && (drains || health->progress.is_slow); i++) {
         struct consensus_info info;
         if (node->replicas[i]->state != NODE_REPLICA_RUNNING)
             continue;

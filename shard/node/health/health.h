@@ -33,9 +33,18 @@ uint64_t node_health_turn(struct node_health *health);
 void node_pulse_peer_heard(struct node_health *health, const struct node_peer *peer);
 void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
                       const Torc__Wire__Pulse *pulse);
+
+/* waits.c */
 /* Call these when a log batch goes to the driver, and when it comes back. */
 void node_pulse_submitted(struct node_health *health, struct shard_log_batch *batch);
 void node_pulse_stored(struct node_health *health, const struct shard_log_batch *batch);
+/* Takes the number of reads of the state's files that have ended so far, and of those that the disk has now. */
+void node_waits_note_reads(struct node_health *health, uint64_t ended, uint64_t open);
+/* Call it after a turn that has sent at least NODE_BULK_SIZE bytes. */
+enum { NODE_BULK_SIZE = 64 << 10 };
+void node_waits_note_bulk(struct node_health *health);
+
+/* progress.c */
 struct shard_speed node_speed(const struct node_health *health);
 
 /* room.c */

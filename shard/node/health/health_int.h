@@ -10,25 +10,66 @@
 
 struct node_peer_pulse {
     uint64_t sent_ms, arrived_ms; /* The peer's newest pulse, by its clock and by this node's. */
-    uint32_t disk_ms, link_ms;    /* As the peer has reported. */
-    struct shard_delays trips;
-    struct shard_slowness slowness;
-    uint64_t
-        contended_from_ms; /* Since then, work of the store has made this node's syncs the longer ones. */
-    bool is_faster;        /* The peer should lead instead of this node. */
-    bool is_silent;        /* Resting groups were woken because the peer sends nothing. */
-    uint32_t incarnation; /* They were last woken for this one. */
+    bool is_silent;               /* Resting groups were woken because the peer sends nothing. */
+    uint32_t incarnation;         /* They were last woken for this one. */
 };
 
 struct node_pulse {
     uint64_t at_ms, to_all_at_ms;
+    uint64_t turn_ms; /* The time of the previous turn. */
+    uint32_t tick_ms; /* The time between two pulses. */
+};
+
+struct node_peer_waits {
+    struct shard_delays trips;
+    uint32_t peak_ms; /* The longest wait for the link to the peer in this second. */
+};
+
+struct node_waits {
     uint64_t unstored, unstored_size; /* Log batches that the driver has, and their bytes. */
     uint64_t waits_since_ms;          /* None of them has come back since then. */
-    uint64_t stored, stored_ms; /* Batches since the last pulse, and the sum of their times. */
+    /* Batches since the last pulse, the sum of their times, and the longest time. */
+    uint64_t stored, stored_ms, stored_ms_max;
     struct shard_delays syncs;
-    uint32_t disk_ms, link_ms;
+    struct node_timed_reads { /* See node_waits_note_reads. */
+        uint64_t count, ended_at_count, age_ms, told_ms;
+        uint32_t peak_ms; /* Since the last tick. */
+        bool continues;
+    } reads;
+    uint64_t stalled_ms;    /* For so long the store has refused writes. */
+    uint64_t second;        /* The peers' peak_ms cover this second. */
+    uint64_t bulk_until_ms; /* Large messages may fill this node's links until then. */
+    uint64_t snapshot_bytes;
+    struct shard_peaks peaks;
+
+    /* The results of the last tick. */
+    uint32_t disk_ms, link_ms; /* Medians. */
+    bool ignores_links;        /* Its own bulk has filled them, so link_ms is not compared. */
+    uint32_t reported_ms;      /* See shard_peaks_report. */
+    struct node_wait {
+        enum shard_slow_cause cause;
+        uint32_t ms;
+        bool continues;
+    } longest; /* Among the waits that the load does not explain. */
+};
+
+struct node_peer_progress {
+    uint32_t disk_ms, link_ms, wait_ms; /* From the peer's last pulse, */
+    uint64_t sent_ms;                   /* which left at this time of the peer's clock, */
+    uint32_t incarnation;               /* in this incarnation. */
+    struct shard_slowness slowness;
+    /* Since then, work of the store has made this node's syncs the longer ones. */
+    uint64_t contended_from_ms;
+    bool is_stuck; /* Its messages are long overdue, although a beacon has announced them. */
+    uint64_t relapses_until_ms; /* Its pulses have lately had a long gap. */
+    bool is_faster;             /* The peer should lead instead of this node. */
+};
+
+struct node_progress {
     bool is_slow;
-    bool ignores_links; /* Its own bulk has filled them, so their round trips are not compared. */
+    struct node_wait stall; /* The worst recent one, which names the cause. */
+    uint64_t stall_until_ms;
+    uint64_t probes_until_ms[SHARD_SLOW_CAUSES];
 };
 
 struct node_peer_health {
@@ -36,6 +77,8 @@ struct node_peer_health {
     struct wire_id storage;
     struct node_room room;
     struct node_peer_pulse pulse;
+    struct node_peer_waits waits;
+    struct node_peer_progress progress;
 };
 
 struct node_replica_health {
@@ -62,6 +105,8 @@ struct node_health {
     struct node_room room; /* This node's disk. */
     uint64_t disk_size_bytes, disk_id, disk_step_bytes;
     struct node_pulse pulse;
+    struct node_waits waits;
+    struct node_progress progress;
     struct node_balance balance;
     uint64_t handover_at_ms;
     uint32_t handover_count;
@@ -87,6 +132,23 @@ static inline struct node_replica_health *node_replica_health(const struct node_
 
 /* damage.c: returns when it is due again. */
 uint64_t node_damaged_turn(struct node_core *node);
+
+/* waits.c */
+void node_waits_heard(struct node_health *health, const struct node_peer *peer,
+                      const Torc__Wire__Pulse *pulse);
+/* Sets the results in health->waits. Call it while pulse.at_ms is the time at which this tick was due. */
+void node_waits_tick(struct node_health *health);
+/* The median sync of this node, as it counts beside this peer. Call it once in each tick. */
+uint32_t node_waits_compared_disk_ms(const struct node_health *health,
+                                     struct node_peer_progress *peer);
+
+/* progress.c */
+void node_progress_heard(struct node_health *health, const struct node_peer *peer,
+                         const Torc__Wire__Pulse *pulse);
+void node_progress_tick(struct node_health *health);
+/* Fills in the fields about this node's speed. */
+void node_progress_tell(const struct node_health *health, const struct node_peer *peer,
+                        Torc__Wire__Pulse *pulse);
 
 /* pulse.c: returns when it is due again. */
 uint64_t node_pulse_turn(struct node_health *health);

@@ -41,6 +41,9 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
     reply->disk_ms = speed.disk_ms;
     reply->link_ms = speed.link_ms;
     reply->slow = speed.is_slow;
+    if (speed.is_slow)
+        reply->slow_cause = (char *)speed.cause;
+    reply->slow_wait_ms = speed.wait_ms;
     reply->proxied_nodes = memory->proxied;
     reply->silent_peers = memory->pointers;
     for (size_t i = 0; i < node->peer_count; i++) {

@@ -470,5 +470,8 @@ struct store_kv *store_fetcher_new(const struct base_allocator *allocator, struc
 struct store_fetcher_stats store_fetcher_stats(const struct store_kv *kv)
 {
     TORC_ASSERT(kv->table == &fetcher_table);
-    return ((const struct fetcher *)kv)->stats;
+    const struct fetcher *fetcher = (const struct fetcher *)kv;
+    struct store_fetcher_stats stats = fetcher->stats;
+    stats.reading = fetcher->started;
+    return stats;
 }

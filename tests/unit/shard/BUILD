@@ -103,6 +103,7 @@ torc_unit_test(
         "node/core/replica_test",
         "node/health/balance_test",
         "node/health/peers_test",
+        "node/health/progress_test",
         "node/health/slowness_test",
         "node/core/confirm_test",
         "node/core/replies_test",

@@ -19,6 +19,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "read_probe_test",
+    deps = [
+        "//shard/driver:read_probe",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
     name = "refusal_test",
     deps = [
         "//shard/driver:format",

@@ -77,6 +77,34 @@ Test(link, beacons_end_if_the_message_never_arrives)
     cr_assert_eq(shard_link_beacon_at(&sender, START_MS + BASE_DELAY_MS_MAX), BASE_NEVER);
 }
 
+/* Only a message that is stuck on its way to a peer that answers costs padding, once per second. */
+Test(link, beacons_become_large_while_nothing_arrives)
+{
+    uint64_t now_ms = START_MS, number = 1;
+    for (; number < 20; number++, now_ms += 100) {
+        shard_link_sent(&sender, number, LARGE_SIZE, now_ms);
+        shard_link_taken(&receiver, 1, number - 1);
+        run(now_ms, now_ms);
+        cr_assert_eq(shard_link_padding(&sender, now_ms), 0);
+    }
+    for (uint64_t stuck_ms = 100; stuck_ms < 3000; stuck_ms += 100, now_ms += 100) {
+        shard_link_sent(&sender, number++, LARGE_SIZE, now_ms);
+        run(now_ms, now_ms);
+        cr_assert_eq(shard_link_padding(&sender, now_ms),
+                     stuck_ms % 1000 == 500 ? SHARD_LINK_PADDING_SIZE : 0);
+    }
+    cr_assert_eq(shard_link_padding(&sender, now_ms + 2000), 0);
+}
+
+/* A message may be too large for the link and yet no bulk. Answers to beacons keep a leader in office too. */
+Test(link, answers_become_large_too)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    shard_link_sent(&receiver, 1, 2000, START_MS);
+    run(START_MS, START_MS + 500);
+    cr_assert_eq(shard_link_padding(&receiver, START_MS + 500), SHARD_LINK_PADDING_SIZE);
+}
+
 /* If the link is cut in one direction, beacons in the other one must not go on reporting a queue. */
 Test(link, an_old_measurement_is_not_reported)
 {

@@ -127,6 +127,25 @@ Test(node_balance, nothing_moves_while_a_node_is_down_or_full, .fini = end)
     cr_assert_eq(counts(), 222);
 }
 
+/* A node that loses large packets looks well until it leads. */
+Test(node_balance, a_node_that_fails_as_a_leader_waits_longer_for_shards, .fini = end)
+{
+    begin(true);
+    trio_check_rarely(trio);
+    trio_isolate(trio, 3, true);
+    trio_run(trio, 5000);
+    trio_isolate(trio, 3, false);
+    trio_run(trio, 40000);
+    cr_assert_eq(counts(), 222);
+    trio_isolate(trio, 3, true);
+    trio_run(trio, 5000);
+    trio_isolate(trio, 3, false);
+    trio_run(trio, 80000);
+    cr_assert_eq(counts() % 10, 0);
+    trio_run(trio, 20000);
+    cr_assert_eq(counts(), 222);
+}
+
 Test(node_balance, shards_that_copy_vnodes_keep_their_leaders, .fini = end)
 {
     begin(true);

@@ -10,7 +10,8 @@ static bool gives_way(uint64_t own_ms, uint64_t peer_ms, uint64_t for_ms)
 {
     bool gives = false;
     for (uint64_t end_ms = now_ms + for_ms; now_ms < end_ms; now_ms += 100)
-        gives |= shard_slowness_compare(&slowness, own_ms, peer_ms, now_ms);
+        gives |= shard_slowness_compare(&slowness, (struct shard_waits){.usual_ms = own_ms},
+                                        (struct shard_waits){.usual_ms = peer_ms}, now_ms);
     return gives;
 }
 
@@ -48,4 +49,65 @@ Test(slowness, one_large_write_does_not_make_a_leader_slow)
     cr_assert_not(gives_way(shard_disk_delay_ms(110, 8 << 20), 1, 60000));
     cr_assert(gives_way(shard_disk_delay_ms(110, 4096), 1, 2200));
     cr_assert(gives_way(shard_disk_delay_ms(1000, 8 << 20), 1, 2200));
+}
+
+struct stutter {
+    uint32_t hang_ms, period_ms;
+};
+static const struct stutter calm = {0, 1000};
+static struct shard_peaks peer_peaks;
+
+static uint32_t age_ms(struct stutter stutter, uint64_t at_ms)
+{
+    uint32_t ms = (uint32_t)(at_ms % stutter.period_ms);
+    return ms <= stutter.hang_ms ? ms : 0;
+}
+
+/* Returns for how much of the time the peer should lead. The two nodes stall at different moments. */
+static uint64_t marked_ms(struct stutter own, struct stutter peer, uint64_t for_ms)
+{
+    uint64_t sum_ms = 0;
+    for (uint64_t end_ms = now_ms + for_ms; now_ms < end_ms; now_ms += 100) {
+        const struct shard_waits waits = {.longest_ms = age_ms(own, now_ms), .continues = true};
+        uint32_t peer_ms = shard_peaks_report(&peer_peaks, age_ms(peer, now_ms + 700), now_ms);
+        if (shard_slowness_compare(&slowness, waits, (struct shard_waits){.longest_ms = peer_ms},
+                                   now_ms))
+            sum_ms += 100;
+    }
+    return sum_ms;
+}
+
+/* The mark lasts between the stalls, and expires after them. */
+Test(slowness, stalls_of_any_period_count_unless_the_peer_has_them_too)
+{
+    const struct stutter kinds[] = {{200, 400},   {300, 3000},  {500, 2000},
+                                    {1000, 2000}, {1000, 5000}, {1900, 3800}};
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        cr_assert_gt(marked_ms(kinds[i], calm, 20000), 0, "%zu", i);
+        cr_assert_eq(marked_ms(kinds[i], calm, 40000), 40000, "%zu", i);
+        (void)marked_ms(calm, calm, 6000);
+        cr_assert_eq(marked_ms(calm, calm, 20000), 0, "%zu", i);
+        cr_assert_eq(marked_ms(kinds[i], kinds[i], 60000) + marked_ms(calm, calm, 20000), 0, "%zu",
+                     i);
+    }
+}
+
+Test(slowness, a_rare_stall_counts_only_while_it_is_a_hang)
+{
+    cr_assert_eq(marked_ms((struct stutter){1900, 20000}, calm, 60000), 0);
+    cr_assert_eq(marked_ms((struct stutter){3000, 30000}, calm, 30000), 1100);
+}
+
+Test(slowness, each_relapse_doubles_the_memory)
+{
+    const uint64_t minutes[] = {1, 2, 4, 8, 8};
+    for (size_t i = 0; i < sizeof(minutes) / sizeof(minutes[0]); i++) {
+        shard_slowness_blame_peer(&slowness, now_ms);
+        shard_slowness_blame_peer(&slowness, now_ms); /* The same fault. */
+        cr_assert_eq(marked_ms((struct stutter){500, 1000}, calm, minutes[i] * 60000), 0);
+        cr_assert_gt(marked_ms((struct stutter){500, 1000}, calm, 1000), 0);
+    }
+    now_ms += SHARD_SLOW_MEMORY_MS_MAX;
+    shard_slowness_blame_peer(&slowness, now_ms);
+    cr_assert_eq(slowness.peer_slow_until_ms, now_ms + SHARD_SLOW_MEMORY_MS);
 }

@@ -1,0 +1,192 @@
+/* Whole nodes with faults that last. At first node n leads shard n. */
+#include <criterion/criterion.h>
+
+#include "tests/lib/trio_map.h"
+#include "tests/lib/trio_txn.h"
+#include "tests/sim/store/sim_kv.h"
+
+enum { STEP_MS = 50 };
+
+static struct trio *trio;
+static struct trio_txn_keys keys;
+static uint64_t number;
+static bool writes, was_any_slow;
+
+static struct machine {
+    /* In each period, the fault is on for the first `on_ms`. */
+    void (*fault)(struct trio *trio, uint32_t id, bool is_on);
+    uint32_t on_ms, period_ms, offset_ms;
+    bool is_on;
+    uint32_t read_ms, readers; /* Clients read from its disk while it leads shard 1. */
+    uint64_t reads_end_ms;
+    struct store_fetcher_stats reads;
+} machines[TRIO_NODES + 1];
+
+static void begin(void)
+{
+    trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, TRIO_TXN_REPLICATED);
+    trio_check_rarely(trio);
+    keys = trio_txn_keys(trio, "k");
+}
+
+static void end(void)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        trio_disk_hold(trio, id, false);
+    trio_free(trio);
+}
+
+TestSuite(node_progress, .init = begin, .fini = end);
+
+static struct shard_speed speed(uint32_t id)
+{
+    return shard_node_speed(trio_node(trio, id));
+}
+
+static void read_disk(uint32_t id)
+{
+    struct machine *machine = &machines[id];
+    if (trio_now_ms(trio) >= machine->reads_end_ms) {
+        machine->reads.fetched += machine->reads.reading;
+        machine->reads.reading =
+            trio_leader(trio, 1) == id ? machine->readers : speed(id).wants_read;
+        if (machine->reads.reading > 0)
+            machine->reads_end_ms = trio_now_ms(trio) + machine->read_ms;
+    }
+    shard_node_fetch_facts(trio_node(trio, id), machine->reads);
+}
+
+static void run(uint64_t ms)
+{
+    for (uint64_t end_ms = trio_now_ms(trio) + ms; trio_now_ms(trio) < end_ms;
+         trio_run(trio, STEP_MS)) {
+        for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+            struct machine *machine = &machines[id];
+            bool is_on =
+                machine->on_ms > 0 &&
+                (trio_now_ms(trio) + machine->offset_ms) % machine->period_ms < machine->on_ms;
+            if (is_on != machine->is_on)
+                machine->fault(trio, id, is_on);
+            machine->is_on = is_on;
+            read_disk(id);
+            was_any_slow |= speed(id).is_slow;
+        }
+        const struct wire_op op = trio_txn_add(keys.names[0], 1);
+        if (writes && trio_leader(trio, 1) != 0)
+            trio_request_burst(trio, trio_leader(trio, 1), 1, ++number, &op, 1);
+    }
+}
+
+static void expect_handover(uint64_t within_ms, const char *cause)
+{
+    for (uint64_t ms = 0; ms < within_ms && trio_leader(trio, 1) <= 1; ms += STEP_MS)
+        run(STEP_MS);
+    cr_assert_gt(trio_leader(trio, 1), 1);
+    cr_assert(speed(1).is_slow && !speed(2).is_slow && !speed(3).is_slow);
+    cr_assert_str_eq(trio_status(trio, 1)->slow_cause, cause);
+}
+
+/* Probes keep the mark while no client writes. The mark and the probes end with the fault. */
+Test(node_progress, a_disk_that_stutters_loses_its_shards)
+{
+    machines[1] = (struct machine){.fault = trio_disk_hold, .on_ms = 1000, .period_ms = 2000};
+    writes = true;
+    expect_handover(10000, "sync");
+    writes = false;
+    run(22000);
+    cr_assert(speed(1).is_slow);
+    machines[1].on_ms = 0;
+    run(4000);
+    uint64_t syncs = trio_syncs(trio);
+    run(2000);
+    cr_assert(!speed(1).is_slow && trio_syncs(trio) == syncs);
+}
+
+Test(node_progress, disks_that_stutter_in_turn_keep_their_shards)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        machines[id] = (struct machine){
+            .fault = trio_disk_hold, .on_ms = 700, .period_ms = 2100, .offset_ms = id * 700};
+    writes = true;
+    run(20000);
+    cr_assert_not(was_any_slow);
+}
+
+Test(node_progress, a_follower_with_a_backlog_is_slow_only_once_its_log_stops)
+{
+    static const uint8_t value[40 << 10];
+    const struct wire_op op = {.type = WIRE_OP_PUT,
+                               .key = base_bytes_text(keys.names[0]),
+                               .value = {value, sizeof(value)}};
+    trio_txn_lead(trio, 3, 2);
+    for (int i = 0; i < 12; i++) {
+        cr_assert(i > 6 || !was_any_slow);
+        if (i < 6)
+            trio_disk_hold(trio, 3, true); /* This also stores the batches that wait. */
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+        run(1500);
+    }
+    cr_assert(speed(3).is_slow);
+}
+
+Test(node_progress, reads_that_hang_end_the_leadership)
+{
+    machines[1] = (struct machine){.read_ms = 60000, .readers = 1};
+    expect_handover(2600, "read");
+}
+
+Test(node_progress, slow_reads_end_the_leadership)
+{
+    machines[1] = (struct machine){.read_ms = 200, .readers = 4};
+    expect_handover(7000, "read");
+}
+
+/* Only probes show that the followers are no better, also after their first measurements have expired. */
+Test(node_progress, followers_that_read_as_slowly_get_no_shard)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        machines[id] = (struct machine){.read_ms = 400, .readers = 1};
+    run(35000);
+    cr_assert_not(was_any_slow);
+}
+
+Test(node_progress, followers_whose_reads_hang_too_get_no_shard)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        machines[id] = (struct machine){.read_ms = 60000, .readers = 1};
+    run(10000);
+    cr_assert_not(was_any_slow);
+}
+
+Test(node_progress, a_disk_that_is_busy_with_many_reads_is_not_slow)
+{
+    machines[1] = (struct machine){.read_ms = 250, .readers = 128};
+    run(10000);
+    cr_assert_not(was_any_slow);
+}
+
+static void refuse_writes(struct trio *of, uint32_t id, bool refuses)
+{
+    store_sim_kv_faults_set(trio_kv(of, id),
+                            (struct store_sim_kv_faults){.write_busy_ppm = refuses ? 1000000 : 0});
+}
+
+/* The follower may only be catching up, and no client waits for it. */
+Test(node_progress, a_store_that_takes_no_writes_counts_only_on_a_leader)
+{
+    trio_txn_lead(trio, 3, 2);
+    machines[1] = machines[3] =
+        (struct machine){.fault = refuse_writes, .on_ms = 1, .period_ms = 1};
+    writes = true;
+    expect_handover(2600, "apply");
+    cr_assert_eq(trio_leader(trio, 1), 2);
+}
+
+/* Each peer has one bad link too, but only node 1 has two. */
+Test(node_progress, links_that_stall_mark_only_their_common_node)
+{
+    machines[1] = (struct machine){.fault = trio_isolate, .on_ms = 300, .period_ms = 1000};
+    run(8000);
+    expect_handover(0, "link");
+}

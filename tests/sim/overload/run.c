@@ -318,9 +318,11 @@ static void drain(struct run *run)
 /* Once the stores have no debt and the logs have caught up, no limit may be left of the overload. */
 static void calm_again(struct run *run)
 {
+    enum { CALM_BATCHES_MAX = 4 }; /* The light clients keep writing. */
     struct sim *sim = run->sim;
     for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
-        while (host->volume.free_us > sim->now_us + SECOND_US / 10)
+        while (host->volume.free_us > sim->now_us + SECOND_US / 10 ||
+               host->next_job.write_count > CALM_BATCHES_MAX)
             run_phase(run, "idle", 1);
         volume_drop_debt(&host->volume);
     }

@@ -52,6 +52,19 @@ static bool is_overload(const char *reason)
     return false;
 }
 
+/* A leader that is stuck has full queues too, and calls itself overloaded. But less load would not help it. */
+static bool completes_work(const struct router_courier *courier, const struct router_group *group,
+                           bool writes)
+{
+    for (enum router_lane_kind kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
+        uint64_t answered_us = group->lanes[kind].answered_us;
+        if (kind != ROUTER_LANE_EXEMPT && (kind != ROUTER_LANE_READS) == writes &&
+            answered_us != 0 && courier->now_us - answered_us < timeout_us(courier))
+            return true;
+    }
+    return false;
+}
+
 /* A refusal is the client's mistake, or has a problem of its own, as a full disk has. An outcome without a group
  * is that of an endless script, of a conflict, or of a command behind another one, which counts itself. */
 void router_health_note(struct router_courier *courier, const struct router_outcome *outcome,
@@ -76,7 +89,8 @@ void router_health_note(struct router_courier *courier, const struct router_outc
     else if (gap_us > health->gap_us)
         health->gap_us = gap_us;
     count(writes ? &health->writes : &health->reads);
-    if (outcome->reason != NULL && is_overload(outcome->reason))
+    if (outcome->reason != NULL && is_overload(outcome->reason) &&
+        completes_work(courier, group, writes))
         count(&health->overloaded);
 }
 

@@ -92,16 +92,41 @@ Test(router_health, one_client_that_keeps_failing_shows_without_a_break)
     cr_assert_eq(pass(1), 0);
 }
 
+static const struct router_outcome overload = {
+    .type = ROUTER_NOTHING_DONE, .group = 1, .reason = ROUTER_OVERLOADED};
+
+static void read_succeeds(void)
+{
+    struct base_builder payload = base_builder_empty(base_allocator_system());
+    Torc__Wire__Reply reply = rig_reply(1);
+    rig_turn(&rig, 0);
+    rig_answer(&payload, WIRE_DONE, rig_get(&rig, 1));
+    rig_send(&rig);
+    rig_receive(&rig, rig_leader(1), WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&payload));
+    base_builder_fini(&payload);
+}
+
 Test(router_health, overload_is_told_apart_and_leaves_the_router_ready)
 {
     start(1);
-    fail((struct router_outcome){.type = ROUTER_NOTHING_DONE,
-                                 .group = 1,
-                                 .reason = ROUTER_OVERLOADED},
-         9, 1);
+    for (int i = 0; i < 9; i++) {
+        read_succeeds();
+        fail(overload, 1, 1);
+    }
     cr_assert(report.n_failures == 1 && report.failures[0]->overloaded == 9);
     cr_assert_not(report.serves_nothing);
     cr_assert_eq(pass(5), 0);
+}
+
+Test(router_health, a_busy_leader_that_completes_no_write_is_not_overloaded)
+{
+    start(1);
+    for (int i = 0; i < 9; i++) {
+        pass(1);
+        read_succeeds();
+        router_health_note(rig.courier, &overload, true /* writes */);
+    }
+    cr_assert(pass(0) == 1 && report.failures[0]->overloaded == 0);
 }
 
 Test(router_health, mistakes_of_clients_do_not_count)

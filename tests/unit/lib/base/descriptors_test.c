@@ -1,5 +1,7 @@
 #include "lib/base/descriptors.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -86,4 +88,15 @@ Test(descriptors, a_very_low_limit_leaves_no_room)
 {
     limits_set(64, 80);
     cr_assert_eq(base_descriptors_fit(100, "clients_max", 400), 0);
+}
+
+Test(descriptors, the_table_has_its_size_before_the_first_client)
+{
+    char status[4096] = "";
+    limits_set(64, 4096);
+    cr_assert_eq(base_descriptors_fit(100, "clients_max", 3000), 3000);
+    FILE *file = fopen("/proc/self/status", "r");
+    cr_assert_gt(fread(status, 1, sizeof(status) - 1, file), 0);
+    cr_assert_eq(fclose(file), 0);
+    cr_assert_geq(strtoul(strstr(status, "FDSize:") + strlen("FDSize:"), NULL, 10), 3100);
 }

@@ -1,7 +1,7 @@
 """./dev bench --overload: the acknowledged writes and the latency of light clients, by the offered load.
 
 A *curve* is one store under one limit. Each of its points has fresh servers, since the backlog of one point would take
-capacity from the next. The keys are few, so that compactions play no part: --fill measures those.
+capacity from the next. The keys are few, so that compactions never fall behind: --fill measures that.
 """
 
 import argparse
@@ -11,6 +11,7 @@ import math
 import os
 import resource
 import shutil
+import statistics
 import tempfile
 import time
 from collections.abc import Iterator
@@ -37,7 +38,10 @@ LIMITS = {"disk": Limit(f"disks of {DISK_MB_S} MB/s", 1000, 32), "cpu": Limit("o
 STORES = {"torc": "torc", "etcd": "etcd", "kvrocks": "Kvrocks", "against": "the other checkout"}
 # Each multiple of the calm rate, and its share of --seconds. An overload needs time until requests expire.
 SHARES = {0.5: 0.2, 1: 0.2, 2: 0.5, 5: 0.5, 10: 1}
-CALM_SHARE = SHARES[10]  # Both sides of the judged ratio then meet the same flushes, and new files of the log.
+CALM_SHARE = SHARES[10]
+# Flushes and new files of the log can take most of a slow disk for ten seconds, and a short run may measure only such a
+# dip. So if the seconds of the calm run deviate by this share of their mean, all runs of the curve are longer.
+SWING_MAX, SWING_STRETCH = 0.3, 3
 SECONDS, CALM_PIPELINE = 20, 16
 WORDS = [*STORES, *LIMITS, *map(str, SHARES)]
 # Together these are as many SETs as a router takes by default. A deeper pipeline would exceed the window of HTTP/2.
@@ -117,9 +121,15 @@ def summed(seconds: list[Found]) -> Found:
             "each_second": [round(one["ops_s"]) for one in seconds]}
 
 
+def swings(point: Found) -> bool:
+    rates: list[float] = point["each_second"]
+    return statistics.pstdev(rates) > SWING_MAX * statistics.mean(rates)
+
+
 class Curve:
     def __init__(self, options: argparse.Namespace, folder: str, store: str, limit: str, program: str) -> None:
         self.options, self.folder, self.store, self.limit, self.program = options, folder, store, limit, program
+        self.seconds = options.seconds
         cpus = os.sched_getaffinity(0)
         self.server_cpus = {options.cpu} if limit == "cpu" else cpus
         self.client_cpus = cpus - self.server_cpus or cpus
@@ -141,6 +151,9 @@ class Curve:
         stack.callback(torc.stop)
         torc.start()
         torc.balance_leaders()
+        # Soon after its first write, a node touches the memory of its filters, which stops it once for up to 100 ms.
+        torc.fill(["--keys", str(READ_KEYS)])
+        time.sleep(1)
         nodes = [one["pid"] for one in torc.processes() if one["id"].startswith("s")]
         return Running("resp", torc.port, nodes, torc.pids())
 
@@ -167,7 +180,7 @@ class Curve:
                 "--value", str(LIMITS[self.limit].value_size)]
 
     def point(self, clients: int, pace: list[str], share: float) -> Found:
-        seconds = math.ceil(self.options.seconds * share)
+        seconds = math.ceil(self.seconds * share)
         timed = ["--overload", "--seconds", str(seconds)]
         with self.limited_servers() as servers, starting_on(self.client_cpus):
             writers = self.load(servers, KEYS) + timed + pace + ["--op", "set", "--clients", str(clients)]
@@ -180,9 +193,16 @@ class Curve:
             reader, writer = results(lights)
         return {**summed([json.loads(line) for line in lines]), "cpus": cpus, "reader": reader, "writer": writer}
 
+    def calm_point(self) -> Found:
+        return self.point(LIMITS[self.limit].calm_clients, ["--pipeline", str(CALM_PIPELINE)], CALM_SHARE)
+
     def measure(self, multiples: list[float]) -> Found:
         name = f"{STORES[self.store]}, {LIMITS[self.limit].title}"
-        calm = self.point(LIMITS[self.limit].calm_clients, ["--pipeline", str(CALM_PIPELINE)], CALM_SHARE)
+        calm = self.calm_point()
+        if swings(calm) and calm["errors"] == 0 and not self.options.quick:
+            say(f"{name}: the calm rate swings, so the runs are {SWING_STRETCH} times as long")
+            self.seconds *= SWING_STRETCH
+            calm = self.calm_point()
         rate, points = calm["acknowledged_s"], []
         if calm["errors"] > 0 or rate == 0:
             raise Failure(f"{name}: the calm load had {calm['errors']} errors, and {rate:.0f} SETs per second")
@@ -194,7 +214,7 @@ class Curve:
             points.append(one)
             say(f"  {multiple} times that: {one['share']:.2f} of it acknowledged, {one['errors']:,} errors,"
                 f" the reader's p99 {one['reader']['p99_us'] / 1000:,.1f} ms")
-        return {"store": self.store, "limit": self.limit, "calm": calm, "points": points}
+        return {"store": self.store, "limit": self.limit, "calm": calm, "points": points, "seconds": self.seconds}
 
 
 # ---- The report ----
@@ -262,7 +282,7 @@ def run_overload(options: argparse.Namespace, folder: str, machine: Found) -> bo
             try:
                 for store, program in programs.items():
                     curve = Curve(options, folder, store, limit, program).measure(choice.multiples)
-                    curves.append({**curve, "machine": machine, "seconds": options.seconds})
+                    curves.append({**curve, "machine": machine})
             except cgroups.Unavailable as reason:
                 say(f"SKIPPED: {LIMITS[limit].title}: {reason}")
     finally:

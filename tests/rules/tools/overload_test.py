@@ -38,6 +38,13 @@ class OverloadTest(unittest.TestCase):
         found = overload.summed([report(900, 2), report(900), report(20, 8), report(0)])
         self.assertEqual((found["acknowledged_s"], found["errors"], found["unknown"]), (10, 10, 5))
 
+    def test_a_dip_does_not_become_the_calm_rate(self):
+        for rates, expected in (([800] * 10 + [100] * 10, (60, 333)), ([800, 700] * 10, (20, 750))):
+            one = overload.Curve(bench.read_options(["--overload"]), self.folder, "torc", "disk", "")
+            one.point = lambda *_: overload.summed([report(rates[i % 20]) for i in range(one.seconds)])
+            found = one.measure([])
+            self.assertEqual((found["seconds"], round(found["calm"]["acknowledged_s"])), expected)
+
     def test_a_later_run_replaces_only_its_own_curves(self):
         options = bench.read_options(["--overload", "--json", f"{self.folder}/a.json"])
         overload.write_report(options, {}, [curve("etcd", 0.5), curve("torc", 0)])

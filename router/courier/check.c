@@ -51,11 +51,14 @@ static size_t check_lane(const struct router_courier *courier, const struct rout
     const struct router_group *group = lane->group;
     TORC_ASSERT(lane->work ==
                 work_in(&group->waiting, &lane->work) + work_in(&group->sent, &lane->work));
-    TORC_ASSERT(lane->queued_work == work_in(&lane->queues[false], &lane->queued_work) +
-                                         work_in(&lane->queues[true], &lane->queued_work));
+    size_t count = 0, queued_work = 0;
+    for (size_t queue = 0; queue < ROUTER_QUEUE_COUNT; queue++) {
+        count += check_list(&lane->queues[queue], ROUTER_REQUEST_THROTTLED);
+        queued_work += work_in(&lane->queues[queue], &lane->queued_work);
+    }
+    TORC_ASSERT(lane->queued_work == queued_work);
     TORC_ASSERT(lane->queued_work == 0 || (group->has_full_lane && courier->has_full_lane));
-    return check_list(&lane->queues[false], ROUTER_REQUEST_THROTTLED) +
-           check_list(&lane->queues[true], ROUTER_REQUEST_THROTTLED);
+    return count;
 }
 
 void router_courier_check(const struct router_courier *courier)

@@ -367,8 +367,10 @@ size_t router_courier_inflight_size(const struct router_courier *courier)
 static size_t unsent_count(const struct router_group *group)
 {
     size_t count = group->waiting.count;
-    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++)
-        count += group->lanes[kind].queues[false].count + group->lanes[kind].queues[true].count;
+    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
+        for (size_t queue = 0; queue < ROUTER_QUEUE_COUNT; queue++)
+            count += group->lanes[kind].queues[queue].count;
+    }
     return count;
 }
 

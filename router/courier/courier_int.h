@@ -68,6 +68,7 @@ struct router_request {
      * the outcome. has_questions: the request waits for such questions (full_disk.c). */
     bool is_question, has_questions;
     bool is_light;          /* See router_lanes_set_light. */
+    uint8_t queue;          /* enum router_queue, while it is THROTTLED. */
     uint8_t lane_kind;      /* enum router_lane_kind, by its operations alone. */
     bool writes;            /* An operation may change something. */
     struct value_cost cost; /* The cost of its operations, if it is not whole. */
@@ -170,14 +171,22 @@ static inline void router_replica_take_credit(struct router_replica *replica, ui
 
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
+enum router_queue {
+    ROUTER_QUEUE_SENT_BEFORE,
+    ROUTER_QUEUE_LARGE,
+    ROUTER_QUEUE_SMALL,
+    ROUTER_QUEUE_COUNT,
+};
+
+enum { ROUTER_SMALL_WORK_MAX = 1024 };
+
 struct router_lane {
     struct router_group *group;
     enum router_lane_kind kind;
     struct router_window window;
     /* The work of its requests: in the window, past the window for light clients, and in the queues. */
     size_t work, light_work, queued_work;
-    struct router_request_list
-        queues[2];      /* By whether a request was sent before. Those go first. */
+    struct router_request_list queues[ROUTER_QUEUE_COUNT];
     uint64_t passed_us; /* When a request last entered the window. */
     uint64_t answered_us,
         answered_sent_us;    /* When the last result came, and when its request was sent. */
@@ -196,9 +205,14 @@ struct router_lane {
     uint64_t period_us, period_end_us;
 };
 
+/* Requests that were sent before go first, and then the oldest one. */
 static inline struct router_request *router_lane_first(const struct router_lane *lane)
 {
-    return lane->queues[lane->queues[true].first != NULL].first;
+    struct router_request *large = lane->queues[ROUTER_QUEUE_LARGE].first;
+    struct router_request *small = lane->queues[ROUTER_QUEUE_SMALL].first;
+    if (lane->queues[ROUTER_QUEUE_SENT_BEFORE].first != NULL)
+        return lane->queues[ROUTER_QUEUE_SENT_BEFORE].first;
+    return small == NULL || (large != NULL && large->serial < small->serial) ? large : small;
 }
 
 struct router_group {
@@ -467,6 +481,11 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
 bool router_lane_lets_pass(const struct router_courier *courier, const struct router_lane *lane,
                            size_t work);
 void router_lane_pass(struct router_courier *courier, struct router_request *request);
+/* Returns a small request that may overtake a large one in the queue now, or NULL. router_lane_bypass makes
+ * a request WAITING in the room of light clients. */
+struct router_request *router_lane_overtaker(const struct router_courier *courier,
+                                             const struct router_lane *lane);
+void router_lane_bypass(struct router_courier *courier, struct router_request *request);
 /* Call it when an operation has joined a request that its lane counts. */
 void router_lane_recount(struct router_courier *courier, struct router_request *request);
 /* Gives the window the latency of a request whose result has come now. */

@@ -10,6 +10,7 @@ enum {
     /* The time for queueing. Writes need more than reads, since large entries share a sync. */
     READS_QUEUE_US = 10 * 1000,
     WRITES_QUEUE_US = 40 * 1000,
+    WRITES_SWING_US_MAX = 80 * 1000,
     NEARLY_FULL_MAX =
         256 << 10, /* A lane is nearly full in its last quarter, or with so little room. */
     DECAY_US = 5 * 1000 * 1000,
@@ -192,6 +193,24 @@ void router_lane_pass(struct router_courier *courier, struct router_request *req
     watch(courier, lane);
 }
 
+/* Small requests may be thousands, so they leave half of the room to light clients. */
+struct router_request *router_lane_overtaker(const struct router_courier *courier,
+                                             const struct router_lane *lane)
+{
+    struct router_request *small = lane->queues[ROUTER_QUEUE_SMALL].first;
+    return small != NULL && router_lane_first(lane)->work > ROUTER_SMALL_WORK_MAX &&
+                   lane->light_work + small->work <= lane->window.allowed / 2 &&
+                   courier->now_us >= lane->pause_until_us && has_credit(lane, false /* is_light */)
+               ? small
+               : NULL;
+}
+
+void router_lane_bypass(struct router_courier *courier, struct router_request *request)
+{
+    router_request_enter(courier, request, ROUTER_REQUEST_WAITING, request->lane->group);
+    router_request_count(request, &request->lane->light_work);
+}
+
 static void enqueue(struct router_courier *courier, struct router_request *request)
 {
     router_request_enter(courier, request, ROUTER_REQUEST_THROTTLED, request->lane->group);
@@ -233,8 +252,7 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
         continues_stage(request)) {
         router_lane_pass(courier, request);
     } else if (is_light) {
-        router_request_enter(courier, request, ROUTER_REQUEST_WAITING, lane->group);
-        router_request_count(request, &lane->light_work);
+        router_lane_bypass(courier, request);
     } else {
         enqueue(courier, request);
     }
@@ -257,10 +275,13 @@ static void queue_time_choose(const struct router_courier *courier, struct route
 {
     enum { SLOW_READ_US = 2 * READS_QUEUE_US, REMEMBERED_US = 1000 * 1000 };
     uint64_t *until_us = &lane->group->slow_reads_until_us;
-    if (lane->kind != ROUTER_LANE_READS)
-        lane->window.queue_us = courier->now_us < *until_us ? READS_QUEUE_US : WRITES_QUEUE_US;
-    else if (took_us > SLOW_READ_US && (took_us - SLOW_READ_US) / 2 > lane->window.least_us)
+    if (lane->kind != ROUTER_LANE_READS) {
+        bool has_slow_reads = courier->now_us < *until_us;
+        lane->window.queue_us = has_slow_reads ? READS_QUEUE_US : WRITES_QUEUE_US;
+        lane->window.swing_us_max = has_slow_reads ? 0 : WRITES_SWING_US_MAX;
+    } else if (took_us > SLOW_READ_US && (took_us - SLOW_READ_US) / 2 > lane->window.least_us) {
         *until_us = courier->now_us + REMEMBERED_US;
+    }
 }
 
 void router_lane_measure(struct router_courier *courier, const struct router_request *request)
@@ -305,6 +326,11 @@ bool router_lane_is_stalled(const struct router_courier *courier, const struct r
     /* Requests that are added during a stall renew it when they time out. */
     return lane->stalled_us > lane->answered_us &&
            courier->now_us - lane->stalled_us <= 2 * timeout_us(courier);
+}
+
+bool router_lane_has_leader_since(const struct router_lane *lane, uint64_t since_us)
+{
+    return lane->group->leader != ROUTER_NO_LEADER && lane->group->led_us <= since_us;
 }
 
 BASE_COUNTER(router_courier_counters, overload_refusals, "overload_refusals", TOTAL, "requests",

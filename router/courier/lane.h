@@ -54,6 +54,8 @@ enum router_lane_room router_lane_room(const struct router_courier *courier,
 /* Whether the shard has answered none of the lane's requests for a whole timeout. Work that waited for
  * room would then time out one window after the other, so callers should add all of it at once. */
 bool router_lane_is_stalled(const struct router_courier *courier, const struct router_lane *lane);
+/* Whether the shard has had its present leader ever since then. */
+bool router_lane_has_leader_since(const struct router_lane *lane, uint64_t since_us);
 /* Tells how long the work that begins now has waited for room. */
 void router_lane_note_wait(const struct router_courier *courier, struct router_lane *lane,
                            uint64_t waited_us);

@@ -28,16 +28,21 @@ static bool is_too_late(const struct router_courier *courier, const struct route
 
 static void lane_release(struct router_courier *courier, struct router_lane *lane)
 {
-    for (struct router_request *first; (first = router_lane_first(lane)) != NULL &&
-                                       router_lane_lets_pass(courier, lane, first->work);) {
-        router_trace_throttled(courier, first);
-        if (is_too_late(courier, first)) {
-            first->reason = NULL; /* An earlier copy is not why it fails. */
-            router_request_fail(courier, first);
+    for (struct router_request *first; (first = router_lane_first(lane)) != NULL;) {
+        bool has_room = router_lane_lets_pass(courier, lane, first->work);
+        struct router_request *next = has_room ? first : router_lane_overtaker(courier, lane);
+        if (next == NULL)
+            return;
+        router_trace_throttled(courier, next);
+        if (is_too_late(courier, next)) {
+            next->reason = NULL; /* An earlier copy is not why it fails. */
+            router_request_fail(courier, next);
             /* The caller has an outcome to act on, and room for more. */
             router_courier_wake(courier, courier->now_us);
+        } else if (has_room) {
+            router_lane_pass(courier, next);
         } else {
-            router_lane_pass(courier, first);
+            router_lane_bypass(courier, next);
         }
     }
 }

@@ -40,7 +40,7 @@ static inline void router_request_uncount(struct router_request *request)
 
 static inline struct router_request_list *router_request_queue(const struct router_request *request)
 {
-    return &request->lane->queues[request->sent_node != 0];
+    return &request->lane->queues[request->queue];
 }
 
 /*
@@ -78,6 +78,9 @@ router_request_enter(struct router_courier *courier, struct router_request *requ
     } else if (state == ROUTER_REQUEST_UNROUTED) {
         router_request_list_append(&courier->unrouted, request);
     } else if (state == ROUTER_REQUEST_THROTTLED) {
+        request->queue = request->sent_node != 0                 ? ROUTER_QUEUE_SENT_BEFORE
+                         : request->work > ROUTER_SMALL_WORK_MAX ? ROUTER_QUEUE_LARGE
+                                                                 : ROUTER_QUEUE_SMALL;
         router_request_list_append(router_request_queue(request), request);
     } else if (state == ROUTER_REQUEST_HELD) {
         TORC_ASSERT(!request->stamped); /* No answer may find a request that waits for its key. */

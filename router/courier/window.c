@@ -5,6 +5,7 @@
 #include "lib/base/mutant.h"
 
 enum {
+    FAST_BYTES_PER_US = 4,
     GROWTH_MAX = 3, /* An answer adds at most so many times its work. */
     /* The first round trip may still meet the queues of other routers. After a long one, a second costs too much. */
     DRAIN_TRIPS = 2,
@@ -46,15 +47,21 @@ static uint64_t base_us(const struct router_window *window)
  * Before the first drain the base may include a queue, so less is added for it.
  *
  * A small window accepts a longer queue than a large one. Routers that share a queue see the same latency, so
- * the small windows among them grow and the large ones shrink, until all are equal. */
+ * the small windows among them grow and the large ones shrink, until all are equal.
+ *
+ * The latency of a fast shard swings by tens of milliseconds, with its syncs and flushes. A queue that is shorter than
+ * those swings often runs empty. So the target allows for them, and again a large window allows less. */
 uint64_t router_window_target_us(const struct router_window *window, uint64_t timeout_us)
 {
     uint64_t small_us = window->queue_us * ROUTER_WINDOW_FIRST / window->limit;
+    uint64_t swings_us = base_earlier(3 * window->swing_us, window->swing_us_max) *
+                         (ROUTER_WINDOW_MAX - window->limit) / ROUTER_WINDOW_MAX;
+    uint64_t extra_us = small_us > swings_us ? small_us : swings_us;
     uint64_t most_us = timeout_us / 40;
     if (window->earlier_us != BASE_NEVER && base_us(window) * 3 / 2 > most_us)
         most_us = base_earlier(base_us(window) * 3 / 2, timeout_us / 4);
     return base_us(window) + base_earlier(2 * base_us(window), most_us) + window->queue_us +
-           base_earlier(small_us + window->urgency_us, timeout_us / 10);
+           base_earlier(extra_us + window->urgency_us, timeout_us / 10);
 }
 
 void router_window_shrink(struct router_window *window, size_t work)
@@ -108,6 +115,22 @@ static bool may_grow(const struct router_window *window, const struct router_win
            !TORC_MUTANT(OVERLOAD_WINDOW_STAYS);
 }
 
+/* Late answers are about half of all, so twice the mean lateness is the mean deviation from the target. */
+static void swing_note(struct router_window *window, const struct router_window_answer *answer,
+                       uint64_t target_us)
+{
+    uint64_t took_us = answer->now_us - answer->sent_us;
+    uint64_t late_us = took_us - base_earlier(took_us, target_us);
+    /* A slow shard's latency swings with the size of its entries, which a longer queue would only enlarge. */
+    if (window->limit > FAST_BYTES_PER_US * target_us)
+        window->late_sum += answer->work * base_earlier(late_us, 2 * window->swing_us_max);
+    window->late_work += answer->work;
+    if (window->late_work < window->limit)
+        return;
+    window->swing_us = (7 * window->swing_us + 2 * window->late_sum / window->late_work) / 8;
+    window->late_sum = window->late_work = 0;
+}
+
 /* The answers of one round trip together multiply the limit by target / latency. */
 void router_window_answer(struct router_window *window, const struct router_window_answer *answer)
 {
@@ -117,6 +140,7 @@ void router_window_answer(struct router_window *window, const struct router_wind
         drain_advance(window, answer);
     window->least_us = base_earlier(window->least_us, took_us);
     uint64_t target_us = router_window_target_us(window, answer->timeout_us);
+    swing_note(window, answer, target_us);
     /* A window whose base includes a queue gets no late answers, and needs the drain most. */
     if (window->drain_at_us == 0 && answer->sent_us <= window->full_us &&
         took_us > window->queue_us && window->limit < ROUTER_WINDOW_MAX)

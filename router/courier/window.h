@@ -34,9 +34,12 @@ static inline uint32_t router_work_of(size_t op_count, size_t size)
 /* Open, so that it can be embedded. */
 struct router_window {
     size_t limit;
-    size_t allowed;      /* The limit, or the minimum while the window drains. */
-    uint64_t queue_us;   /* The target's time for queueing, if the limit is large. */
-    uint64_t urgency_us; /* The owner adds so much to the target. */
+    size_t allowed;        /* The limit, or the minimum while the window drains. */
+    uint64_t queue_us;     /* The target's time for queueing, if the limit is large. */
+    uint64_t urgency_us;   /* The owner adds so much to the target. */
+    uint64_t swing_us;     /* The mean deviation of the latency, over about eight round trips. */
+    uint64_t swing_us_max; /* The most that the target allows for it. The owner sets this. */
+    uint64_t late_sum, late_work; /* Of this round trip's answers: work times lateness, and work. */
     /* The shortest latency since the last drain began, and in the period before. BASE_NEVER: none. */
     uint64_t least_us, earlier_us;
     uint64_t full_us; /* When the limit last held work back. The owner sets it. */

@@ -47,9 +47,9 @@ static void answer(enum wire_answer_status status, uint64_t number)
     base_builder_fini(&payload);
 }
 
-static void expect_that_others_pass(void)
+static void expect_that_others_pass(size_t held_size)
 {
-    put(1, 1);
+    put(1, held_size);
     cr_assert_eq(sent(0), 0);
     rig_get(&rig, 1);
     rig_add(&rig, 1, (struct wire_op){.type = WIRE_OP_DELETE});
@@ -62,7 +62,7 @@ Test(lane, others_pass_a_full_window)
 {
     put(100, LARGE);
     cr_assert_eq(sent(1), IN_WINDOW);
-    expect_that_others_pass();
+    expect_that_others_pass(LARGE);
 }
 
 Test(lane, others_pass_the_pause_after_busy)
@@ -70,7 +70,7 @@ Test(lane, others_pass_the_pause_after_busy)
     put(1, 1);
     cr_assert_eq(sent(1), 1);
     answer(WIRE_BUSY, 1);
-    expect_that_others_pass();
+    expect_that_others_pass(1);
 }
 
 Test(lane, others_pass_writes_that_lack_credit)
@@ -79,7 +79,7 @@ Test(lane, others_pass_writes_that_lack_credit)
     for (uint64_t number = sent(1); number > 0; number--)
         answer(WIRE_DONE, number);
     cr_assert_gt(sent(1), 0);
-    expect_that_others_pass();
+    expect_that_others_pass(1);
 }
 
 Test(lane, writes_use_the_reserve_if_the_credit_does_not_rise)

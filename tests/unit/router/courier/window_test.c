@@ -46,3 +46,23 @@ Test(courier_window, a_lasting_queue_does_not_become_the_base)
     cr_assert_lt(router_window_target_us(&window, TIMEOUT_US), 70000);
     cr_assert_gt(window.limit / 5, QUEUE_US);
 }
+
+/* The shard does 12 bytes in a microsecond, and pauses in every third round trip. */
+static size_t limit_with_pauses(uint64_t pause_us)
+{
+    struct router_window window = router_window_new(QUEUE_US);
+    size_t sum = 0;
+    window.swing_us_max = 2 * (uint64_t)QUEUE_US;
+    for (int i = 0; i < 300; i++) {
+        round_trip(&window, 1000 + window.allowed / 12 + (i % 3 == 0 ? pause_us : 0), true);
+        sum += window.limit;
+    }
+    return sum / 300;
+}
+
+Test(courier_window, a_fast_shard_with_pauses_gets_a_longer_queue)
+{
+    size_t steady = limit_with_pauses(0), pausing = limit_with_pauses(60000);
+    cr_assert_lt(steady / 12, 60000);
+    cr_assert_gt(pausing, steady, "%zu and %zu", pausing, steady);
+}

@@ -159,7 +159,7 @@ Test(router_window, each_write_is_sent_only_once)
     cr_assert_eq(leader.large_copies, COUNT);
 }
 
-Test(router_window, reads_and_light_writes_pass_the_writes_that_wait)
+Test(router_window, reads_and_small_writes_pass_the_writes_that_wait)
 {
     begin();
     add(WIRE_OP_PUT, VALUE_SIZE, 300);
@@ -167,14 +167,27 @@ Test(router_window, reads_and_light_writes_pass_the_writes_that_wait)
     for (size_t round = 1; round <= 3; round++) {
         add(WIRE_OP_GET, 0, 2);
         add(WIRE_OP_PUT, VALUE_SIZE, 1);
-        router_lanes_set_light(courier, true);
         add(WIRE_OP_PUT, 100, 1);
-        router_lanes_set_light(courier, false);
         turn(20);
         cr_assert_eq(leader.small_copies, 3 * round);
         cr_assert_eq(leader.large_copies, ROUTER_WINDOW_FIRST / VALUE_SIZE);
     }
     end(300 + 3 * 4);
+}
+
+Test(router_window, a_burst_of_small_writes_passes_without_starving_the_large_ones)
+{
+    begin();
+    add(WIRE_OP_PUT, VALUE_SIZE, 1000);
+    add(WIRE_OP_PUT, 100, 3000);
+    while (leader.small_copies < 3000) {
+        size_t before = leader.large_copies;
+        turn(20);
+        cr_assert_gt(leader.large_copies, before);
+        decide();
+    }
+    cr_assert_lt(leader.large_copies, 200);
+    end(4000);
 }
 
 /* The first writes get no answer, as if they waited for locks. They take no room in the leader's queue. */

@@ -98,8 +98,9 @@ struct router_throttled {
     struct router_lane_queue *queue;
     struct router_link link;
     uint32_t work;
-    uint32_t turn_work; /* The rest of a turn that it continues in this queue. */
-    uint64_t rank_us;   /* Its place is that of a connection that has waited since then. */
+    uint32_t turn_work;   /* The rest of a turn that it continues in this queue. */
+    uint32_t passed_work; /* Of the smaller commands that have overtaken it. */
+    uint64_t rank_us;     /* Its place is that of a connection that has waited since then. */
     /* These three are about its next command, and all zero once that has begun. */
     uint8_t cause;     /* enum wire_cause: what the command has waited for. */
     uint64_t since_us; /* When it began to wait for a lane. */
@@ -107,6 +108,14 @@ struct router_throttled {
     /* The shard of its last transaction's first key, and the shard that last answered one. 0: none. */
     uint32_t group, answered_group;
     uint32_t answered_count; /* That shard has answered so many requests in a row. */
+};
+
+/* The connections that wait for room in a lane. */
+struct router_lane_queue {
+    struct router_lane *lane;
+    struct router_list connections;
+    struct router_link *inserted; /* The last one that went between two others, or NULL. */
+    struct router_link in_all;
 };
 
 /* The router's state in throttle.h. */
@@ -408,6 +417,8 @@ bool router_has_given_up(const struct router *router, const struct router_connec
 /* Call it before the connection's oldest call ends, and before a command stops waiting to begin. */
 void router_departure_note_progress(const struct router *router,
                                     struct router_connection *connection);
+/* Call it before ROUTER_WAIT_THROTTLE ends. */
+void router_departure_note_turn(const struct router *router, struct router_connection *connection);
 /* A socket that is not read does not show its end. Has the connection touched once it is held up. */
 void router_departure_watch(struct router *router, const struct router_connection *connection);
 void router_departures_look(struct router *router);

@@ -7,11 +7,15 @@
  *
  * A client has *given up* if it was still connected while it was held up. The time at which the router sees the
  * end does not show that, since the end may have waited in the socket. So two looks must find the socket open.
+ *
+ * Under overload every client is held up while it waits for its turn. That wait is no stall, so a client that
+ * ends its input there has departed only if it has given up.
  */
 #include "router/connection/connection.h"
 
 #include "lib/base/deadline.h"
 #include "router/connection/call.h"
+#include "router/courier/lane.h"
 
 enum { HELD_UP_US = 200000, LOOK_INTERVAL_US = 100000 };
 
@@ -30,17 +34,30 @@ bool router_is_held_up(const struct router *router, const struct router_connecti
     return since_us != BASE_NEVER && router->now_us >= since_us + HELD_UP_US;
 }
 
+static bool was_seen_waiting(const struct router_connection *connection)
+{
+    return connection->seen_waiting_us > connection->heard_us;
+}
+
+/* The lanes of a shard without a leader fill up too, but that wait is a stall. */
+static bool only_waits_for_turn(const struct router_connection *connection)
+{
+    const struct router_throttled *own = &connection->throttled;
+    return connection->wait == ROUTER_WAIT_THROTTLE && !was_seen_waiting(connection) &&
+           (own->queue == NULL || router_lane_has_leader_since(own->queue->lane, own->since_us));
+}
+
 bool router_has_departed(const struct router *router, const struct router_connection *connection)
 {
     return connection->is_gone || connection->has_departed ||
            connection->state >= ROUTER_CONNECTION_KILLED ||
-           (connection->input_ended && router_is_held_up(router, connection));
+           (connection->input_ended && router_is_held_up(router, connection) &&
+            !only_waits_for_turn(connection));
 }
 
 bool router_has_given_up(const struct router *router, const struct router_connection *connection)
 {
-    return connection->seen_waiting_us > connection->heard_us &&
-           router_has_departed(router, connection);
+    return was_seen_waiting(connection) && router_has_departed(router, connection);
 }
 
 void router_departure_note_progress(const struct router *router,
@@ -50,11 +67,16 @@ void router_departure_note_progress(const struct router *router,
     connection->advanced_us = router->now_us;
 }
 
+void router_departure_note_turn(const struct router *router, struct router_connection *connection)
+{
+    if (only_waits_for_turn(connection))
+        router_departure_note_progress(router, connection);
+}
+
 /* Only transactions ask whether their client has given up, and one may be among the commands that wait. */
 static bool may_give_up(const struct router_connection *connection)
 {
-    return connection->reading && !router_has_left(connection) &&
-           connection->seen_waiting_us <= connection->heard_us &&
+    return connection->reading && !router_has_left(connection) && !was_seen_waiting(connection) &&
            (connection->transactions_size > 0 || connection->input.size > 0) &&
            waits_since_us(connection) != BASE_NEVER;
 }

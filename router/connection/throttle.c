@@ -20,12 +20,6 @@ enum {
     TURN_COMMANDS_MAX = 1 << 16,
 };
 
-struct router_lane_queue {
-    struct router_lane *lane;
-    struct router_list connections;
-    struct router_link in_all;
-};
-
 /* ---- Queues ---- */
 
 static struct router_lane_queue *queue_find(const struct router *router,
@@ -68,17 +62,26 @@ static uint64_t waits_since_us(const struct router_link *link)
     return ((const struct router_connection *)link->item)->throttled.rank_us;
 }
 
-/* Keeps the queue in the order of rank_us. A transaction may come from the queue of another lane. */
-static void queue_insert(struct router_list *list, struct router_connection *connection)
+/* Keeps the queue in the order of rank_us. Connections that come from the queue of another lane have
+ * similar ranks, so the search begins at the last such place. */
+static void queue_insert(struct router_lane_queue *queue, struct router_connection *connection)
 {
-    struct router_link *link = &connection->throttled.link, *next = list->first;
+    struct router_list *list = &queue->connections;
+    struct router_link *link = &connection->throttled.link;
     uint64_t since_us = connection->throttled.rank_us;
     if (list->last == NULL || waits_since_us(list->last) <= since_us) {
         router_list_append(list, link, connection);
         return;
     }
+    struct router_link *next = queue->inserted != NULL && waits_since_us(list->first) < since_us
+                                   ? queue->inserted
+                                   : list->first;
+    while (next->previous != NULL && waits_since_us(next->previous) >= since_us)
+        next = next->previous;
     while (waits_since_us(next) < since_us)
         next = next->next;
+    if (next != list->first)
+        queue->inserted = link;
     *link = (struct router_link){next->previous, next, connection};
     *(next->previous != NULL ? &next->previous->next : &list->first) = link;
     next->previous = link;
@@ -90,11 +93,13 @@ static void join(struct router *router, struct router_connection *connection,
                  struct router_lane_queue *queue)
 {
     TORC_ASSERT(connection->wait == ROUTER_WAIT_NOTHING);
+    /* This wait must not excuse an earlier stall. */
+    connection->has_departed = router_has_departed(router, connection);
     connection->wait = ROUTER_WAIT_THROTTLE;
     connection->throttled.queue = queue;
     connection->throttled.cause = queue != NULL ? WIRE_CAUSE_OVERLOAD : WIRE_CAUSE_ROUTER_LOOP;
     if (queue != NULL)
-        queue_insert(&queue->connections, connection);
+        queue_insert(queue, connection);
     else
         router_list_append(&router->throttle.for_loop, &connection->throttled.link, connection);
     router->throttle.count++;
@@ -105,8 +110,11 @@ void router_throttle_leave(struct router *router, struct router_connection *conn
 {
     struct router_lane_queue *queue = connection->throttled.queue;
     TORC_ASSERT(connection->wait == ROUTER_WAIT_THROTTLE);
+    router_departure_note_turn(router, connection);
     connection->wait = ROUTER_WAIT_NOTHING;
     router->throttle.count--;
+    if (queue != NULL && queue->inserted == &connection->throttled.link)
+        queue->inserted = NULL;
     router_list_remove(queue != NULL ? &queue->connections : &router->throttle.for_loop,
                        &connection->throttled.link);
     if (queue == NULL || queue->connections.count > 0)
@@ -167,12 +175,32 @@ static bool has_turn(struct router *router, const struct router_connection *conn
 BASE_COUNTER(router_stats, throttled_for_shard, "commands_throttled_for_shard", TOTAL, "commands",
              "Commands that waited because their shard had enough work under way.");
 
-static void wait_begin(struct router *router, struct router_connection *connection, size_t divisor)
+/* Ranks the command before a much larger one near the front of the queue. That one lets no more than its own
+ * work pass, so it does not starve. */
+static void overtake(const struct router *router, const struct router_lane_queue *queue,
+                     struct router_throttled *own)
+{
+    enum { PLACES_MAX = 16, LARGER_TIMES = 4 };
+    const struct router_link *at = queue->connections.first;
+    for (size_t i = 0; i < PLACES_MAX && at != NULL; i++, at = at->next) {
+        struct router_throttled *other = &((struct router_connection *)at->item)->throttled;
+        if (other->passed_work + LARGER_TIMES * own->work <= other->work &&
+            router->now_us < refusal_at_us(router, at->item)) {
+            other->passed_work += own->work;
+            own->rank_us = base_earlier(own->rank_us, other->rank_us - (other->rank_us > 0));
+            return;
+        }
+    }
+}
+
+static void wait_begin(struct router *router, struct router_connection *connection,
+                       const struct router_lane_queue *queue, size_t divisor)
 {
     const struct router_throttle *throttle = &router->throttle;
     struct router_throttled *own = &connection->throttled;
     router->stats.throttled_for_shard++;
     own->since_us = router->now_us;
+    own->passed_work = 0;
     /* A turn that meets a full lane continues there, with the same rank. Otherwise a pipeline over many shards
      * would get only a command or two in each round. */
     own->turn_work = throttle->served == connection && throttle->served_work >= own->work
@@ -185,6 +213,8 @@ static void wait_begin(struct router *router, struct router_connection *connecti
                            ? (uint64_t)router->config.courier.request_timeout_ms * 1000 / 4
                            : 0;
     own->rank_us = router->now_us - base_earlier(router->now_us, lead_us);
+    if (lead_us > 0)
+        overtake(router, queue, own);
 }
 
 enum router_throttle_verdict router_throttle_ask(struct router *router,
@@ -205,11 +235,13 @@ enum router_throttle_verdict router_throttle_ask(struct router *router,
         return ROUTER_THROTTLE_BEGINS;
     }
     struct router_lane_queue *queue = queue_find(router, lane);
+    if (queue == NULL)
+        queue = queue_new(router, lane);
     router_booking_end(&own->booking);
     own->work = work;
     if (own->since_us == 0)
-        wait_begin(router, connection, divisor);
-    join(router, connection, queue != NULL ? queue : queue_new(router, lane));
+        wait_begin(router, connection, queue, divisor);
+    join(router, connection, queue);
     return ROUTER_THROTTLE_WAITS;
 }
 

@@ -16,7 +16,7 @@ struct client {
     struct slow_load *load;
     uint32_t unsent, lines_awaited;
     uint64_t began_ms;
-    bool is_paused;
+    bool is_paused, has_ended;
 };
 
 struct queued {
@@ -161,6 +161,8 @@ static void client_send(uint32_t router, uint32_t slot)
 {
     struct client *client = &clients[router][slot];
     const struct slow_load *load = client->load;
+    if (client->has_ended)
+        return;
     if (client->lines_awaited == 0 && now_ms >= client->began_ms) {
         client->unsent = load->depth;
         client->lines_awaited = load->depth * load->lines;
@@ -182,6 +184,10 @@ static void client_send(uint32_t router, uint32_t slot)
         router_connection_bytes(slow_routers[router], slot, base_builder_bytes(&bytes));
         bytes.size = 0;
     }
+    client->has_ended = load->ends_after_ms != 0 && client->unsent == 0 && !client->is_paused &&
+                        now_ms >= client->began_ms + load->ends_after_ms;
+    if (client->has_ended)
+        router_connection_ended(slow_routers[router], slot);
 }
 
 static void client_read(struct client *client, struct base_bytes replies)
@@ -216,7 +222,7 @@ static void turn_end(uint32_t router)
         message_take(router, &ready.messages[i]);
     for (size_t i = 0; i < ready.action_count; i++) {
         const struct router_action *action = &ready.actions[i];
-        TORC_ASSERT(action->type != ROUTER_CLOSE);
+        TORC_ASSERT(action->type != ROUTER_CLOSE || clients[router][action->connection].has_ended);
         if (action->type == ROUTER_WRITE) {
             client_read(&clients[router][action->connection], action->bytes);
             (void)router_connection_written(slow_routers[router], action->connection);

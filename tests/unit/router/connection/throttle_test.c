@@ -1,6 +1,7 @@
 #include "router/connection/throttle.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/router/slow_shards.h"
@@ -89,6 +90,30 @@ Test(throttle, a_lone_large_write_passes_pipelines_of_large_values)
     slow_end();
 }
 
+/* The large writes alone would keep the shard busy for longer than a timeout. */
+Test(throttle, a_client_that_pauses_passes_much_larger_commands)
+{
+    char large[600] = "multi\n", medium[80] = "set K ";
+    memset(medium + strlen(medium), 'V', 50);
+    for (int i = 0; i <= 10; i++)
+        (void)snprintf(large + strlen(large), sizeof(large) - strlen(large), i < 10 ? "%s\n" : "%s",
+                       i < 10 ? medium : "exec");
+    slow_begin(slow);
+    add_light("set K v");
+    slow_run(200);
+    const struct slow_load *load =
+        slow_add((struct slow_load){large, .shard = 1, .clients = 20, .depth = 1, .lines = 22});
+    slow_run(1500);
+    const struct slow_load *writer = add_light(medium);
+    slow_run(3000);
+    expect_quick(writer, 2000);
+    add(medium, 100, 1)->pause_ms = 100;
+    slow_run(800);
+    slow_run(12000);
+    cr_expect_gt(load->replies, 0);
+    slow_end();
+}
+
 Test(throttle, a_light_reader_passes_other_readers)
 {
     slow_begin((struct slow_shard){.kb_per_s = 1000, .trip_ms = 1, .queues_reads = true});
@@ -166,6 +191,20 @@ Test(throttle, routers_share_a_shard)
     slow_end();
 }
 
+Test(throttle, routers_share_a_fast_shard)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1});
+    const struct slow_load *first = add("set K V", 20, 200);
+    slow_run(1000);
+    const struct slow_load *second = slow_add(
+        (struct slow_load){"set K V", .router = 1, .shard = 1, .clients = 20, .depth = 200});
+    slow_run(6000);
+    slow_run(2000);
+    cr_expect(first->replies < 2 * second->replies && second->replies < 2 * first->replies,
+              "%u and %u", first->replies, second->replies);
+    slow_end();
+}
+
 Test(throttle, a_command_that_waits_for_a_whole_timeout_is_refused)
 {
     slow_begin((struct slow_shard){.kb_per_s = 200, .trip_ms = 1});
@@ -204,6 +243,46 @@ Test(throttle, nothing_fails_in_a_failover)
         router_peer_lost(slow_routers[0], peer);
     expect_rate(load, 1, 800);
     expect_rate(load, 5, 900);
+    slow_end();
+}
+
+enum { TAKES = 4 };
+
+/* The client waits for about a second for each of its turns. */
+static const struct slow_load *add_taker(uint32_t ends_after_ms)
+{
+    slow_begin(slow);
+    add("set K V", 1000, 20);
+    slow_run(2000);
+    return slow_add((struct slow_load){"set K V\ngetdel K", .shard = 1, .clients = 1,
+                                       .depth = TAKES, .lines = 2, .ends_after_ms = ends_after_ms});
+}
+
+Test(throttle, a_client_that_has_closed_only_its_sending_side_gets_its_takes)
+{
+    const struct slow_load *taker = add_taker(1 /* ms */);
+    slow_run(7000);
+    cr_expect_eq(taker->replies, TAKES, "%u: %s", taker->replies, taker->error);
+    slow_end();
+}
+
+Test(throttle, a_client_that_gives_up_in_the_queue_takes_nothing)
+{
+    const struct slow_load *taker = add_taker(500 /* ms */);
+    slow_run(7000);
+    cr_expect_eq(taker->errors, TAKES, "%u", taker->errors);
+    slow_end();
+}
+
+Test(throttle, a_client_that_leaves_before_a_failover_takes_nothing)
+{
+    const struct slow_load *taker = add_taker(1 /* ms */);
+    slow_run(100);
+    for (uint32_t peer = 0; peer < router_courier_peer_count(router_courier(slow_routers[0]));
+         peer++)
+        router_peer_lost(slow_routers[0], peer);
+    slow_run(7000);
+    cr_expect_eq(taker->errors, TAKES, "%u", taker->errors);
     slow_end();
 }
 

@@ -98,9 +98,8 @@ struct router_throttled {
     struct router_lane_queue *queue;
     struct router_link link;
     uint32_t work;
-    uint32_t turn_work;   /* The rest of a turn that it continues in this queue. */
-    uint32_t passed_work; /* Of the smaller commands that have overtaken it. */
-    uint64_t rank_us;     /* Its place is that of a connection that has waited since then. */
+    uint32_t turn_work; /* The rest of a turn that it continues in this queue. */
+    uint64_t rank_us;   /* Its place is that of a connection that has waited since then. */
     /* These three are about its next command, and all zero once that has begun. */
     uint8_t cause;     /* enum wire_cause: what the command has waited for. */
     uint64_t since_us; /* When it began to wait for a lane. */
@@ -108,6 +107,7 @@ struct router_throttled {
     /* The shard of its last transaction's first key, and the shard that last answered one. 0: none. */
     uint32_t group, answered_group;
     uint32_t answered_count; /* That shard has answered so many requests in a row. */
+    uint32_t passed_work;    /* Smaller commands with so much work have overtaken its command. */
 };
 
 /* The connections that wait for room in a lane. */

@@ -39,7 +39,7 @@ struct router_window {
     uint64_t urgency_us;   /* The owner adds so much to the target. */
     uint64_t swing_us;     /* The mean deviation of the latency, over about eight round trips. */
     uint64_t swing_us_max; /* The most that the target allows for it. The owner sets this. */
-    uint64_t late_sum, late_work; /* Of this round trip's answers: work times lateness, and work. */
+    uint64_t late_sum, late_work; /* This round trip's sums: work times lateness, and work. */
     /* The shortest latency since the last drain began, and in the period before. BASE_NEVER: none. */
     uint64_t least_us, earlier_us;
     uint64_t full_us; /* When the limit last held work back. The owner sets it. */

@@ -271,6 +271,13 @@
     X(OVERLOAD_READS_WAIT, "reads wait in the router behind writes")                               \
     X(OVERLOAD_LATE_SENT, "a router sends a write that has too little time left")                  \
     X(OVERLOAD_LOG_DROPPED, "a leader drops the log that a new replica needs after its copy")      \
+    X(PARTIAL_NO_PROXY, "routers and nodes keep sending over a broken link")                       \
+    X(PARTIAL_STALLS_IGNORED, "a node compares only its usual wait with its peers")                \
+    X(PARTIAL_EQUAL_PEER_LEADS, "a node hands its shards to a peer that is no faster")             \
+    X(PARTIAL_FAILURES_UNREPORTED, "a router reports no failures of its clients")                  \
+    X(PARTIAL_FAILURES_STAY, "a router reports failures for ever")                                 \
+    X(PARTIAL_ALWAYS_READY, "a router that serves no shard stays ready")                           \
+    X(PARTIAL_ONE_SHARD_UNREADY, "one lost shard makes a router unready")                          \
     X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
     X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
     X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \

@@ -73,6 +73,7 @@ static const char all_checkers[] =
     "room routes scan snapshots pieces spread sums trimming words work "
     "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "goodput rebound unknown debt reader deleter copy outcomes "
+    "served prompt flapping verdict readiness "
     "bank expiring hot journal model progress recover serial skew swaps watch fields removal";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -209,6 +210,11 @@ static bool is_of_overload(const struct mutant *mutant)
     return strncmp(mutant->name, "OVERLOAD_", strlen("OVERLOAD_")) == 0;
 }
 
+static bool is_of_partial(const struct mutant *mutant)
+{
+    return strncmp(mutant->name, "PARTIAL_", strlen("PARTIAL_")) == 0;
+}
+
 static bool is_of_history(const struct mutant *mutant)
 {
     return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
@@ -228,7 +234,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
-        is_of_overload(mutant))
+        is_of_overload(mutant) || is_of_partial(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -260,8 +266,10 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                 const struct sim_mutants *options, FILE *errors)
 {
     static struct sim_tally tally;
-    /* One bug of overload breaks several bounds, and the first would hide the others. */
-    const char *sought = is_of_overload(mutant) ? checkers_of(options, mutant->name) : NULL;
+    /* One bug of overload or of partial failures breaks several bounds, and the first would hide the others. */
+    const char *sought =
+        is_of_overload(mutant) || is_of_partial(mutant) ? checkers_of(options, mutant->name) : NULL;
+    uint32_t seconds = is_of_partial(mutant) ? 20 : 0; /* As in //tests/sim:partial_test. */
     const struct sim_arguments arguments = {.commit = "a mutant",
                                             .sought_checkers = sought,
                                             .narrowing.consensus = options->consensus,
@@ -272,6 +280,8 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.confirm = is_of_confirm(mutant),
                                             .narrowing.history = is_of_history(mutant),
                                             .narrowing.overload = is_of_overload(mutant),
+                                            .narrowing.partial = is_of_partial(mutant),
+                                            .narrowing.seconds = seconds,
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};
     dup2(fileno(errors), STDERR_FILENO);

@@ -305,6 +305,15 @@
 {"OVERLOAD_LATE_SENT", "unknown", 7},
 {"OVERLOAD_LOG_DROPPED", "copy", 10},
 
+/* Partial failures. The seeds are those of runs with --partial. */
+{"PARTIAL_NO_PROXY", "served", 1},
+{"PARTIAL_STALLS_IGNORED", "prompt", 9},
+{"PARTIAL_EQUAL_PEER_LEADS", "flapping", 1},
+{"PARTIAL_FAILURES_UNREPORTED", "verdict", 10},
+{"PARTIAL_FAILURES_STAY", "verdict", 12},
+{"PARTIAL_ALWAYS_READY", "readiness", 10},
+{"PARTIAL_ONE_SHARD_UNREADY", "readiness", 11},
+
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
 {"STANDBY_REMOVES_EXPIRED", NULL, 0},

@@ -28,6 +28,8 @@ WRAPPED_ELSEWHERE = [
     "router_attempt_advance",
     "router_courier_new",
     "router_group_welcome",
+    "router_health_failures",
+    "router_health_serves_nothing",
     "router_lane_add",
     "router_request_list_append",
     "router_request_list_remove",
@@ -53,6 +55,7 @@ WRAPPED_ELSEWHERE = [
     "shard_reservations_queued",
     "shard_row_put_head",
     "shard_run_get",
+    "shard_slowness_compare",
     "shard_stages_open",
     "shard_vnode_scan_try",
     "shard_vnode_written",
@@ -63,6 +66,7 @@ WRAPPED_ELSEWHERE = [
     "value_patch",
     "value_put_run",
     "wire_confirmation_supports",
+    "wire_paths_take_echo",
 ]
 
 # For the simulator's test build (tests/mutants.bzl).
@@ -74,6 +78,7 @@ cc_library(
         "courier.c",
         "links.c",
         "move.c",
+        "partial.c",
         "paxos.c",
         "shard.c",
         "switch.c",
@@ -96,6 +101,7 @@ cc_library(
         "//shard/leader",
         "//shard/machine",
         "//shard/node/core",
+        "//shard/node",
         "//shard/txn",
         "//lib/value",
         "//lib/wire:op",

@@ -123,6 +123,9 @@ static void check_readiness(struct sim *sim, uint32_t router, uint64_t shortest_
 static void check_router(struct sim *sim, uint32_t router)
 {
     const char *problem = problem_of(sim, router);
+    /* The repair may give a shard a leader a moment before the router finds that leader. */
+    bool is_just_repaired =
+        sim->now_us >= sim->partial.until_us && sim->now_us < sim->partial.until_us + LONG_WAIT_US;
     uint64_t shortest_us = UINT64_MAX;
     for (uint32_t i = 0; i < sim->canaries->count; i++) {
         const struct canary *canary = &sim->canaries->list[i];
@@ -131,7 +134,7 @@ static void check_router(struct sim *sim, uint32_t router)
             continue;
         if (canary->kind != CANARY_LARGE_SET) /* It pauses for long, and would seem to be served. */
             shortest_us = base_earlier(shortest_us, wait_us);
-        if (problem == NULL && wait_us > NOTICE_US)
+        if (problem == NULL && wait_us > NOTICE_US && !is_just_repaired)
             sim_miss(sim, "verdict", "%s: %s has failed since %llu us, and no problem says so",
                      partial_plan_name(&sim->options.partial), canary->name,
                      (unsigned long long)canary->waits_since_us);

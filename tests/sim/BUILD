@@ -444,6 +444,35 @@ sh_test(
     ]
 ]
 
+sh_test(
+    name = "overload_leaders_long_test",
+    size = "medium",
+    srcs = ["overload_leaders_test.sh"],
+    args = ["$(location :sim)"],
+    data = [":sim"],
+    tags = [
+        "harness",
+        "long",
+    ],
+)
+
+# One lasting fault of a link or disk. Twelve seeds have every kind.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = [":sim"],
+        args = ["--partial " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, size, options, tags in [
+        ("partial_test", "medium", "--consensus mixed --seeds 1..12 --seconds 20", []),
+        ("partial_long_test", "large", "--consensus mixed --seeds 1..108", ["long"]),
+        ("partial_paxos_long_test", "large", "--consensus paxos --seeds 1..36", ["long"]),
+        ("partial_raft_long_test", "large", "--consensus raft --seeds 1..36", ["long"]),
+    ]
+]
+
 # One machine's monotonic clock jumps or runs fast. Few runs of other batches have that fault.
 sh_test(
     name = "clocks_test",

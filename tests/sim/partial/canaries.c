@@ -17,7 +17,7 @@ enum {
 
 static const struct {
     const char *name, *words;
-    enum canary_kind source; /* Of a listener. */
+    enum canary_kind source; /* A listener waits for this kind. */
 } kinds[CANARY_KIND_COUNT] = {
     [CANARY_GET] = {.name = "GET", .words = "GET"},
     [CANARY_SET] = {.name = "SET", .words = "SET"},

@@ -39,7 +39,7 @@ enum partial_far_end { PARTIAL_ONE_NODE, PARTIAL_ONE_ROUTER, PARTIAL_ALL_NODES }
 struct partial_plan {
     enum partial_kind kind;
     enum partial_direction direction;
-    enum partial_far_end far_end; /* Of the faulty links. */
+    enum partial_far_end far_end; /* The faulty links lead there. */
     uint32_t loss;                /* Per mille of packets. */
     uint64_t disk_us;             /* How long a slow operation or one hang of a stutter takes. */
     /* Other traffic can hide a gap: a write reveals a fault that no read reveals, for example. */

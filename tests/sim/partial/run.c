@@ -35,7 +35,7 @@ struct phase {
     const char *name;
     bool has_fault, is_settled;
     uint64_t from_us;
-    uint64_t failures_before; /* Of the usual clients. */
+    uint64_t failures_before; /* The usual clients had so many at from_us. */
     uint32_t changes[SIM_GROUPS_MAX];
 };
 
@@ -48,7 +48,7 @@ struct run {
         uint32_t vnode, target; /* Target 0: no move is under way. */
         uint64_t ordered_us, next_us;
     } move;
-    uint64_t second_wait_us, longest_wait_us; /* Of the canaries that the fault spares. */
+    uint64_t second_wait_us, longest_wait_us; /* Only canaries that the fault spares count. */
 };
 
 static uint64_t greater(uint64_t a, uint64_t b)

@@ -17,7 +17,7 @@ struct partial_verdict {
     Torc__Wire__StatusReply *replies[SIM_NODES_MAX]; /* To the last question. */
     const char *problem;  /* One of the present problems. NULL: the cluster is healthy. */
     uint64_t troubled_us; /* When a client last failed or waited long. */
-    uint64_t failures;    /* Of the usual clients, at that time. */
+    uint64_t failures;    /* The usual clients had so many by then. */
     uint64_t serves_since_us[SIM_ROUTERS_MAX]; /* BASE_NEVER: the router serves no shard. */
 };
 

@@ -359,6 +359,20 @@ void router_connections_settle(struct router *router)
     }
 }
 
+void router_departures_look(struct router *router)
+{
+    if (router->now_us < router->departures_at_us)
+        return;
+    router->departures_at_us = BASE_NEVER;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->input_ended || router_is_closed(at))
+            continue;
+        if (!at->reading && router_is_held_up(router, at))
+            router_connection_touch(router, at);
+        router_departure_look(router, at);
+    }
+}
+
 /* ---- Invariants ---- */
 
 static void check_connection(const struct router *router,

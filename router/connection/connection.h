@@ -381,6 +381,8 @@ void router_connection_touch(struct router *router, struct router_connection *co
 /* Runs waiting commands of the touched connections, and then makes the driver's actions for
  * them. */
 void router_connections_settle(struct router *router);
+/* Looks at the open connections when router_departure_watch has asked for it. */
+void router_departures_look(struct router *router);
 /* Makes a CLOSED connection for a call of the router's own. It is freed once that call has ended. */
 struct router_connection *router_connection_without_client(struct router *router);
 /* Frees a connection and its calls. */
@@ -421,7 +423,7 @@ void router_departure_note_progress(const struct router *router,
 void router_departure_note_turn(const struct router *router, struct router_connection *connection);
 /* A socket that is not read does not show its end. Has the connection touched once it is held up. */
 void router_departure_watch(struct router *router, const struct router_connection *connection);
-void router_departures_look(struct router *router);
+void router_departure_look(struct router *router, struct router_connection *connection);
 
 /* ---- login.c ---- */
 

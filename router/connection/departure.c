@@ -90,24 +90,11 @@ void router_departure_watch(struct router *router, const struct router_connectio
             base_earlier(router->departures_at_us, router->now_us + LOOK_INTERVAL_US);
 }
 
-static void connection_look(struct router *router, struct router_connection *connection)
+void router_departure_look(struct router *router, struct router_connection *connection)
 {
-    if (!connection->reading && router_is_held_up(router, connection))
-        router_connection_touch(router, connection);
-    else if (may_give_up(connection) && connection->listened_us <= connection->heard_us)
+    if (may_give_up(connection) && connection->listened_us <= connection->heard_us)
         connection->listened_us = router->now_us;
     else if (may_give_up(connection) && router_is_held_up(router, connection))
         connection->seen_waiting_us = router->now_us;
     router_departure_watch(router, connection);
-}
-
-void router_departures_look(struct router *router)
-{
-    if (router->now_us < router->departures_at_us)
-        return;
-    router->departures_at_us = BASE_NEVER;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (!at->input_ended && !router_is_closed(at))
-            connection_look(router, at);
-    }
 }

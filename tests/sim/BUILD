@@ -444,18 +444,6 @@ sh_test(
     ]
 ]
 
-sh_test(
-    name = "overload_leaders_long_test",
-    size = "medium",
-    srcs = ["overload_leaders_test.sh"],
-    args = ["$(location :sim)"],
-    data = [":sim"],
-    tags = [
-        "harness",
-        "long",
-    ],
-)
-
 # One lasting fault of a link or disk. Twelve seeds have every kind.
 [
     sh_test(

@@ -400,6 +400,19 @@ static void run_faults(struct sim *sim)
     }
 }
 
+/* Work waits on every node of an overloaded cluster. Without a fault, that is no reason for another leader. */
+static void run_overload(struct sim *sim)
+{
+    const struct overload_plan *plan = &sim->options.overload;
+    bool has_fault = plan->limit == OVERLOAD_FOLLOWER ||
+                     (plan->event != OVERLOAD_NOTHING && plan->event != OVERLOAD_MOVE);
+    uint64_t before = sim->coverage->leader_changes;
+    overload_run(sim);
+    if (!has_fault && sim->coverage->leader_changes > before)
+        sim_miss(sim, "flapping", "overload without a fault has changed leaders %llu times",
+                 (unsigned long long)(sim->coverage->leader_changes - before));
+}
+
 static void reach_rest(struct sim *sim)
 {
     uint64_t most_us = rest_limit_us(sim), deadline_us = sim->now_us + most_us;
@@ -435,7 +448,7 @@ uint64_t sim_run(struct sim *sim)
     if (sim->options.narrowing.bandwidth)
         bandwidth_step(sim);
     if (sim->options.narrowing.overload)
-        overload_run(sim);
+        run_overload(sim);
     else if (sim->options.narrowing.partial)
         partial_run(sim);
     else

@@ -188,6 +188,40 @@ bool admin_health_group_starts(const struct admin_status *status, uint32_t id)
     return answering > group->n_replicas / 2;
 }
 
+/* Returns a node whose replica follows this member of the group, or 0. */
+static uint32_t follower_of(const struct admin_status *status, uint32_t group, uint64_t member)
+{
+    for (size_t n = 0; n < status->count; n++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[n].reply;
+        for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
+            if (reply->replicas[i]->group == group && reply->replicas[i]->leader == member)
+                return reply->node;
+        }
+    }
+    return 0;
+}
+
+/* This tool uses no proxy, so a broken link may hide a leader that serves all clients. The usual advice would then
+ * point to `recover`. The problem stays an outage, since a leader that has just died looks the same. */
+static bool hidden_leader_judge(const struct admin_status *status, const Torc__Wire__Group *group,
+                                struct admin_health *health)
+{
+    for (size_t i = 0; i < group->n_replicas; i++) {
+        const Torc__Wire__Replica *member = group->replicas[i];
+        uint32_t follower = follower_of(status, group->id, member->id);
+        if (follower == 0 || other_address(status, member->node) != NULL)
+            continue;
+        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
+                         "group %u has no leader that answers this machine, but node %u still "
+                         "follows node %u: " ADMIN_ADVICE
+                         "if that lasts, a link is broken, and clients may be served. Run "
+                         "`torc-admin status` on the machine of node %u",
+                         group->id, follower, member->node, follower);
+        return true;
+    }
+    return false;
+}
+
 /* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
@@ -225,6 +259,9 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     if (admin_health_group_starts(status, id))
         return;
     size_t missing = voters_missing(status, group, &voters);
+    if (group != NULL && voters - missing > voters / 2 &&
+        hidden_leader_judge(status, group, health))
+        return;
     if (missing == 0)
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
                          "group %u has no leader that serves", id);

@@ -201,6 +201,19 @@ Test(health, group_without_majority_is_unavailable, .init = set_up)
     expect_code("group_leaderless", ADMIN_NO_NODE, 0, ADMIN_UNAVAILABLE);
 }
 
+Test(health, leader_that_only_the_tool_misses_needs_no_recovery, .init = set_up)
+{
+    silence(1);
+    admin_health_judge(&status, &health);
+    cr_assert_null(strstr(health.problems[0].text, "follows"));
+    reported[2].leader = replicas[0].id;
+    admin_health_judge(&status, &health);
+    cr_assert_not_null(strstr(health.problems[0].text, "node 3 still follows node 1"));
+    silence(2);
+    admin_health_judge(&status, &health);
+    cr_assert_null(strstr(health.problems[0].text, "follows"));
+}
+
 /* The problem of a replica that does not vote names its node and group. */
 Test(health, replica_in_trouble_degrades, .init = set_up)
 {

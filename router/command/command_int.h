@@ -84,6 +84,9 @@ void router_replied_at_once(struct router *router, struct router_connection *con
 /* Appends Redis's text for an operation's error to `out`: "ERR ..." without line end. */
 void router_key_error(const struct router_command *command, enum wire_error error,
                       struct base_builder *out);
+/* The dispatcher's `late`. */
+void router_command_note_late(struct router *router, const struct router_call *call,
+                              uint32_t group);
 /* Writes the error reply of a call in which a part has failed. */
 void router_command_error(struct router *router, struct router_call *call,
                           struct base_builder *out);

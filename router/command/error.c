@@ -113,6 +113,11 @@ static bool may_write(const struct router_call *call)
     return (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
 }
 
+void router_command_note_late(struct router *router, const struct router_call *call, uint32_t group)
+{
+    router_health_note_late(router->courier, group, may_write(call));
+}
+
 /* Appends the beginning of the error. Returns whether the command may have changed something. */
 static bool append_outcome(const struct router_map *map, const struct router_call *call,
                            struct base_builder *text)

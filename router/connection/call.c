@@ -8,6 +8,8 @@ enum {
     SPARE_MAX = 4096,       /* Ended calls that are kept, so that new ones allocate nothing. */
     SPARE_BYTES_MAX = 1024, /* A call with a larger buffer is freed instead. */
     EXPECTED_SIZE = 320,    /* So much of each buffer of a call is prefetched. */
+    PATIENCE_US_MIN =
+        750 * 1000, /* Longer than a failover, and shorter than the common timeout of 1 s. */
 };
 
 static void work_free(struct router *router, struct router_call *call)
@@ -278,13 +280,33 @@ void router_call_expect(const void *call_of)
     base_prefetch(call->out.data, expected_size(&call->out));
 }
 
+/* A client that closes right after its last command has not waited. A command with many quick requests, such as
+ * KEYS, takes long through no fault of a shard. */
+void router_call_note_departure(const struct router *router, struct router_call *call)
+{
+    const struct router_connection *connection = call->connection;
+    uint64_t since_us = connection->heard_us > connection->advanced_us ? connection->heard_us
+                                                                       : connection->advanced_us;
+    if (call->outcome_us > since_us)
+        since_us = call->outcome_us;
+    call->is_given_up = call->command != NULL && call->pending > 0 && call->wants_reply &&
+                        connection->blocking < ROUTER_BLOCKED &&
+                        router->now_us >= since_us + PATIENCE_US_MIN;
+}
+
 void router_call_done(void *context, void *call_of, uint32_t part,
                       const struct router_outcome *outcome)
 {
+    struct router *router = context;
     struct router_call *call = call_of;
     if (call == NULL) /* The sender of this request does not wait for its outcome. */
         return;
     TORC_ASSERT(call->pending > 0);
     call->pending--;
-    call->type->done(context, call, part, outcome);
+    call->outcome_us = router->now_us;
+    if (call->is_given_up && outcome->type == ROUTER_ANSWERED) {
+        call->is_given_up = false;
+        router->dispatcher->late(router, call, outcome->group);
+    }
+    call->type->done(router, call, part, outcome);
 }

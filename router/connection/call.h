@@ -56,8 +56,10 @@ struct router_call {
     bool alone;                   /* No command behind it begins before it has ended. */
     bool tracks;                  /* The client wants to hear when the keys change that it reads. */
     bool is_shared;               /* Its requests have writes of other connections too. */
+    bool is_given_up;             /* Its client has left during a long wait for the next outcome. */
     uint32_t pending, part_count; /* Parts without an outcome, and all parts. */
     uint64_t started_us;          /* When the command was read first. */
+    uint64_t outcome_us;          /* When a part last got its outcome. */
     size_t command_size;          /* The bytes of the command, as the client has sent it. */
     struct router_booking booking;
     struct router_tally tally;
@@ -94,6 +96,8 @@ void router_call_run_alone(struct router_call *call);
 struct base_builder *router_call_out(struct router_call *call);
 /* Ends a call whose reply is in router_call_out. The caller must not use the call afterwards. */
 void router_call_finish(struct router *router, struct router_call *call);
+/* Call it for a connection's oldest call when the client's input ends. */
+void router_call_note_departure(const struct router *router, struct router_call *call);
 /* Ends the call of a connection without a client. No statistic of commands counts it. */
 void router_call_discard(struct router *router, struct router_call *call);
 /* Updates connection->held_size after call->out or call->pushes has changed. */

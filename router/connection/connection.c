@@ -198,6 +198,8 @@ void router_connection_ended(struct router *router, uint32_t slot)
 {
     struct router_connection *connection = router_connection_at(router, slot);
     connection->input_ended = true;
+    if (connection->first_call != NULL)
+        router_call_note_departure(router, connection->first_call);
     router_connection_touch(router, connection);
 }
 

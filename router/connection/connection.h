@@ -258,6 +258,8 @@ struct router_dispatcher {
     void (*ended)(struct router *router, struct router_call *call, uint64_t took_us);
     /* Called for a touched connection that has receipts. If it is closed, it has none afterwards. */
     void (*look)(struct router *router, struct router_connection *connection);
+    /* Called when the answer of a shard has come only after the call's client gave up. */
+    void (*late)(struct router *router, const struct router_call *call, uint32_t group);
 };
 
 struct router {

@@ -94,6 +94,15 @@ void router_health_note(struct router_courier *courier, const struct router_outc
         count(&health->overloaded);
 }
 
+void router_health_note_late(struct router_courier *courier, uint32_t id, bool writes)
+{
+    const struct router_group *group = router_courier_group(courier, id);
+    struct router_outcome outcome = {.type = ROUTER_UNKNOWN, .group = id};
+    if (group != NULL && group->has_full_lane)
+        outcome.reason = ROUTER_OVERLOADED;
+    router_health_note(courier, &outcome, writes);
+}
+
 /* A success proves nothing, since only large values or cold keys may fail. So a series lasts until its next failure
  * is overdue. Two failures are enough if the second command may be the retry of the first. */
 static bool series_lasts(const struct router_courier *courier,

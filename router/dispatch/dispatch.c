@@ -238,8 +238,8 @@ static bool run(struct router *router, struct router_connection *connection)
     return true;
 }
 
-const struct router_dispatcher router_command_dispatcher = {run, router_call_ended,
-                                                            router_transactions_look};
+const struct router_dispatcher router_command_dispatcher = {
+    run, router_call_ended, router_transactions_look, router_command_note_late};
 
 /* ---- State ---- */
 

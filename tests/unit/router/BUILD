@@ -361,6 +361,7 @@ cc_library(
         "command/keyspace_test",
         "command/local/info_commands_test",
         "command/local/monitor_test",
+        "connection/departure_test",
         "courier/withdraw_test",
         "dispatch/order_test",
         "transaction/check_test",

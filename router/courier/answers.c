@@ -23,6 +23,9 @@ static void lane_note(struct router_courier *courier, const struct router_reques
     /* The answer may be to an earlier copy, or come from the record, so its latency is unknown. */
     if (request->state != ROUTER_REQUEST_SENT || request->in_doubt)
         return;
+    size_t size = request->bytes.size + answer->encoded.size;
+    if (size > ROUTER_LARGE_MIN)
+        router_paths_measure(courier, request, size);
     if (request->sent_at_us > lane->answered_sent_us)
         lane->answered_sent_us = request->sent_at_us;
     /* A check may fail without a round, so it says nothing about the base. */

@@ -306,6 +306,7 @@ struct router_peer {
     char address[ROUTER_ADDRESS_SIZE_MAX];
     struct router_outbox outbox;
     struct router_trips trips;
+    uint32_t speedup; /* The divisor of wire_bulk_ms for the path to it. 0: none. */
 };
 
 /* The users, and the change under way: users.c. */
@@ -713,6 +714,9 @@ static inline void router_paths_heard(struct router_courier *courier,
 
 void router_paths_follow_map(struct router_courier *courier);
 void router_paths_probe(struct router_courier *courier);
+/* The only copy of a request has been answered now. Request and answer have `size` bytes together. */
+void router_paths_measure(struct router_courier *courier, const struct router_request *request,
+                          size_t size);
 /* Takes a WELCOME for no group. */
 void router_paths_take_echo(struct router_courier *courier, const struct wire_envelope *envelope,
                             const Torc__Wire__Welcome *welcome);

@@ -47,6 +47,33 @@ static void send_again(struct router_courier *courier, uint32_t node)
     }
 }
 
+/* NULL: the map lacks the node, or nothing was sent to its present address. */
+static struct router_peer *peer_of(const struct router_courier *courier, uint32_t id)
+{
+    uint32_t peer;
+    const struct cluster_map_node *node =
+        courier->map == NULL ? NULL : router_map_node_find(courier->map, id);
+    return node != NULL && router_courier_find_peer(courier, node, &peer) ? &courier->peers[peer]
+                                                                          : NULL;
+}
+
+/* The next large message may share the link with others, so most of the measured speed is left as a margin. */
+static uint32_t speedup_of(size_t size, uint64_t took_ms)
+{
+    enum { MARGIN = 8, SPEEDUP_MAX = 8 };
+    struct wire_bulk slow = {0};
+    wire_bulk_note(&slow, size, 0 /* now */);
+    return (uint32_t)base_earlier(slow.ms / (MARGIN * (took_ms + 1)), SPEEDUP_MAX);
+}
+
+void router_paths_measure(struct router_courier *courier, const struct router_request *request,
+                          size_t size)
+{
+    struct router_peer *peer = peer_of(courier, request->sent_node);
+    if (peer != NULL)
+        peer->speedup = speedup_of(size, (courier->now_us - request->sent_at_us) / 1000);
+}
+
 BASE_COUNTER(router_courier_counters, path_changes, "path_changes", TOTAL, "times",
              "How often the path to a node has changed: to a proxy, or back to the direct link.");
 
@@ -55,12 +82,17 @@ void router_paths_take_echo(struct router_courier *courier, const struct wire_en
 {
     uint64_t now_ms = courier->now_us / 1000;
     uint32_t own_ms = wire_bulk_ms(&courier->bulk, now_ms);
+    struct router_peer *peer = peer_of(courier, envelope->node);
+    if (peer == NULL)
+        return;
+    uint32_t slow_ms = own_ms > welcome->bulk_ms ? own_ms : welcome->bulk_ms;
     const struct wire_echo echo = {.round = welcome->echo_us,
                                    .bulk_ms =
-                                       own_ms > welcome->bulk_ms ? own_ms : welcome->bulk_ms};
+                                       peer->speedup == 0 ? slow_ms : slow_ms / peer->speedup};
     if (!wire_paths_take_echo(&courier->paths, envelope, echo, now_ms))
         return;
     courier->counters.path_changes++;
+    peer->speedup = 0; /* If the network has only become slow, the path must not change again. */
     if (envelope->proxy != 0) /* Otherwise the former path most likely still works. */
         send_again(courier, envelope->node);
 }

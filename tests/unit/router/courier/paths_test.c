@@ -90,3 +90,39 @@ Test(courier_paths, a_request_takes_a_proxy_although_reports_of_changes_still_ar
     cr_assert_eq(rig.answered_count, 1);
     base_builder_fini(&payload);
 }
+
+/* A value of 1 MiB is answered after `took_ms`, and then the link breaks. Returns the rounds until a proxy is used. */
+static uint64_t rounds_after_large_value(uint64_t took_ms)
+{
+    static const uint8_t value[1 << 20];
+    struct base_builder payload = base_builder_empty(base_allocator_system());
+    const Torc__Wire__Reply reply = rig_reply(1);
+    Torc__Wire__Welcome echo = TORC__WIRE__WELCOME__INIT;
+    const struct wire_op put = {.type = WIRE_OP_PUT, .value = base_bytes_of(value, sizeof(value))};
+    rig_answer(&payload, WIRE_DONE, rig_add(&rig, 1, put));
+    rig_turn(&rig, 0); /* A large request does not leave in the turn that has copied it. */
+    rig_send(&rig);
+    rig_turn(&rig, took_ms * 1000);
+    rig_receive(&rig, 1, WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&payload));
+    base_builder_fini(&payload);
+    cr_assert_eq(rig.answered_count, 1);
+    rig_get(&rig, 1);
+    while (!forwards(WIRE_TYPE_REQUEST)) {
+        rig_turn(&rig, WIRE_PATH_ROUND_MS * UINT64_C(1000));
+        echo.echo_us++;
+        if (forwards(WIRE_TYPE_HELLO))
+            cr_assert(answer_through(2, WIRE_TYPE_WELCOME, &echo.base, none));
+        rig_turn(&rig, 0);
+    }
+    return echo.echo_us;
+}
+
+Test(courier_paths, a_slow_link_gets_time_for_large_values)
+{
+    cr_assert_geq(rounds_after_large_value(1000), 13);
+}
+
+Test(courier_paths, a_fast_link_gets_little)
+{
+    cr_assert_leq(rounds_after_large_value(20), 5);
+}

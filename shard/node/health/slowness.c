@@ -96,8 +96,14 @@ static bool stalls_more(struct shard_slowness *slowness, struct shard_waits own,
 {
     struct shard_peaks *stalls = &slowness->stalls;
     slowness->is_suspect = false;
+    if (slowness->last_ms <= SHARD_STALL_MARGIN_MS || own.longest_ms <= slowness->last_ms)
+        slowness->stall_second = now_ms / 1000;
+    slowness->last_ms = own.longest_ms;
     if (!peaks_note(stalls, own.longest_ms > SHARD_STALL_MARGIN_MS ? own.longest_ms : 0, now_ms))
         return false;
+    /* Otherwise the peer's short waits would match the beginning of a long stall. */
+    if (slowness->stall_second + 1 == stalls->second && own.longest_ms > stalls->ms[1])
+        stalls->ms[1] = own.longest_ms;
     /* A matched stall must not count again when the peer's own peaks have expired. */
     for (size_t age = 0; age < SHARD_SECONDS_KEPT; age++) {
         if (!exceeds(stalls->ms[age], peer_ms, SHARD_STALL_MARGIN_MS))

@@ -77,6 +77,8 @@ struct shard_slowness { /* This node beside one peer. Starts as all zero. */
     int slower;         /* By the usual wait: 1 this node, -1 the peer, 0 neither. */
     uint64_t since_ms;
     struct shard_peaks stalls; /* The waits of this node that the peer has not matched. */
+    uint32_t last_ms;          /* The wait at the last comparison. */
+    uint64_t stall_second;     /* The present wait became a stall in this second. */
     bool is_suspect;           /* Several, or a long one. The peer may only lack such work. */
     uint64_t peer_slow_until_ms;
     uint32_t memory_ms;

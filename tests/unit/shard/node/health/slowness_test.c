@@ -92,6 +92,19 @@ Test(slowness, stalls_of_any_period_count_unless_the_peer_has_them_too)
     }
 }
 
+/* Each hang begins 300 ms before a full second. */
+Test(slowness, short_waits_of_the_peer_hide_no_part_of_a_stall)
+{
+    bool is_marked = false;
+    for (now_ms = 700; now_ms < 6000; now_ms += 100) {
+        const struct shard_waits own = {.longest_ms =
+                                            age_ms((struct stutter){1000, 2000}, now_ms - 700)};
+        is_marked =
+            shard_slowness_compare(&slowness, own, (struct shard_waits){.longest_ms = 200}, now_ms);
+    }
+    cr_assert(is_marked);
+}
+
 Test(slowness, a_rare_stall_counts_only_while_it_is_a_hang)
 {
     cr_assert_eq(marked_ms((struct stutter){1900, 20000}, calm, 60000), 0);

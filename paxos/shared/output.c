@@ -2,6 +2,10 @@
 
 #include <string.h>
 
+/* While the log hangs, each repeat of the leader adds replies that wait. Further ones are dropped, as the network may
+ * drop them, and the sender asks again. */
+enum { PENDING_MAX = 4096 };
+
 #define RESERVE(replica, array, capacity, count)                                                   \
     ((array) = base_array_reserve((replica)->allocator, (array), &(capacity), (count),             \
                                   sizeof(*(array))))
@@ -102,6 +106,8 @@ void replica_send_after(struct replica *replica, uint64_t seq,
         if (newest->seq == seq && replica->protocol->merge_replies(&newest->message, message))
             return;
     }
+    if (replica->pending_count == PENDING_MAX)
+        return;
     RESERVE(replica, replica->pending, replica->pending_capacity, replica->pending_count + 1);
     replica->pending[replica->pending_count++] =
         (struct replica_pending){.seq = seq, .message = *message};

@@ -177,3 +177,23 @@ TEST_BODY(paxos_acceptor, takes_over_only_from_its_own_leader, setup, teardown)
     rig_sync(&rig);
     cr_assert_not_null(rig_sent(&rig, PAXOS_PREPARE, 2));
 }
+
+/* A leader repeats its entries for as long as the follower's log hangs. */
+TEST_BODY(paxos_acceptor, replies_that_wait_for_the_log_are_bounded, setup, teardown)
+{
+    enum { REPEATS = 10000 };
+    rig_start(&rig, NULL);
+    struct consensus_entry entry = rig_entry(&rig, 1, rig_generation(1, 2), "a");
+    const struct consensus_message accept = {.type = PAXOS_ACCEPT,
+                                             .generation = entry.generation,
+                                             .first = 1,
+                                             .last = 1,
+                                             .entries = &entry,
+                                             .entry_count = 1};
+    for (uint32_t i = 0; i < REPEATS; i++)
+        cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
+    size_t bytes = rig.counting.bytes;
+    for (uint32_t i = 0; i < REPEATS; i++)
+        cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
+    cr_assert_eq(rig.counting.bytes, bytes);
+}

@@ -185,6 +185,8 @@ void router_health_check(struct router_courier *courier)
     }
     for (size_t i = 0; i < courier->group_count; i++) {
         struct router_group *group = courier->groups[i];
+        if (unanswered_s(group) > 0)
+            group->health.unanswered_us = courier->now_us;
         if (group->health.answered_us == group->answered_us)
             continue;
         if (group->health.probes > OUTAGE_S_MIN)
@@ -221,10 +223,33 @@ bool router_health_failures(const struct router_courier *courier, size_t index,
     return true;
 }
 
-bool router_health_serves_nothing(const struct router_courier *courier)
+/* On a link that loses large packets, each new connection answers a probe, and sticks at the next large request.
+ * Such answers must not keep the router ready. Overload and locks differ, since they leave no probe unanswered. */
+static bool keeps_sticking(const struct router_courier *courier, const struct router_group *group)
+{
+    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
+        if (group->lanes[kind].answered_us + QUIET_US_MIN > courier->now_us)
+            return false;
+    }
+    return group->health.unanswered_us != 0 &&
+           courier->now_us - group->health.unanswered_us < QUIET_US_MIN;
+}
+
+static bool has_lasting_failures(const struct router_courier *courier)
 {
     for (size_t i = 0; i < courier->group_count; i++) {
-        if (!router_health_is_unreachable(courier, i))
+        if (series_lasts(courier, &courier->groups[i]->health))
+            return true;
+    }
+    return false;
+}
+
+bool router_health_serves_nothing(const struct router_courier *courier)
+{
+    bool clients_fail = has_lasting_failures(courier);
+    for (size_t i = 0; i < courier->group_count; i++) {
+        if (!router_health_is_unreachable(courier, i) &&
+            !(clients_fail && keeps_sticking(courier, courier->groups[i])))
             return false;
     }
     return courier->group_count > 0;

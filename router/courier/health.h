@@ -16,6 +16,7 @@ enum {
 };
 
 struct router_group_health { /* Only health.c uses the fields of these two. */
+    uint64_t unanswered_us;  /* When a check last found a probe unanswered. 0: never. */
     uint64_t answered_us;    /* The group's value at the last check. */
     uint32_t probes;         /* Checks that have probed since the last answer. */
     /* The present series of failed commands. `last_us` is 0 if there is none. */

@@ -118,6 +118,21 @@ Test(router_health, overload_is_told_apart_and_leaves_the_router_ready)
     cr_assert_eq(pass(5), 0);
 }
 
+Test(router_health, connections_that_keep_sticking_end_the_readiness)
+{
+    start(3);
+    fail(timeout, 9, 1);
+    cr_assert_not(report.serves_nothing);
+    for (unsigned second = 0; second < 30; second++) {
+        dead_count = second % 4 == 3 ? 0 : 3;
+        fail(timeout, 1, 1);
+        cr_assert(second < 25 || report.serves_nothing, "second %u", second);
+    }
+    read_succeeds();
+    pass(0);
+    cr_assert_not(report.serves_nothing);
+}
+
 Test(router_health, a_busy_leader_that_completes_no_write_is_not_overloaded)
 {
     start(1);

@@ -464,7 +464,8 @@ static struct monitor_pace pace_of(const struct shard_pacing *held)
 
 const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
                                                  const struct monitor_histogram *sync_times,
-                                                 uint64_t logged_bytes, uint64_t now_ms)
+                                                 uint64_t logged_bytes, uint64_t compaction_bytes,
+                                                 uint64_t now_ms)
 {
     const struct shard_pacing held = shard_node_pacing(events->node);
     struct monitor_pacing_facts facts = {.now_ms = now_ms,
@@ -477,6 +478,8 @@ const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
                                              shard_node_log_wait_ms(events->node, now_ms)};
     for (size_t i = 0; i < MONITOR_BUCKETS; i++)
         facts.sync_count += sync_times->counts[i];
+    events->pacing.compaction_bytes = compaction_bytes;
+    events->pacing.compaction_bytes_max = (uint64_t)STORE_INTAKE_FREE_GIB << 30;
     monitor_pacing_log_look(&events->pacing, events->process.name, &facts);
     return &events->pacing.pacing;
 }

@@ -24,11 +24,12 @@ void shard_events_free(struct shard_events *events); /* NULL is a no-op. */
 
 /* Call it every BASE_LOOK_INTERVAL_MS, and before a planned stop. */
 void shard_events_look(struct shard_events *events, uint64_t now_ms);
-/* Call it every BASE_LOOK_INTERVAL_MS from the loop's thread, with the totals of the log's writes. Returns the
- * result, for shard_node_show_pacing. */
+/* Call it every BASE_LOOK_INTERVAL_MS from the loop's thread, with the totals of the log's writes and the
+ * backlog of the compactions. Returns the result, for shard_node_show_pacing. */
 const struct monitor_pacing *shard_events_pacing(struct shard_events *events,
                                                  const struct monitor_histogram *sync_times,
-                                                 uint64_t logged_bytes, uint64_t now_ms);
+                                                 uint64_t logged_bytes, uint64_t compaction_bytes,
+                                                 uint64_t now_ms);
 /* Call it whenever the node was told the free space. */
 void shard_events_disk(struct shard_events *events, struct shard_disk_space space, uint64_t now_ms);
 /* See base_process_events_refused. */

@@ -590,9 +590,10 @@ static void on_facts(uv_timer_t *timer)
     shard_processors_measure(&host->processors);
     shard_node_processors(host->node, host->processors.measured);
     shard_events_look(host->events, now_ms());
+    uint64_t compaction_bytes = store_rocks_usage(host->storage.rocks).compaction_pending_bytes;
     shard_node_show_pacing(host->node,
                            shard_events_pacing(host->events, shard_disk_sync_times(host->disk),
-                                               host->logged_bytes, now_ms()));
+                                               host->logged_bytes, compaction_bytes, now_ms()));
     flush_last_deletes(host);
     (void)shard_node_why_not_ready(host->node); /* The node remembers once that it has caught up. */
     uv_update_time(&host->loop);                /* For tell_busy. */

@@ -31,7 +31,10 @@ void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
                      (unsigned long long)pace->bytes_per_s, monitor_pace_why(pace, why),
                      monitor_limit_remedy(pace->limit));
         if (pace->limit == MONITOR_LIMIT_COMPACTIONS) /* Operators may alert on this older event. */
-            base_log(BASE_LOG_WARN, "state_behind", "%s why=\"compactions are behind\"", name);
+            base_log(BASE_LOG_WARN, "state_behind",
+                     "%s compaction_bytes=%llu bytes_max=%llu why=\"compactions are behind\"", name,
+                     (unsigned long long)log->compaction_bytes,
+                     (unsigned long long)log->compaction_bytes_max);
     }
 }
 

@@ -13,6 +13,8 @@
 struct monitor_pacing_log { /* Starts as all zero, but for `pacing.is_router`. */
     struct monitor_pacing pacing;
     struct base_conditions told;
+    /* A node sets these before each look: the backlog of its compactions, and the backlog that alone causes pacing. */
+    uint64_t compaction_bytes, compaction_bytes_max;
 };
 
 void monitor_pacing_log_fini(struct monitor_pacing_log *log);

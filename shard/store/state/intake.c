@@ -14,7 +14,6 @@ enum {
     STRICT_FILES = 28,
     STRICTNESS_FULL = 256,
     /* The same for the backlog of all levels, which can grow while level 0 is small. */
-    FREE_BACKLOG_GIB = 32,
     STRICT_BACKLOG_GIB = 64,
     /* Compactions read a written byte fewer times than this, even in a store of terabytes. So a deep
      * backlog shrinks at this fraction of their speed, and a lower rate would only hurt the writers. */
@@ -95,7 +94,7 @@ static void update_strictness(struct store_intake *intake, const struct store_in
 {
     uint64_t due = greater(
         strictness_between(facts->level0_files, STORE_INTAKE_FREE_FILES, STRICT_FILES),
-        strictness_between(facts->backlog_bytes >> 30, FREE_BACKLOG_GIB, STRICT_BACKLOG_GIB));
+        strictness_between(facts->backlog_bytes >> 30, STORE_INTAKE_FREE_GIB, STRICT_BACKLOG_GIB));
     bool has_caught_up = due == 0 && facts->backlog_bytes <= room;
     /* Slower writers do not help a store that may not compact. */
     bool is_in_vain = facts->compactions_are_off && !facts->is_compacting;

@@ -7,7 +7,7 @@
 
 Test(pacing_log, waves_get_one_line_per_minute_and_one_at_their_end)
 {
-    struct monitor_pacing_log log = {0};
+    struct monitor_pacing_log log = {.compaction_bytes = 7, .compaction_bytes_max = 9};
     struct monitor_pacing_facts facts = {.held_by = {.limit = MONITOR_LIMIT_COMPACTIONS}};
     logged_begin();
     for (uint64_t second = 0; second < 300; second++) {
@@ -18,7 +18,7 @@ Test(pacing_log, waves_get_one_line_per_minute_and_one_at_their_end)
     }
     LOGGED_EXPECT(1, "level=warn event=pacing node=1 limit=compactions for_s=5 bytes_per_s=5000 ");
     LOGGED_EXPECT(3, "event=pacing ");
-    LOGGED_EXPECT(3, "event=state_behind ");
+    LOGGED_EXPECT(3, "event=state_behind node=1 compaction_bytes=7 bytes_max=9 ");
     LOGGED_EXPECT(1, "event=pacing_ended node=1 after_s=155");
     LOGGED_EXPECT(7, "event=");
     monitor_pacing_log_fini(&log);

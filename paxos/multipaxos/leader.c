@@ -94,7 +94,7 @@ static void accept_send(struct replica *replica, uint32_t member, uint32_t place
     message->generation = replica->generation;
     message->first = first;
     message->last = last;
-    message->decided = replica->decided;
+    message->decided = replica_visible_slot(replica);
     message->floor = replica->floor;
 }
 

@@ -66,7 +66,8 @@ static void append_send(struct replica *replica, uint32_t member, uint32_t place
     struct consensus_message *message = replica_send(replica, member, RAFT_APPEND);
     replica_send_carries(replica, place);
     message->generation = replica->generation;
-    message->decided = replica->decided;
+    message->decided =
+        replica->peers[member].amnesiac ? replica->decided : replica_visible_slot(replica);
     message->first = progress->next;
     if (progress->next >= replica->window.first)
         message->other = raft_origin_at(replica, progress->next - 1);

@@ -240,6 +240,8 @@ void replica_ready(struct consensus *machine, struct consensus_ready *ret_ready)
         if (out->messages[i].entry_count > 0)
             out->messages[i].entries = &out->entries[out->first_entry[i]];
         replica_summarize(replica, &out->messages[i]);
+        if (out->messages[i].decided > replica->announced)
+            replica->announced = out->messages[i].decided;
     }
     ready.messages = out->messages;
     ready.message_count = out->message_count;

@@ -2,7 +2,7 @@
  * Linearizable reads.
  *
  * A quorum read waits until a majority has answered a round that was sent after the read came, and
- * until this replica has applied everything that was decided when the read came. All waiting reads
+ * until this replica has applied everything that was visible when the read came. All waiting reads
  * share the next round. Only one such round runs at a time: later reads wait until it is confirmed,
  * and then share the next one. If the round is lost, the next heartbeat takes its place.
  *
@@ -37,6 +37,24 @@ void replica_clock_stopped(struct replica *replica)
     }
 }
 
+/* The followers can decide an entry long before a busy disk has the leader's own record. The leader cannot apply
+ * that entry yet, so it does not announce the decision either. Then no replica shows the entry, and reads need not
+ * wait for the disk. But a new leadership, a change of members and a handover need followers that know all. */
+uint64_t replica_visible_slot(const struct replica *replica)
+{
+    uint64_t slot = replica->handed_out;
+    if (slot == replica->decided || slot < replica->barrier_slot || slot < replica->change_slot ||
+        replica->change_pending || replica->transfer_to != 0)
+        return replica->decided;
+    if (slot < replica->announced)
+        slot = replica->announced;
+    TORC_ASSERT(slot <= replica->decided);
+    while (slot < replica->decided &&
+           replica_window_get(&replica->window, slot + 1)->seq <= replica->seq_persisted)
+        slot++;
+    return slot;
+}
+
 enum torc_status replica_read(struct replica *replica, uint64_t id, enum consensus_read_mode mode)
 {
     if (!replica_leads(replica))
@@ -44,7 +62,7 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
     if (replica->read_count >= replica->config.reads_max)
         return TORC_FULL;
     replica_rest_end(replica);
-    struct replica_read read = {.id = id, .slot = replica->decided};
+    struct replica_read read = {.id = id, .slot = replica_visible_slot(replica)};
     /* Writes that earlier leaders acknowledged lie below the barrier. This leader may not know yet
      * that they are decided, so the read waits for the barrier. */
     if (read.slot < replica->barrier_slot && !PAXOS_MUTANT(READ_BEFORE_BARRIER))

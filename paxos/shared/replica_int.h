@@ -155,6 +155,7 @@ struct replica {
     /* Invariant: compacted, window.first - 1 <= applied <= handed_out <= decided. */
     uint64_t decided;
     uint64_t handed_out; /* The highest slot that ready.apply has returned. */
+    uint64_t announced;  /* The highest `decided` of any message that this replica has sent. */
     uint64_t applied;
     uint64_t durable;
     uint64_t floor, majority_floor;
@@ -478,6 +479,8 @@ void replica_loaded(struct replica *replica, const struct consensus_entry *entri
 void replica_trimmed(struct replica *replica, uint64_t slot);
 
 /* ---- read.c ---- */
+/* Returns the decided slot that a leader tells its followers, and for which a new read waits. */
+uint64_t replica_visible_slot(const struct replica *replica);
 enum torc_status replica_read(struct replica *replica, uint64_t id, enum consensus_read_mode mode);
 /* Sends a round for the reads that have none, unless an earlier round is still unconfirmed. */
 void replica_reads_start_round(struct replica *replica);

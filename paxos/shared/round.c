@@ -99,7 +99,7 @@ static void heartbeat_send(struct replica *replica, uint32_t member)
     const struct replica_peer *peer = &replica->peers[member];
     struct consensus_message *message = replica_send(replica, member, REPLICA_HEARTBEAT);
     message->generation = replica->generation;
-    message->decided = replica->decided;
+    message->decided = replica_visible_slot(replica);
     message->durable = replica->durable;
     message->floor = replica->floor;
     message->majority_floor = replica->majority_floor;

@@ -215,6 +215,49 @@ RULE(rule_7_read_waits_until_applied, READ_BEFORE_APPLIED)
     return !early && rig->read_count == 1;
 }
 
+/* Both followers have slot 2 before the leader's disk has it. */
+static void decide_without_the_leader(struct rig *rig)
+{
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_serve(rig);
+    rig_propose(rig, "a");
+    rig_accepted(rig, 2, generation, 2, 2);
+    rig_accepted(rig, 3, generation, 2, 2);
+    cr_assert_eq(rig_info(rig).decided, 2);
+}
+
+/* No follower hears of the decision, so no client can have seen the entry. */
+RULE(rule_7_read_does_not_wait_for_the_own_disk, NONE)
+{
+    decide_without_the_leader(rig);
+    rig_propose(rig, "b");
+    rig_tick(rig, RIG_HEARTBEAT_MS);
+    for (uint32_t i = 0; i < rig->message_count; i++)
+        cr_assert_leq(rig->messages[i].decided, 1);
+    rig_read(rig, 9, CONSENSUS_READ_CLAIM);
+    cr_assert_eq(rig->read_count, 1);
+    rig_sync(rig);
+    rig_tick(rig, RIG_HEARTBEAT_MS);
+    return rig_sent(rig, REPLICA_HEARTBEAT, 2)->decided == 2;
+}
+
+/* The answer to a canvass tells the decided slot too. */
+RULE(rule_7_read_waits_for_an_announced_slot, NONE)
+{
+    decide_without_the_leader(rig);
+    rig_receive(rig, 3,
+                (struct consensus_message){.type = REPLICA_CANVASS,
+                                           .generation = rig_generation(8, 3),
+                                           .first = 3,
+                                           .last = 2,
+                                           .round = 1});
+    cr_assert_eq(rig->messages[rig->message_count - 1].decided, 2);
+    rig_read(rig, 9, CONSENSUS_READ_CLAIM);
+    cr_assert_eq(rig->read_count, 0);
+    rig_sync(rig);
+    return rig->read_count == 1;
+}
+
 /* When a leader steps down, its waiting reads fail with TORC_NOT_LEADER. */
 RULE(rule_7_reads_end_with_the_leadership, NONE)
 {

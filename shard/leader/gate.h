@@ -14,6 +14,7 @@
 enum shard_gate_class {
     SHARD_GATE_SMALL,
     SHARD_GATE_LARGE,
+    SHARD_GATE_HUGE,
     SHARD_GATE_REMOVAL, /* Writes that wait until removal has caught up. */
     SHARD_GATE_CLASS_COUNT,
 };

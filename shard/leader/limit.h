@@ -46,6 +46,16 @@ static inline struct shard_limit shard_limit_lower(struct shard_limit a, struct 
     return a.cause == SHARD_LIMIT_NONE || b.bytes_per_second < a.bytes_per_second ? b : a;
 }
 
+/* The throttles of a node have this state in common, since their shards share one log. All zero at first. */
+struct shard_shared_log {
+    uint64_t
+        busy_count; /* The node sets it: all writes together equal those of so many of its busiest shard. */
+    /* Writes that exceed their windows take turns. throttle.c only compares these pointers. */
+    const void *holder, *next;
+    uint64_t holder_until_ms, next_until_ms;
+    uint64_t next_served_ms; /* When `next` had its last turn. */
+};
+
 /* The waits of the writes of one shard, or of all shards that a node leads. */
 struct shard_pacing {
     uint64_t held_ms;         /* The total time in which some write has waited for a limit. */

@@ -28,6 +28,11 @@ void shard_service_limit(struct shard_service *service, struct shard_limit limit
         shard_limit_lower(limit, shard_limit_of(SHARD_LIMIT_REBUILD, 0 /* node */, cap)));
 }
 
+void shard_service_share_log(struct shard_service *service, struct shard_shared_log *log)
+{
+    service->throttle.log = log;
+}
+
 struct shard_pacing shard_service_pacing(const struct shard_service *service)
 {
     struct shard_pacing pacing = service->throttle.pacing;
@@ -67,7 +72,16 @@ static bool has_place(const struct shard_service *service)
 
 static enum shard_write_kind kind_of(size_t size)
 {
-    return size <= SHARD_WRITE_SMALL_SIZE ? SHARD_WRITE_SMALL : SHARD_WRITE_LARGE;
+    if (size <= SHARD_WRITE_SMALL_SIZE)
+        return SHARD_WRITE_SMALL;
+    return size <= SHARD_WRITE_LARGE_SIZE ? SHARD_WRITE_LARGE : SHARD_WRITE_HUGE;
+}
+
+static enum shard_gate_class class_of(size_t size)
+{
+    if (size <= SHARD_WRITE_SMALL_SIZE)
+        return SHARD_GATE_SMALL;
+    return size <= SHARD_WRITE_LARGE_SIZE ? SHARD_GATE_LARGE : SHARD_GATE_HUGE;
 }
 
 static void refuse(struct shard_service *service, const struct wire_request *request,
@@ -99,8 +113,10 @@ static bool pace(struct shard_service *service, const struct wire_request *reque
                  struct shard_turn *turn)
 {
     size_t size = request->encoded.size;
-    bool is_first = !shard_gate_holds(&service->gate, SHARD_GATE_SMALL) &&
-                    !shard_gate_holds(&service->gate, SHARD_GATE_LARGE);
+    bool is_first =
+        service->gate.count == 0 || (!shard_gate_holds(&service->gate, SHARD_GATE_SMALL) &&
+                                     !shard_gate_holds(&service->gate, SHARD_GATE_LARGE) &&
+                                     !shard_gate_holds(&service->gate, SHARD_GATE_HUGE));
     bool is_refused = !has_place(service) || would_be_late(service, request);
     if (is_first && !is_refused && shard_throttle_is_open(&service->throttle, size))
         return false;
@@ -111,8 +127,7 @@ static bool pace(struct shard_service *service, const struct wire_request *reque
     else if (is_first && shard_throttle_take(&service->throttle, kind_of(size), size))
         return false;
     else
-        hold(service, request,
-             kind_of(size) == SHARD_WRITE_SMALL ? SHARD_GATE_SMALL : SHARD_GATE_LARGE, route, turn);
+        hold(service, request, class_of(size), route, turn);
     return true;
 }
 

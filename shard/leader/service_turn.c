@@ -155,7 +155,8 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
         struct consensus_info info;
         shard_group_info(service->group, &info);
         bool hold = shard_moves_hold_writes(service->moves) && may_act(service, &info);
-        if (hold || info.inflight >= entries_max(service))
+        if (hold || (info.inflight >= entries_max(service) &&
+                     !shard_throttle_is_queued(&service->throttle)))
             return;
         size_t size = shard_waiting_bytes(&service->waiting).size;
         if (shard_linger_waits(&service->linger, size, turn->now_ms) || size == 0 ||

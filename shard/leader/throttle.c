@@ -15,11 +15,13 @@ enum {
 
     /* Routers aim at a shorter delay. So the window holds only if they are many, or old. */
     TARGET_MS = 200,
-    /* A disk whose every sync is slow would shrink the window to nothing. So a window of up to one full
-     * entry may take longer. */
+    /* A disk whose every sync is slow would shrink the window to nothing. So the windows of a node's shards
+     * may take longer, while together they hold no more than one full entry. */
     SMALL_WINDOW_SIZE = 256 << 10,
     SMALL_WINDOW_MS = 1000,
     FIRST_WINDOW_SIZE = 512 << 10,
+    TURN_MS_MAX = 2000, /* A shard that has lost its majority must not keep the turn. */
+    FULL_ROUNDS_MAX = 2,
     BEGUN_MS = 100,
     HELD_STEP_MS_MAX = 25, /* A write that waits asks again within this time. */
 };
@@ -40,6 +42,7 @@ void shard_throttle_begin(struct shard_throttle *throttle, const struct shard_wa
     *throttle = (struct shard_throttle){.waiting = waiting,
                                         .now_ms = now_ms,
                                         .pacing = throttle->pacing,
+                                        .log = throttle->log,
                                         .window_size = FIRST_WINDOW_SIZE,
                                         .quickest_round_ms = SMALL_WINDOW_MS};
 }
@@ -52,6 +55,56 @@ static uint64_t waiting_size(const struct shard_throttle *throttle)
 static uint64_t size_under_way(const struct shard_throttle *throttle)
 {
     return waiting_size(throttle) + throttle->proposed_size + throttle->begun_size;
+}
+
+/* ---- Writes that exceed the window ---- */
+
+static bool exceeds_window(const struct shard_throttle *throttle, uint64_t size)
+{
+    return size > SHARD_WRITE_LARGE_SIZE && size > throttle->window_size;
+}
+
+/* The waiting shard whose last turn is the oldest goes next. A shard that stops asking loses its place. */
+static bool take_turn(struct shard_throttle *throttle)
+{
+    struct shard_shared_log *log = throttle->log;
+    if (log == NULL)
+        return true;
+    if (log->next != throttle && throttle->now_ms < log->next_until_ms &&
+        log->next_served_ms <= throttle->served_ms)
+        return false;
+    if (throttle->now_ms < log->holder_until_ms) {
+        log->next = throttle;
+        log->next_served_ms = throttle->served_ms;
+        log->next_until_ms = throttle->now_ms + HELD_STEP_MS_MAX;
+        return false;
+    }
+    log->holder = throttle;
+    log->holder_until_ms = throttle->now_ms + TURN_MS_MAX;
+    log->next_until_ms = 0;
+    throttle->served_ms = throttle->now_ms;
+    return true;
+}
+
+static void end_turn_if_done(const struct shard_throttle *throttle)
+{
+    struct shard_shared_log *log = throttle->log;
+    if (log != NULL && log->holder == throttle &&
+        !exceeds_window(throttle, size_under_way(throttle))) {
+        log->holder = NULL;
+        log->holder_until_ms = 0;
+    }
+}
+
+/* Deletes may keep the window full for ever, so the write waits only for a few rounds. */
+static bool take_huge(struct shard_throttle *throttle, size_t size)
+{
+    if ((exceeds_window(throttle, size_under_way(throttle)) &&
+         throttle->full_rounds < FULL_ROUNDS_MAX) ||
+        (exceeds_window(throttle, size) && !take_turn(throttle)))
+        return false;
+    throttle->full_rounds = 0;
+    return true;
 }
 
 /* ---- The rate ---- */
@@ -105,6 +158,7 @@ void shard_throttle_advance(struct shard_throttle *throttle, uint64_t now_ms)
     uint64_t ms = lower(now_ms - throttle->now_ms, PASSED_MS_MAX);
     throttle->now_ms = now_ms;
     throttle->begun_size = throttle->begun_size * (BEGUN_MS - lower(ms, BEGUN_MS)) / BEGUN_MS;
+    end_turn_if_done(throttle);
     if (!has_rate(throttle))
         return;
     int64_t added = tokens_of(throttle, ms), burst = tokens_of(throttle, BURST_MS);
@@ -142,10 +196,20 @@ static void round_end(struct shard_throttle *throttle)
     throttle->last_round_ms = ms;
     throttle->last_round_size = size;
     throttle->quickest_round_ms = lower(throttle->quickest_round_ms, ms);
-    uint64_t fitting_size = higher(size * target_ms(throttle) / ms,
-                                   lower(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE));
+    uint64_t shard_count = throttle->log != NULL ? higher(throttle->log->busy_count, 1) : 1;
+    uint64_t fitting_size =
+        higher(size * target_ms(throttle) / ms,
+               lower(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE / shard_count));
     if (ms > target_ms(throttle) || fitting_size > throttle->window_size)
         throttle->window_size = fitting_size;
+    bool is_full = exceeds_window(throttle, size_under_way(throttle));
+    throttle->full_rounds = is_full ? throttle->full_rounds + 1 : 0;
+}
+
+bool shard_throttle_is_queued(const struct shard_throttle *throttle)
+{
+    return throttle->proposed_size > OWN_SIZE &&
+           throttle->now_ms - throttle->proposed_at_ms >= TARGET_MS;
 }
 
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle)
@@ -178,7 +242,7 @@ static bool queue_allows(const struct shard_throttle *throttle, size_t size)
 bool shard_throttle_is_open(const struct shard_throttle *throttle, size_t size)
 {
     return !has_rate(throttle) && size_under_way(throttle) <= throttle->window_size &&
-           queue_allows(throttle, size);
+           !exceeds_window(throttle, size) && queue_allows(throttle, size);
 }
 
 static void note_held(struct shard_throttle *throttle, struct shard_limit limit)
@@ -197,8 +261,11 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
         return false;
     }
     /* A part that finds the queue full waits with its transaction. */
-    if ((!is_in_window && throttle->round.extra_sizes[kind] >= OWN_SIZE) ||
-        (kind != SHARD_WRITE_PART && !queue_allows(throttle, size))) {
+    bool has_room =
+        (kind == SHARD_WRITE_PART || queue_allows(throttle, size)) &&
+        (kind == SHARD_WRITE_HUGE ? take_huge(throttle, size)
+                                  : is_in_window || throttle->round.extra_sizes[kind] < OWN_SIZE);
+    if (!has_room) {
         uint64_t rate = throttle->last_round_size * 1000 / higher(throttle->last_round_ms, 1);
         note_held(throttle,
                   (struct shard_limit){.cause = SHARD_LIMIT_LOG, .bytes_per_second = rate});
@@ -215,7 +282,7 @@ bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size)
 {
     uint64_t cost = shard_throttle_cost(throttle, size);
     if (cost > throttle->saved_tokens || size_under_way(throttle) > throttle->window_size ||
-        !queue_allows(throttle, size))
+        exceeds_window(throttle, size) || !queue_allows(throttle, size))
         return false;
     throttle->saved_tokens -= cost;
     throttle->tokens += (int64_t)cost;
@@ -232,6 +299,7 @@ void shard_throttle_proposed(struct shard_throttle *throttle, size_t size)
 {
     bool was_quiet = throttle->proposed_size == 0;
     throttle->proposed_size += size;
+    throttle->proposed_at_ms = throttle->now_ms;
     if (was_quiet)
         round_begin(throttle);
 }

@@ -10,6 +10,9 @@
  * A round is the time until all bytes that were under way at its start are applied. Each round gives a
  * throughput, and the window is what that throughput finishes within a target delay.
  *
+ * A huge write may exceed the whole window. Then it waits until little is under way, and the node's shards
+ * let one such write pass at a time.
+ *
  * Deletes and upkeep use up both limits too, and never ask. So that they starve nobody, each kind of write
  * keeps a small part of the rate and of every round for itself.
  */
@@ -22,7 +25,8 @@
 
 enum shard_write_kind {
     SHARD_WRITE_SMALL, /* A client's request of at most SHARD_WRITE_SMALL_SIZE. */
-    SHARD_WRITE_LARGE,
+    SHARD_WRITE_LARGE, /* At most SHARD_WRITE_LARGE_SIZE. */
+    SHARD_WRITE_HUGE,
     SHARD_WRITE_CHUNK, /* Rows of a vnode that moves here. */
     /* This shard's part of a transaction that another shard has begun. A refusal wastes the work of the
      * other shards, so both limits have some slack for parts. */
@@ -30,9 +34,9 @@ enum shard_write_kind {
     SHARD_WRITE_KIND_COUNT,
 };
 
-enum { SHARD_WRITE_SMALL_SIZE = 4 << 10 };
+enum { SHARD_WRITE_SMALL_SIZE = 4 << 10, SHARD_WRITE_LARGE_SIZE = 256 << 10 };
 
-/* Open, so that it can be embedded. The owner may read `pacing`. */
+/* Open, so that it can be embedded. The owner may read `pacing`, and set `log`. */
 struct shard_throttle {
     const struct shard_waiting *waiting;
     uint64_t now_ms;
@@ -52,9 +56,15 @@ struct shard_throttle {
         uint64_t extra_sizes[SHARD_WRITE_KIND_COUNT]; /* These have passed beyond the window. */
     } round;
     uint64_t last_round_ms, last_round_size, quickest_round_ms;
+    uint64_t proposed_at_ms;
+
+    struct shard_shared_log *log; /* NULL: the shard has the log to itself. */
+    uint64_t served_ms;           /* When the shard last had its turn. */
+    uint32_t
+        full_rounds; /* Rounds in a row, since that turn, that have left no room for a huge write. */
 };
 
-/* Begins a leadership. Keeps only `pacing`. Borrows the queue of the writes that wait for an entry. */
+/* Begins a leadership. Keeps only `pacing` and `log`. Borrows the queue of the writes that wait for an entry. */
 void shard_throttle_begin(struct shard_throttle *throttle, const struct shard_waiting *waiting,
                           uint64_t now_ms);
 /* The rate counts stored bytes. */
@@ -73,6 +83,8 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
 bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size);
 /* Estimates for how long the bytes under way would delay another write. 0 if they are few, and no write waits. */
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle);
+/* Whether the entries under way wait in a long queue. A write that waited for them would pass that queue twice. */
+bool shard_throttle_is_queued(const struct shard_throttle *throttle);
 
 /* A transaction of this size has begun. Its entries come later, or never. Under overload its size counts as
  * under way for a moment: otherwise one token would let all waiting transactions begin. */

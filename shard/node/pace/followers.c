@@ -63,6 +63,16 @@ static uint64_t lag_rate(uint64_t lag_size, uint64_t horizon_size, uint64_t free
     return free_rate * percent / 100 + 1;
 }
 
+/* The floor protects a shard from a bad disk. A follower with three times the leader's shards has only a third of
+ * an equal disk for each, and the floors of all its leaders add up. */
+static uint64_t floor_rate(const struct shard_followers_facts *facts,
+                           const struct shard_follower *follower, uint64_t free_rate)
+{
+    if (follower->shard_count <= facts->shard_count)
+        return free_rate / 2;
+    return free_rate / 2 * facts->shard_count / follower->shard_count;
+}
+
 struct shard_limit shard_followers_update(struct shard_followers *followers,
                                           const struct shard_followers_facts *facts)
 {
@@ -79,11 +89,14 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
     for (uint32_t i = 0; i < facts->live_count; i++) {
         const struct shard_follower *follower = &facts->live[i];
         uint64_t by_lag = lag_rate(follower->lag_size, facts->horizon_size, free_rate);
-        slowest = shard_limit_lower(slowest, limit_of(follower, follower->share));
-        slowest = shard_limit_lower(slowest, limit_of(follower, by_lag));
+        struct shard_limit limit =
+            shard_limit_lower(limit_of(follower, follower->share), limit_of(follower, by_lag));
+        if (limit.cause == SHARD_LIMIT_NONE)
+            continue;
+        uint64_t rate_min =
+            measures_majority(followers) ? rate_max : floor_rate(facts, follower, free_rate);
+        slowest = shard_limit_lower(
+            slowest, limit.bytes_per_second < rate_min ? limit_of(follower, rate_min) : limit);
     }
-    uint64_t rate_min = measures_majority(followers) ? rate_max : free_rate / 2;
-    if (slowest.cause != SHARD_LIMIT_NONE && slowest.bytes_per_second < rate_min)
-        return shard_limit_of(SHARD_LIMIT_FOLLOWER, slowest.node, rate_min);
     return slowest;
 }

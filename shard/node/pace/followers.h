@@ -17,10 +17,12 @@
 struct shard_followers_facts {
     struct shard_follower {
         uint32_t node;
-        uint64_t share;    /* As in its pulse. 0: no limit. */
-        uint64_t lag_size; /* See grown_size in lag.h. */
+        uint64_t share;       /* As in its pulse. 0: no limit. */
+        uint64_t lag_size;    /* See grown_size in lag.h. */
+        uint32_t shard_count; /* The shards on its node. Needed only with a share or a lag. */
     } live[CONSENSUS_MEMBERS_MAX];
     uint32_t live_count;
+    uint32_t shard_count;  /* The shards on this node. */
     uint32_t voter_count;  /* With the leader, and with voters that are not live. */
     uint64_t horizon_size; /* Lags are compared with so many bytes of the log. */
     uint64_t busiest_rate; /* The highest rate of any shard on this node. */

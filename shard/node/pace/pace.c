@@ -17,6 +17,10 @@ struct leading {
     struct shard_lag_marks marks;
     uint64_t replicas[CONSENSUS_MEMBERS_MAX]; /* The members that `lags` describe. */
     struct shard_lag lags[CONSENSUS_MEMBERS_MAX];
+    struct shard_count {
+        uint64_t map_version;
+        uint32_t node, count;
+    } own_shards, shards[CONSENSUS_MEMBERS_MAX];
 };
 
 struct node_replica_pace {
@@ -153,6 +157,19 @@ static uint64_t horizon_size(const struct node_pace *pace, const struct node_cor
     return size < node->config.log_size_max ? size : node->config.log_size_max;
 }
 
+/* Returns the number of shards with a replica on that node. `known` saves the walk until the map changes. */
+static uint32_t count_shards(const struct cluster_map *map, uint32_t id, struct shard_count *known)
+{
+    if (known->map_version == map->version && known->node == id)
+        return known->count;
+    *known = (struct shard_count){.map_version = map->version, .node = id};
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
+            known->count += map->groups[g].replicas[i].node == id;
+    }
+    return known->count;
+}
+
 static void watch_followers(struct node_core *node, const struct node_replica *replica,
                             struct shard_followers_facts *facts)
 {
@@ -172,11 +189,17 @@ static void watch_followers(struct node_core *node, const struct node_replica *r
         if (!counts)
             continue;
         shard_lag_update(lag, &leading->marks, progress[i].durable, node->now_ms);
-        if (lag->is_live && !TORC_MUTANT(OVERLOAD_FOLLOWER_IGNORED))
-            facts->live[facts->live_count++] = (struct shard_follower){
-                .node = peer->id,
-                .share = node->now_ms - peer->share_ms < SHARE_LIFE_MS ? peer->share : 0,
-                .lag_size = lag->grown_size};
+        if (!lag->is_live || TORC_MUTANT(OVERLOAD_FOLLOWER_IGNORED))
+            continue;
+        struct shard_follower *follower = &facts->live[facts->live_count++];
+        *follower = (struct shard_follower){
+            .node = peer->id,
+            .share = node->now_ms - peer->share_ms < SHARE_LIFE_MS ? peer->share : 0,
+            .lag_size = lag->grown_size};
+        if (follower->share == 0 && follower->lag_size == 0)
+            continue;
+        follower->shard_count = count_shards(&node->map, peer->id, &leading->shards[i]);
+        facts->shard_count = count_shards(&node->map, node->config.id, &leading->own_shards);
     }
 }
 
@@ -213,13 +236,16 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     pace->turned_ms = node->now_ms;
     pace->at_ms = node_next_tick(node, STORE_INTAKE_INTERVAL_MS);
     for (size_t i = 0; i < node->replica_count; i++) {
-        if (node->replicas[i]->service != NULL)
-            measure(node, node->replicas[i], &usage);
+        if (node->replicas[i]->service == NULL)
+            continue;
+        shard_service_share_log(node->replicas[i]->service, &pace->log);
+        measure(node, node->replicas[i], &usage);
     }
     struct shard_limit share =
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
     usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
     usage.horizon_size = horizon_size(pace, node, &usage);
+    pace->log.busy_count = (usage.total_rate + usage.busiest_rate / 2) / (usage.busiest_rate + 1);
     watch_contention(node, share, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {

@@ -17,6 +17,7 @@ struct node_pace {
     { /* The last minute or so: what the shards have stored, and for how long the store has compacted. */
         uint64_t passed_ms, stored_size, compacting_ms;
     } lasting;
+    struct shard_shared_log log;
 };
 
 /* Needs no timer, since every write causes a turn of the node. It wakes no replica. */

@@ -23,7 +23,7 @@ enum {
     STORE_INTAKE_INTERVAL_MS = 100,    /* The time between two updates while writes arrive. */
     STORE_INTAKE_RATE_MIN = 128 << 10, /* The lowest limit, unless files are below 1 MiB. */
     STORE_INTAKE_FREE_FILES = 16,      /* So many files in level 0 cause no limit. */
-    STORE_INTAKE_FREE_GIB = 32,        /* Nor does this backlog of all levels. */
+    STORE_INTAKE_FREE_GIB = 32,        /* This backlog causes no limit either. */
     STORE_INTAKE_FILES_MAX = 48,       /* Writers that keep to the rate leave fewer in level 0. */
 };
 

@@ -191,11 +191,11 @@ Test(service, too_much_that_waits_is_busy)
         send(bench);
         rig_turn(&bench->rig);
     }
-    cr_assert_eq(status_of(bench, first + 4 + 1), WIRE_BUSY, "two are under way, two in the gate");
+    cr_assert_eq(status_of(bench, first + 3 + 1), WIRE_BUSY, "one is under way, two in the gate");
     cr_assert_eq(status_of(bench, first + WRITES), WIRE_BUSY);
     bench->rig.cut = false;
     rig_run(&bench->rig, 200);
-    for (uint64_t number = first; number <= first + 4; number++)
+    for (uint64_t number = first; number <= first + 3; number++)
         cr_assert_eq(status_of(bench, number), WIRE_DONE);
     free(value);
     bench_end(bench);

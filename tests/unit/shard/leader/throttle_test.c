@@ -51,9 +51,10 @@ static void tick(void)
 
 static bool offer(size_t size)
 {
+    enum shard_write_kind kind =
+        size > SHARD_WRITE_SMALL_SIZE ? SHARD_WRITE_LARGE : SHARD_WRITE_SMALL;
     bool passes = shard_throttle_take(
-        &model.throttle, size > SHARD_WRITE_SMALL_SIZE ? SHARD_WRITE_LARGE : SHARD_WRITE_SMALL,
-        size);
+        &model.throttle, size > SHARD_WRITE_LARGE_SIZE ? SHARD_WRITE_HUGE : kind, size);
     model.waiting.end += passes ? size : 0;
     return passes;
 }
@@ -160,4 +161,82 @@ Test(throttle, savings_pay_for_a_bounded_number_of_overdue_writes)
     while (total < 8 * MB && shard_throttle_take_overdue(&model.throttle, 1000))
         total += 1000;
     assert_near(total, 2 * MB);
+}
+
+static void show_short_distance(struct shard_throttle *throttle)
+{
+    shard_throttle_proposed(throttle, 100);
+    shard_throttle_applied(throttle, (struct shard_applied){100, 100});
+}
+
+/* One value takes the disk for half a second. */
+Test(throttle, a_write_beyond_the_window_has_no_other_before_it)
+{
+    begin(2 * MB, 2, 0);
+    show_short_distance(&model.throttle);
+    assert_near(flood(MB, 20), 2 * MB);
+    cr_assert_lt(model.delay_ms, 600);
+}
+
+/* Deletes keep two seconds of the disk under way. */
+Test(throttle, a_full_window_does_not_starve_huge_writes)
+{
+    begin(MB, 2, 0);
+    model.waiting.end = 2 * MB;
+    for (; !offer(MB); tick()) {
+        cr_assert_lt(model.now_ms, 5000);
+        model.waiting.end += 1000;
+    }
+}
+
+/* The first shard always asks first. The entries of the last shard are never applied. */
+Test(throttle, shards_take_turns_with_writes_beyond_their_windows)
+{
+    struct shard_shared_log log = {0};
+    struct shard_throttle shards[3] = {{.log = &log}, {.log = &log}, {.log = &log}};
+    uint64_t passed_ms = 0;
+    char order[16] = "";
+    size_t count = 0;
+    for (size_t i = 0; i < 3; i++) {
+        shard_throttle_begin(&shards[i], &model.waiting, 0);
+        show_short_distance(&shards[i]);
+    }
+    for (uint64_t ms = 10; ms < 5000; ms += 10) {
+        for (size_t i = 0; i < 3; i++) {
+            shard_throttle_advance(&shards[i], ms);
+            if (i < 2 && shards[i].proposed_size > 0 && ms == passed_ms + 500)
+                shard_throttle_applied(&shards[i], (struct shard_applied){MB, MB});
+            if (!shard_throttle_is_open(&shards[i], MB) &&
+                !shard_throttle_take(&shards[i], SHARD_WRITE_HUGE, MB))
+                continue;
+            cr_assert(count == 0 || ms >= passed_ms + 500);
+            shard_throttle_proposed(&shards[i], MB);
+            passed_ms = ms;
+            order[count++] = (char)('a' + i);
+        }
+    }
+    cr_assert_str_eq(order, "abcabab");
+}
+
+/* The shard gets a quarter of a disk. */
+Test(throttle, busy_shards_share_the_smallest_window)
+{
+    model.throttle.log = &(struct shard_shared_log){.busy_count = 4};
+    begin(MB / 4, 2, 0);
+    show_short_distance(&model.throttle);
+    (void)flood(4000, 10);
+    cr_assert_lt(model.delay_ms, 400);
+}
+
+Test(throttle, a_slow_entry_is_followed_by_another_in_time)
+{
+    begin(MB, 2, 0);
+    cr_assert(offer(MB));
+    do
+        tick();
+    while (model.now_ms < 1000 && !shard_throttle_is_queued(&model.throttle));
+    cr_assert_eq(model.now_ms, 200);
+    cr_assert(offer(100));
+    tick();
+    cr_assert_not(shard_throttle_is_queued(&model.throttle));
 }

@@ -72,3 +72,15 @@ Test(followers, a_burst_is_not_the_rate_of_the_majority)
     facts.live[1].share = 15 * MB;
     cr_assert_eq(run(100, 100 * MB, 100 * MB), 16);
 }
+
+/* The follower has an equal disk, and two further leaders write to it. */
+Test(followers, a_follower_with_more_shards_has_a_lower_floor)
+{
+    (void)run(2, 90 * MB, 90 * MB);
+    facts.shard_count = 1;
+    facts.live[1].shard_count = 3;
+    facts.live[1].share = 30 * MB;
+    cr_assert_eq(run(4, 90 * MB, 90 * MB), 30);
+    facts.live[1].share = MB;
+    cr_assert_eq(run(4, 90 * MB, 90 * MB), 15);
+}

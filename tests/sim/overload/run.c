@@ -54,6 +54,7 @@ struct run {
 struct phase {
     const char *name;
     uint64_t seconds, files_most;
+    uint64_t debt_before_us, debt_after_us; /* 0 where the calm rate ignores compactions too. */
     struct load_counts counts;
 };
 
@@ -148,17 +149,30 @@ static struct phase run_phase(struct run *run, const char *name, uint64_t second
     return phase;
 }
 
+static uint64_t debt_us(const struct sim *sim)
+{
+    uint64_t most_us = 0;
+    for (uint32_t i = 0; i < sim->options.nodes; i++)
+        most_us = greater(most_us, volume_debt_us(&sim->hosts[i].volume));
+    return most_us;
+}
+
+/* As in the calm, the time of a compaction counts for the phase whose writes have caused it. */
 static void check_rate(const struct run *run, const struct phase *phase, uint64_t calm_rate,
                        const char *checker)
 {
-    unsigned percent = (unsigned)(100 * phase->counts.acknowledged / phase->seconds / calm_rate);
+    uint64_t all_us = phase->seconds * SECOND_US + phase->debt_after_us;
+    uint64_t own_us = greater(all_us, phase->debt_before_us + all_us / 2) - phase->debt_before_us;
+    unsigned percent =
+        (unsigned)(100 * phase->counts.acknowledged * SECOND_US / own_us / calm_rate);
     if (run->sim->is_alone)
         printf("phase %s: %u %% of %u writes per second, unknown=%u read_ms=%u delete_ms=%u "
-               "level0=%u\n",
+               "level0=%u debt_s=%u..%u\n",
                phase->name, percent, (unsigned)calm_rate, (unsigned)run->unknown,
                (unsigned)(phase->counts.longest_us[LOAD_READER] / 1000),
                (unsigned)(phase->counts.longest_us[LOAD_DELETER] / 1000),
-               (unsigned)phase->files_most);
+               (unsigned)phase->files_most, (unsigned)(phase->debt_before_us / SECOND_US),
+               (unsigned)(phase->debt_after_us / SECOND_US));
     if (percent < RATE_PERCENT_MIN)
         sim_miss(run->sim, checker, "phase %s has %u %% of the calm rate", phase->name, percent);
 }
@@ -293,9 +307,12 @@ static void overload(struct run *run)
                  (unsigned)run->unknown);
     run->is_changing = false;
     run->acknowledged = run->unknown = 0;
+    uint64_t debt_before_us = debt_us(sim);
     struct phase phase = run_phase(run, "overload", sim->options.chaos_us / SECOND_US);
     while (is_copying(run) && run->snapshots <= 1 && phase.seconds < WAIT_SECONDS_MAX)
         run_second(run, &phase);
+    phase.debt_before_us = debt_before_us;
+    phase.debt_after_us = debt_us(sim);
     check_rate(run, &phase, run->calm_rate, has_trouble ? "rebound" : "goodput");
     if (run->rebuilt != 0 && run->snapshots == 0)
         sim_fail(sim, "setup", "the rebuild has had no snapshot");

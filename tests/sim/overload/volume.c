@@ -163,3 +163,12 @@ uint64_t volume_cost_us(const struct volume_config *config, uint64_t logged, uin
     return greater((logged + flushed + compacted) * SECOND_US / config->disk_rate,
                    compacted * SECOND_US / config->compaction_rate);
 }
+
+uint64_t volume_debt_us(const struct volume *volume)
+{
+    uint64_t amplification = volume->config.amplification;
+    uint64_t all = (volume->unflushed_bytes + volume->level0_bytes) * (2 + amplification) +
+                   volume->level1_excess * amplification;
+    uint64_t running = volume->compaction.size * (volume->compacts_level0 ? 2 : amplification);
+    return (all - running + volume->compaction.left) * SECOND_US / volume->config.compaction_rate;
+}

@@ -52,5 +52,7 @@ uint64_t volume_level0_files(const struct volume *volume);
 struct store_intake_facts volume_facts(const struct volume *volume);
 /* How long the volume needs in the long run for so many bytes of log and of rows. */
 uint64_t volume_cost_us(const struct volume_config *config, uint64_t logged, uint64_t written);
+/* How long the compactions need for all that has been written so far. */
+uint64_t volume_debt_us(const struct volume *volume);
 
 #endif /* TORC_TESTS_SIM_OVERLOAD_VOLUME_H */

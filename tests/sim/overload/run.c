@@ -54,7 +54,7 @@ struct run {
 struct phase {
     const char *name;
     uint64_t seconds, files_most;
-    uint64_t debt_before_us, debt_after_us; /* 0 where the calm rate ignores compactions too. */
+    uint64_t debt_before_us, debt_after_us; /* Both 0: only the seconds count. */
     struct load_counts counts;
 };
 
@@ -311,8 +311,10 @@ static void overload(struct run *run)
     struct phase phase = run_phase(run, "overload", sim->options.chaos_us / SECOND_US);
     while (is_copying(run) && run->snapshots <= 1 && phase.seconds < WAIT_SECONDS_MAX)
         run_second(run, &phase);
-    phase.debt_before_us = debt_before_us;
-    phase.debt_after_us = debt_us(sim);
+    if (event != OVERLOAD_REBUILD) { /* A new replica's debt comes from older writes too. */
+        phase.debt_before_us = debt_before_us;
+        phase.debt_after_us = debt_us(sim);
+    }
     check_rate(run, &phase, run->calm_rate, has_trouble ? "rebound" : "goodput");
     if (run->rebuilt != 0 && run->snapshots == 0)
         sim_fail(sim, "setup", "the rebuild has had no snapshot");

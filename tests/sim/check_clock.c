@@ -40,9 +40,6 @@ void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
 
 static bool delays_messages(const struct sim *sim)
 {
-    /* A leader with a wrong clock takes the time from its peers' messages, which queue on a narrow link. */
-    if (sim->options.narrowing.bandwidth && sim->options.wrong_clock_node != 0)
-        return true;
     return sim_has(sim, SIM_FAULT_slow_links) || sim_has(sim, SIM_FAULT_stragglers) ||
            sim_has(sim, SIM_FAULT_slow_nodes) || sim_has(sim, SIM_FAULT_pauses) ||
            sim_has(sim, SIM_FAULT_long_pauses);

@@ -2,6 +2,7 @@
 """Scripts and functions are the same on two routers, and outlive restarts, moves, backups and RDB files."""
 
 import hashlib
+import time
 
 from tests.cluster.lib.processes import Cluster, run
 from tests.cluster.lib.redis_servers import Server, admin_json, exported
@@ -69,12 +70,24 @@ def beside_redis(torc, redis):
         assert ours == theirs, (str(command)[:200], str(ours)[:200], str(theirs)[:200])
 
 
+def holds_at_once(condition, scripts, since):
+    """A router waits only 250 ms for a shard with code (docs/use/transactions.md#costs-and-outages). So the condition
+    may be false for a while, but only if that much time has passed."""
+    for script in scripts:
+        if not condition(script):
+            assert time.monotonic() - since >= 0.25, script
+            wait_until(lambda: condition(script), script)
+
+
 def shared(first, second):
+    def reaches_second(script):
+        assert first("EVAL", script, 0) == script.split("'")[1]
+        return second("EVALSHA", sha(script).upper(), 0) == script.split("'")[1]
+
     for script in LOADED:
         assert first("SCRIPT", "LOAD", script) == sha(script)
         assert second("SCRIPT", "EXISTS", sha(script), sha("return 0")) == [1, 0]
-    for script in EVALUATED:
-        assert first("EVAL", script, 0) == second("EVALSHA", sha(script).upper(), 0) == script.split("'")[1]
+    holds_at_once(reaches_second, EVALUATED, since=time.monotonic())
     for version in range(4):  # The other router has a valid lease on the old version.
         assert first("FUNCTION", "LOAD", "REPLACE", library(f"return {version}")) == "mine"
         assert second("FCALL", "mine", 0) == version
@@ -84,9 +97,10 @@ def shared(first, second):
 
 
 def flushed(first, second):
+    began = time.monotonic()
+    assert first("SCRIPT", "FLUSH") == "OK"
+    holds_at_once(lambda script: second("EVALSHA", sha(script), 0).startswith("-NOSCRIPT"), LOADED + EVALUATED, began)
     flush(first)
-    for script in LOADED + EVALUATED:
-        assert second("EVALSHA", sha(script), 0).startswith("-NOSCRIPT"), script
     assert second("FCALL", "mine", 0) == "-ERR Function not found"
 
 

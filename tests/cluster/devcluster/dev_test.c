@@ -149,7 +149,7 @@ static bool down_is_explained(void *context)
     char *text = file_read(cluster->dir, "supervisor.log");
     bool found = strstr(text, "s2 (pid ") != NULL &&
                  strstr(text, "was killed by signal 9 (Killed)") != NULL &&
-                 strstr(text, "event=started") != NULL && strstr(text, "s2 stays down") != NULL;
+                 strstr(text, " node=2 ") != NULL && strstr(text, "s2 stays down") != NULL;
     free(text);
     return found;
 }

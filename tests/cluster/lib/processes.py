@@ -124,7 +124,13 @@ class Cluster:
         return done.returncode, " ".join(done.stdout.split())
 
     def status(self, nodes=None):
-        return json.loads(self.admin("status", "--json", nodes=nodes)[1])
+        """The tool waits one second for a node, and a shared disk can stall all nodes for longer. So this asks again
+        if no running node answers."""
+        for _ in range(1 if nodes else 4):
+            status = json.loads(self.admin("status", "--json", nodes=nodes)[1])
+            if "cluster_unreachable" not in (problem["code"] for problem in status.get("problem_details", [])):
+                break
+        return status
 
     def chosen(self):
         """Returns the last chosen slot of each shard."""

@@ -70,10 +70,15 @@ static void replace_a_wiped_node(void)
     SHELL_SAYS(shell_admin(1, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes"), "--node 6");
     hosts_kill(3);
     hosts_format(3, 6);
+    /* No copy may end before the kill. Node 6 would then be a voter beside the dead node 3, and two of four voters
+     * are no majority. */
+    shell_admin(0, "config set rebuild_rate_max=256KiB --yes");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes --detach");
     restart_during_a_copy(3);
     shell_await_problem("node_copying", 6, true);
+    shell_admin(0, "config set rebuild_rate_max=1MiB --yes");
     shell_await("status", " left");
+    shell_admin(0, "config set rebuild_rate_max=4MiB --yes");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3));
     shell_await_problem("node_copying", 6, false);
     shell_await("status", "is healthy");
@@ -93,7 +98,9 @@ static void move_a_node(void)
 
 int main(void)
 {
-    hosts_begin("rebuild_rate_max: 4MiB\n"); /* So a copy lasts long enough for a kill. */
+    hosts_begin("");
+    /* So a copy lasts long enough for a kill. */
+    shell_admin(0, "config set rebuild_rate_max=4MiB --yes");
     shell(0, "redis-benchmark -p %d -t set -n 2000 -r 1000000 -d 4000 --csv", HOSTS_RESP_PORT);
     workload = workload_start(&(struct workload_options){.port = HOSTS_RESP_PORT,
                                                          .threads = 4,

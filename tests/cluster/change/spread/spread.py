@@ -59,7 +59,13 @@ def labels_change(cluster):
         cluster.start(node, node)
     wait_until(cluster.serves, "all shards serve")
     wait_until(lambda: cluster.column("host") == hosts, "the nodes report their hosts")
-    plan = cluster.json("replica", "balance", "--dry-run")
+    plan = {}
+
+    def plan_uses_all_nodes():
+        plan.update(cluster.json("replica", "balance", "--dry-run"))
+        return all(node["share"] > 0 for node in plan["nodes"])
+
+    wait_until(plan_uses_all_nodes, "every node answers the planner in time")
     assert plan["violations"] == 4 and not plan["done"], plan
     assert "--yes" in cluster.says(1, "replica", "balance")
     assert cluster.replicas() == before and not cluster.is_apart()

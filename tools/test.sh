@@ -1,5 +1,5 @@
 #!/bin/bash
-# test.sh [--all | --long [--resume]] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
+# test.sh [--all | --long [--resume]] [--stalls] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
 # determines its tier (tests/README.md). A test without such a tag is reported as a failure.
 set -euo pipefail
 
@@ -9,13 +9,15 @@ source tools/lib.sh
 all=0 # 0: only the unit tests without sanitizers and repetitions, and the tests with the tag `quick`.
 long=0
 resume=0
+stalls=0
 targets=()
 for argument in "$@"; do
     case $argument in
     --all) all=1 ;;
     --long) all=1 long=1 ;;
     --resume) resume=1 ;;
-    -*) refuse "test: there is no option $argument; there are --all, --long and --resume, then Bazel targets such as //tests/unit/..." ;;
+    --stalls) all=1 stalls=1 ;;
+    -*) refuse "test: there is no option $argument; there are --all, --long, --resume and --stalls, then Bazel targets such as //tests/unit/..." ;;
     *) all=1 targets+=("$argument") ;;
     esac
 done
@@ -172,12 +174,13 @@ count_results() {
 
 # test_labels TIER BASE JOBS -- runs the tests in $work/labels, and records each result at once.
 test_labels() {
-    local tier=$1 base=$2 jobs=$3 options
+    local tier=$1 base=$2 jobs=$3 options stalling=()
     options=(--tier="$tier" --commit="$(this_commit)" --events="$work/events"
         --logs="$(in_base "$base" info bazel-testlogs 2>/dev/null)")
     ((long == 0)) || options+=(--long="$(wc -l <"$work/labels")")
+    ((stalls == 0)) || [[ $tier != process ]] || stalling=(--run_under="$PWD/tools/stall.py" --nocache_test_results)
     : >"$work/events"
-    in_base "$base" test "${bazel_flags[@]}" --keep_going --jobs="$jobs" --local_test_jobs="$jobs" \
+    in_base "$base" test "${bazel_flags[@]}" "${stalling[@]}" --keep_going --jobs="$jobs" --local_test_jobs="$jobs" \
         --build_event_json_file="$work/events" --target_pattern_file="$work/labels" 2>&1 </dev/null |
         tee -i "$work/said" | tools/results.py "${options[@]}" "$results"
 }

@@ -28,6 +28,7 @@ struct node_sendings {
     struct node_sending list[NODE_SENDINGS_MAX];
     size_t count, last; /* `last` sent the last chunk. */
     uint64_t next_us;   /* The rate allows the next chunk then. */
+    uint64_t rate_max;  /* The value of rebuild_rate_max from which next_us was computed. */
     struct move_pace pace;
     /* The sum of the waits of writes in all shards here, and when to add it up again. */
     uint64_t writing_ms, writing_at_ms;

@@ -273,6 +273,11 @@ uint64_t node_snapshots_out_turn(struct node_repair *repair)
     }
     if (out->count == 0)
         return BASE_NEVER;
+    /* At a very low rate one chunk delays the next for hours, and that delay must end with the rate. */
+    if (out->rate_max != node->config.rebuild_rate_max) {
+        out->rate_max = node->config.rebuild_rate_max;
+        out->next_us = 0;
+    }
     measure_load(repair);
     size_t at = next_sending(out);
     if (at < out->count && chunk_at_ms(repair) <= node->now_ms) {

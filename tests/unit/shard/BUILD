@@ -112,6 +112,7 @@ torc_unit_test(
         "node/core/stretch_test",
         "node/state_facts_test",
         "node/start_test",
+        "settings/at_once_test",
         "leader/gap_test",
         "leader/journal_test",
         "leader/stuck_locks_test",
@@ -570,3 +571,5 @@ torc_unit_test(
         "machine/state/traffic_test",
     ]
 ]
+
+exports_files(["settings/at_once_test.c"])

@@ -32,11 +32,13 @@ cc_library(
         "change.c",
         "get.c",
         "plan.c",
+        "risk.c",
     ],
     hdrs = [
         "catalog.h",
         "commands.h",
         "plan.h",
+        "risk.h",
     ],
     visibility = [
         "//admin/main:__pkg__",

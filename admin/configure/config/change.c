@@ -9,7 +9,7 @@
 #include "admin/client/view.h"
 #include "admin/configure/config/catalog.h"
 #include "admin/configure/config/commands.h"
-#include "admin/configure/config/plan.h"
+#include "admin/configure/config/risk.h"
 #include "admin/configure/config/survey.h"
 
 enum {
@@ -59,16 +59,15 @@ static void print_value(FILE *out, const struct admin_config_edit *edit, const c
         fputs("not stored", out);
 }
 
-/* Returns whether an edit is risky. */
-static bool print_plan(struct run *run)
+/* Returns the greatest harm that an edit may do. */
+static enum admin_config_harm print_plan(struct run *run)
 {
-    bool is_risky = false;
+    enum admin_config_harm harm = ADMIN_CONFIG_SAFE;
     json_array_clear(run->changes);
     for (size_t i = 0; i < run->plan.count; i++) {
         const struct admin_config_edit *edit = &run->plan.edits[i];
         const char *after = edit->unsets ? NULL : edit->setting.value;
         const char *applies = admin_config_applies(edit->program, edit->setting.name);
-        char risk[ADMIN_CONFIG_NOTE_SIZE];
         fprintf(run->out, "%s of %s: ", edit->setting.name, admin_config_all(edit->program));
         print_value(run->out, edit, stored_value(run, edit));
         if (is_done(run, edit)) {
@@ -83,13 +82,14 @@ static bool print_plan(struct run *run)
             run->changes, json_pack("{s:s, s:s, s:s?, s:s?, s:s}", "name", edit->setting.name,
                                     "for", admin_config_all(edit->program), "before",
                                     stored_value(run, edit), "after", after, "applies", applies));
-        if (admin_config_edit_is_risky(edit, &run->processes, risk, sizeof(risk))) {
-            fprintf(run->out, "  Warning: with this value, %s.\n", risk);
-            is_risky = true;
-        }
+        struct admin_config_risk risk = admin_config_risk_of(&run->plan, edit, &run->processes);
+        if (risk.harm != ADMIN_CONFIG_SAFE)
+            fprintf(run->out, "  Warning: with this value, %s.\n", risk.text);
+        if (risk.harm > harm)
+            harm = risk.harm;
     }
     fflush(run->out);
-    return is_risky;
+    return harm;
 }
 
 /* ---- Storing ---- */
@@ -130,12 +130,13 @@ static int try_plan(struct run *run)
     int code = admin_config_plan_check(&run->plan, &run->view.map.config);
     if (code != 0)
         return code;
-    bool is_risky = print_plan(run);
+    enum admin_config_harm harm = print_plan(run);
     if (run->dry_run) {
         fputs("Dry run: nothing was stored.\n", run->out);
         return 0;
     }
-    if (is_risky && !admin_agree(run->agreed, "Store these settings?"))
+    bool asks = harm >= (admin_has_terminal() ? ADMIN_CONFIG_DOUBTFUL : ADMIN_CONFIG_HARMFUL);
+    if (asks && !admin_agree(run->agreed, "Store these settings?"))
         return 1;
     enum torc_status status = send_plan(run, text);
     if (status != TORC_STALE)
@@ -308,7 +309,7 @@ static int run_command(const struct admin_usage *usage, bool unsets, int argc, c
 
 #define CHANGE_HELP                                                                                \
     "It makes all changes or none, and waits until the processes have them. It asks only if a\n"   \
-    "value may harm clients. A settings file and --set win over a stored value.\n"                 \
+    "value may do harm. A settings file and --set win over a stored value.\n"                      \
     "\n"                                                                                           \
     "Exit status:\n"                                                                               \
     "  0  the change is stored, and no process refuses it; some may await a restart\n"             \

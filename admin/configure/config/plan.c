@@ -7,7 +7,6 @@
 #include "admin/configure/config/catalog.h"
 #include "lib/base/assert.h"
 #include "lib/base/units.h"
-#include "shard/driver/config.h"
 
 _Static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
                "a value has one limit");
@@ -186,75 +185,4 @@ int admin_config_plan_check(const struct admin_config_plan *plan,
         code = check_list(plan, program, stored, &next);
     cluster_config_fini(&next, base_allocator_system());
     return code != 0 ? code : check_timeouts(plan);
-}
-
-/* ---- Risks ---- */
-
-/* Values above 0 and below the bound are often a wrong unit. The bounds are milliseconds, bytes or counts. */
-static const struct {
-    const char *name;
-    uint64_t bound;
-    const char *risk;
-} low_values[] = {
-    {"election_timeout_ms", 150, "a short pause of a node starts elections"},
-    {"replace_after", 60000, "a machine that only reboots loses its replicas to other nodes"},
-    {"request_timeout_ms", 1000, "commands time out during an election"},
-    {"client_output_max", 16 << 20, "routers close clients that read large values"},
-    {"busy-reply-threshold", 100, "routers stop all but the shortest scripts"},
-    {"clients_max", 100, "routers refuse all but a few clients"},
-};
-
-static uint64_t number_of(const char *text)
-{
-    uint64_t number = 0;
-    if (base_units_read(duration_form, text, &number) != NULL)
-        (void)base_units_read(size_form, text, &number);
-    return number;
-}
-
-/* During the rolling restart, nodes with the new timing work with nodes that have the old one. */
-static bool mixes_timing(const char *name, uint64_t value, const struct cluster_config *stored)
-{
-    bool is_heartbeat = strcmp(name, "heartbeat_interval_ms") == 0;
-    if (!is_heartbeat && strcmp(name, "election_timeout_ms") != 0)
-        return false;
-    const char *other = is_heartbeat ? "election_timeout_ms" : "heartbeat_interval_ms";
-    const char *text = cluster_config_get(&stored->lists[CLUSTER_FOR_NODES], other);
-    uint64_t old =
-        number_of(text != NULL ? text : admin_config_item(CLUSTER_FOR_NODES, other)->preset);
-    return is_heartbeat ? value > old / SHARD_HEARTBEATS_MIN : old > value / SHARD_HEARTBEATS_MIN;
-}
-
-bool admin_config_edit_is_risky(const struct admin_config_edit *edit,
-                                const struct admin_config_processes *processes, char *text,
-                                size_t text_size)
-{
-    const struct base_settings_item *item = admin_config_item(edit->program, edit->setting.name);
-    if (item == NULL || item->storage == BASE_SETTINGS_LOCAL)
-        return false;
-    const char *stored = cluster_config_get(&processes->stored.lists[edit->program], item->name);
-    uint64_t value = number_of(edit->unsets ? item->preset : edit->setting.value);
-    uint64_t before = number_of(stored != NULL ? stored : item->preset);
-    text[0] = '\0';
-    for (size_t i = 0; i < sizeof(low_values) / sizeof(low_values[0]); i++) {
-        if (strcmp(item->name, low_values[i].name) == 0 && value > 0 && value < low_values[i].bound)
-            snprintf(text, text_size, "%s", low_values[i].risk);
-    }
-    if (mixes_timing(item->name, value, &processes->stored))
-        snprintf(text, text_size,
-                 "nodes may miss heartbeats and start elections until all have restarted. To avoid "
-                 "that, change one of the two settings, restart, and then change the other");
-    if (strcmp(item->name, "databases") == 0 && value < before)
-        snprintf(text, text_size, "clients cannot SELECT the databases from %" PRIu64 " on", value);
-    for (size_t i = 0; i < processes->count; i++) {
-        const struct admin_config_process *process = &processes->list[i];
-        if (strcmp(item->name, "clients_max") == 0 && value <= process->clients)
-            snprintf(text, text_size, "the router %s has %" PRIu64 " clients, and refuses new ones",
-                     process->name, process->clients);
-        if (strcmp(item->name, "state.free_size_min") == 0 && value > 0 &&
-            process->program == CLUSTER_FOR_NODES && value >= process->disk_free_bytes)
-            snprintf(text, text_size, "node %s counts as full, and shards may refuse writes",
-                     process->name);
-    }
-    return text[0] != '\0' && value != before;
 }

@@ -35,9 +35,4 @@ int admin_config_plan_unset(struct admin_config_plan *plan, unsigned programs, c
 int admin_config_plan_check(const struct admin_config_plan *plan,
                             const struct cluster_config *stored);
 
-/* Whether a valid edit may well harm clients. If so, `text` says how. */
-bool admin_config_edit_is_risky(const struct admin_config_edit *edit,
-                                const struct admin_config_processes *processes, char *text,
-                                size_t text_size);
-
 #endif /* TORC_ADMIN_CONFIGURE_CONFIG_PLAN_H */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/client/routers.h"
+#include "lib/base/units.h"
 #include "ring/cluster/config_codec.h"
 
 /* Empty texts of a message are constants, and this writes to none of them. */
@@ -44,6 +45,7 @@ static void add_nodes(const struct admin_status *status, struct admin_config_pro
                 continue;
             struct admin_config_process *process = add(processes, CLUSTER_FOR_NODES, reply->config);
             snprintf(process->name, sizeof(process->name), "%u", reply->node);
+            process->node = reply->node;
             process->disk_free_bytes = reply->disk_free_bytes;
             break;
         }
@@ -117,4 +119,14 @@ const char *admin_config_one(enum cluster_program program)
 const char *admin_config_all(enum cluster_program program)
 {
     return program == CLUSTER_FOR_NODES ? "nodes" : "routers";
+}
+
+uint64_t admin_config_number(const char *value)
+{
+    static const struct base_units_form duration = {.quantity = BASE_MILLISECONDS};
+    static const struct base_units_form size = {.quantity = BASE_BYTES, .bare = 1};
+    uint64_t number = 0;
+    if (base_units_read(duration, value, &number) != NULL)
+        (void)base_units_read(size, value, &number);
+    return number;
 }

@@ -14,6 +14,7 @@ struct admin_config_process {
     char name[ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* A node's number, or a router's id and address. */
     /* Its texts are printable ASCII. NULL: the process is older than 0.17, or is a node that takes no part. */
     Torc__Wire__ConfigReport *report;
+    uint32_t node;                     /* 0: it is a router. */
     uint64_t clients, disk_free_bytes; /* Routers have the first, and nodes the second. */
 };
 
@@ -33,6 +34,9 @@ const Torc__Wire__SettingReport *admin_config_row(const struct admin_config_proc
 /* Whether the process has taken the stored settings, or later ones. */
 bool admin_config_is_current(const struct admin_config_processes *processes,
                              const struct admin_config_process *process);
+
+/* Returns the value of a setting in milliseconds or bytes, or the number as it is if it has no unit. A word is 0. */
+uint64_t admin_config_number(const char *value);
 
 /* "node" or "router", and "nodes" or "routers". */
 const char *admin_config_one(enum cluster_program program);

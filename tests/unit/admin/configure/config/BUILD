@@ -1,5 +1,7 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
+exports_files(["sample.h"])
+
 [
     torc_unit_test(
         name = name,
@@ -16,6 +18,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "catalog_test",
         "plan_test",
         "processes_test",
+        "risk_test",
         "survey_test",
     ]
 ]

@@ -27,28 +27,6 @@ Test(plan, settings_of_a_later_version_block_nothing_and_can_be_unset)
     cluster_config_fini(stored, base_allocator_system());
 }
 
-static bool is_risky(const char *name, const char *value)
-{
-    char text[512];
-    plan.count = 0;
-    cr_assert_eq(admin_config_plan_set(&plan, ADMIN_CONFIG_BOTH, name, value), 0);
-    return admin_config_edit_is_risky(&plan.edits[0], &processes, text, sizeof(text));
-}
-
-Test(plan, values_that_may_harm_clients_are_risky)
-{
-    struct admin_config_process list[] = {
-        {.program = CLUSTER_FOR_NODES, .disk_free_bytes = 1 << 30},
-        {.program = CLUSTER_FOR_ROUTERS, .clients = 500}};
-    processes = (struct admin_config_processes){.list = list, .count = 2};
-    cr_assert(is_risky("clients_max", "500") && !is_risky("clients_max", "501"));
-    cr_assert(is_risky("state.free_size_min", "1GiB") && !is_risky("state.free_size_min", "1MiB"));
-    cr_assert(is_risky("replace_after", "5s") && !is_risky("replace_after", "0s"));
-    cr_assert(is_risky("databases", "15") && !is_risky("databases", "17"));
-    cr_assert(is_risky("heartbeat_interval_ms", "101") &&
-              !is_risky("heartbeat_interval_ms", "100"));
-}
-
 Test(plan, amounts_are_stored_in_a_spelling_that_older_versions_read)
 {
     static const char *const cases[][3] = {

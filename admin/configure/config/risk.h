@@ -1,0 +1,25 @@
+/*
+ * admin/configure/config/risk -- judges how much harm a valid value of a setting may do (ADR 92).
+ */
+#ifndef TORC_ADMIN_CONFIGURE_CONFIG_RISK_H
+#define TORC_ADMIN_CONFIGURE_CONFIG_RISK_H
+
+#include "admin/configure/config/plan.h"
+
+enum admin_config_harm {
+    ADMIN_CONFIG_SAFE,
+    ADMIN_CONFIG_DOUBTFUL, /* The command asks on a terminal. In a script it warns, and continues. */
+    ADMIN_CONFIG_HARMFUL,  /* A script needs --yes. */
+};
+
+struct admin_config_risk {
+    enum admin_config_harm harm;
+    char text[2 * ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* Follows "with this value, ". */
+};
+
+/* Returns the greatest risk of one of the plan's edits. An edit that changes nothing is safe. */
+struct admin_config_risk admin_config_risk_of(const struct admin_config_plan *plan,
+                                              const struct admin_config_edit *edit,
+                                              const struct admin_config_processes *processes);
+
+#endif /* TORC_ADMIN_CONFIGURE_CONFIG_RISK_H */

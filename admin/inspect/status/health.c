@@ -14,6 +14,7 @@
 #include "admin/inspect/status/history.h"
 #include "admin/inspect/status/room.h"
 #include "admin/inspect/status/routers.h"
+#include "admin/inspect/status/settings.h"
 #include "lib/base/troubles.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/op.h"
@@ -973,4 +974,5 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     admin_routers_judge(status, ret_health);
     admin_history_judge(status, admin_unix_ms(), ret_health);
     notes_add(status, ret_health);
+    admin_settings_blame(status, ret_health);
 }

@@ -33,6 +33,15 @@ load("//tests:defs.bzl", "torc_unit_test")
 ]
 
 torc_unit_test(
+    name = "settings_test",
+    srcs = [
+        "settings_test.c",
+        "//tests/unit/admin/configure/config:sample.h",
+    ],
+    deps = ["//admin/inspect/status"],
+)
+
+torc_unit_test(
     name = "show_test",
     deps = [
         "//admin/inspect/status",

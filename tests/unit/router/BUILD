@@ -219,6 +219,19 @@ cc_library(
     ]
 ]
 
+torc_unit_test(
+    name = "settings/at_once_test",
+    deps = [
+        ":routed",
+        ":small_router",
+        "//router/connection",
+        "//router/driver:stored",
+        "//tests/lib:trio_map",
+    ],
+)
+
+exports_files(["settings/at_once_test.c"])
+
 cc_library(
     name = "small_router",
     testonly = True,

@@ -11,3 +11,12 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         "at_restart",
     ]
 ]
+
+torc_python_test(
+    name = "drain_test",
+    script = "stored.py",
+    args = ["drain"],
+    tags = ["long"],
+)
+
+exports_files(["stored.py"])

@@ -3,6 +3,7 @@
 
 import json
 import re
+import signal
 import socket
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -59,6 +60,7 @@ def check_refusals(cluster):
     ]:
         assert text in config(cluster, "set", *words, expect=2), words
     assert "Warning" in config(cluster, "set", "clients_max=1", expect=1)
+    assert "--yes" in config(cluster, "set", "rebuild_rate_max=100", expect=1)
     assert "miss heartbeats" in config(cluster, "set", "election_timeout_ms=3s", "heartbeat_interval_ms=1s", expect=1)
     assert "timeout of routers: 0 (default) -> 5" in config(cluster, "set", "timeout", "5", "--dry-run")
     assert survey(cluster)["version"] == 0
@@ -81,7 +83,7 @@ def check_router(cluster):
 
     config(cluster, "set", "clients_max=1", "--yes")
     assert "max number of clients" in error_of(cluster.client().ping) and client.ping()
-    config(cluster, "set", "clients_max=500", "timeout=1")
+    assert "Warning" in config(cluster, "set", "clients_max=500", "timeout=1")  # A doubtful value stops no script.
     with socket.create_connection((f"{cluster.net}.200", cluster.port), timeout=30) as idle:
         assert idle.recv(100) == b""
     config(cluster, "unset", "timeout", "client_output_max", "redis_version")
@@ -100,6 +102,7 @@ def check_nodes(cluster):
     # Full disks must not keep the operator from taking back the value that made them full.
     config(cluster, "set", "state.free_size_min=1024TiB", "log.level=debug", "log.format=json", "--yes")
     cluster.wait_problem("disk_full", 1)
+    wait_until(lambda: "stored setting state.free_size_min=" in cluster.admin("status", "--json")[1], "it is named")
     config(cluster, "unset", "state.free_size_min", "metrics")
     cluster.wait_problem_ends("disk_full")
     assert metrics(cluster, 1) is None and metrics(cluster, 200) is None
@@ -158,4 +161,18 @@ def at_restart(cluster):
     ], notes
 
 
-run(at_once, at_restart)
+def drain(cluster):
+    """With the default of 5 s, the router would stop before this command has its reply."""
+    cluster.create()
+    await_all(cluster)
+    config(cluster, "set", "drain_timeout_ms=1m", "request_timeout_ms=8s")
+    with socket.create_connection((f"{cluster.net}.200", cluster.port), timeout=30) as client:
+        cluster.stop(1, 2, 3)
+        client.sendall(b"PING\r\nGET a\r\n")
+        replies = client.makefile("rb")
+        assert replies.readline() == b"+PONG\r\n"
+        assert cluster.stop("router", number=signal.SIGTERM) == [0]
+        assert b"8000" in replies.readline()
+
+
+run(at_once, at_restart, drain)

@@ -20,6 +20,11 @@ bool tls_inspect_has_name(const struct tls_context *context, const char *host)
     return found == 1;
 }
 
+bool tls_inspect_is_newer(const struct tls_context *one, const struct tls_context *other)
+{
+    return one->from_s > other->from_s;
+}
+
 /* ---- The issuer ---- */
 
 /* NULL: there are none. */

@@ -13,6 +13,8 @@ bool tls_inspect_has_name(const struct tls_context *context, const char *host);
 const char *tls_inspect_issuer(const struct tls_context *context, char text[TLS_TEXT_SIZE]);
 /* Whether both chains end at the same CA, by its name and the identifier of its key. */
 bool tls_inspect_same_issuer(const struct tls_context *one, const struct tls_context *other);
+/* Whether the first certificate became valid in a later second than the other one. */
+bool tls_inspect_is_newer(const struct tls_context *one, const struct tls_context *other);
 
 enum tls_trust {
     TLS_TRUST_VERIFIED,

@@ -24,6 +24,7 @@ cc_library(
         "//lib/net:key",
         "//ring/cluster",
         "//router/acl",
+        "//router/tls",
         "//router/tls:facts",
         "//router/tls:issue",
     ],

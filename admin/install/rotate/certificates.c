@@ -7,6 +7,7 @@
 #include "admin/install/cluster/hosts.h"
 #include "lib/net/small_file.h"
 #include "router/tls/facts.h"
+#include "router/tls/inspect.h"
 #include "router/tls/issue.h"
 
 enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365, CA_NAME_SIZE = 65 };
@@ -91,6 +92,48 @@ int admin_certificates_add(const struct admin_rotate *rotation)
     return bundle_write(&rotation->folder, "old-ca.crt", "ca.crt");
 }
 
+/* Adds the host of the address to `present`, unless the certificate covers it, as a wildcard may. */
+static void host_add(const struct tls_context *context, const char *address)
+{
+    char host[NET_ADDRESS_HOST_SIZE];
+    if (!net_address_is_peer(address) || present.name_count == TLS_FACTS_NAMES_MAX)
+        return;
+    admin_host_of(address, host);
+    for (size_t i = 0; i < present.name_count; i++) {
+        if (strcasecmp(present.names[i], host) == 0)
+            return;
+    }
+    if (context == NULL || !tls_inspect_has_name(context, host))
+        snprintf(present.names[present.name_count++], TLS_FACTS_NAME_SIZE, "%s", host);
+}
+
+/* A rebuilt profile has the certificate of one machine, which lacks the machines that joined after its last invite. */
+static void hosts_restore(const struct admin_rotate *rotation)
+{
+    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE];
+    const struct tls_context_config files = {
+        .cert_file = admin_rotate_path(rotation->folder.profile, "tls.crt", cert),
+        .key_file = admin_rotate_path(rotation->folder.profile, "tls.key", key)};
+    struct tls_context *context;
+    if (admin_rotate_exists(rotation->folder.own, "old-ca.key"))
+        return;
+    /* After a crash in the middle of the switch, the key does not match. All hosts are then added. */
+    if (tls_context_load(&files, text, &context) != TORC_OK)
+        context = NULL;
+    for (uint32_t at = 0; at < rotation->map.node_count; at++) {
+        if (admin_rotate_has_node(rotation, &rotation->map.nodes[at]))
+            host_add(context, rotation->map.nodes[at].address);
+    }
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        const struct admin_router *router = &rotation->routers.list[i];
+        char address[sizeof("tcp://") + ADMIN_ROUTER_ADDRESS_SIZE];
+        snprintf(address, sizeof(address), "tcp://%s", router->address);
+        if (admin_rotate_has_router(rotation, router))
+            host_add(context, address);
+    }
+    tls_context_free(context);
+}
+
 /* `cluster cert` takes the further names from this file, which a rebuilt profile lacks. */
 static int names_restore(const char *profile)
 {
@@ -132,6 +175,7 @@ int admin_certificates_switch(const struct admin_rotate *rotation)
         return 1;
     if (!is_own || !admin_certificates_rotate(rotation))
         return 0;
+    hosts_restore(rotation);
     if (server_issue(folder) != 0 || names_restore(folder->profile) != 0 ||
         bundle_write(folder, "ca.crt", "old-ca.crt") != 0)
         return 1;

@@ -33,6 +33,7 @@ cc_library(
         "//lib/net:tcp",
         "//ring/cluster:map",
         "//router/tls",
+        "//router/tls:facts",
         "//shard/store/driver:directory",
     ],
 )

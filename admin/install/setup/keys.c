@@ -7,6 +7,7 @@
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/run.h"
 #include "lib/net/fields.h"
+#include "router/tls/facts.h"
 #include "router/tls/inspect.h"
 
 struct plan {
@@ -132,15 +133,57 @@ static int check_cluster_keys(const struct plan *plan)
 
 /* ---- The certificate ---- */
 
+static struct tls_context *load_installed(const struct plan *plan)
+{
+    const struct tls_context_config files = {.cert_file = plan->files[ADMIN_INVITE_TLS_CERT].path,
+                                             .key_file = plan->files[ADMIN_INVITE_TLS_KEY].path};
+    char text[TLS_TEXT_SIZE];
+    struct tls_context *context;
+    return tls_context_load(&files, text, &context) == TORC_OK ? context : NULL;
+}
+
+/* NULL: `fresh` has all names of the installed certificate. */
+static const char *first_lost_name(const struct plan *plan, const struct tls_context *fresh)
+{
+    static struct tls_facts installed;
+    char text[TLS_TEXT_SIZE];
+    if (!tls_facts_read(plan->files[ADMIN_INVITE_TLS_CERT].path, text, &installed))
+        return NULL;
+    for (size_t i = 0; i < installed.name_count; i++) {
+        if (!tls_inspect_has_name(fresh, installed.names[i]))
+            return installed.names[i];
+    }
+    return NULL;
+}
+
+/* A profile that was rebuilt from another machine, or from a copy, writes new invites with an old certificate. That
+ * certificate lacks the names that were added since. Returns true if the installed pair stays for this reason. */
+static bool keep_newer_certificate(const struct plan *plan, const struct tls_context *fresh)
+{
+    char text[TLS_TEXT_SIZE];
+    struct tls_context *old = plan->writer->force ? NULL : load_installed(plan);
+    bool goes_back = old != NULL && admin_review_is_usable(old, text) &&
+                     tls_inspect_same_issuer(old, fresh) && !tls_inspect_is_newer(fresh, old);
+    tls_context_free(old);
+    const char *lost = goes_back ? first_lost_name(plan, fresh) : NULL;
+    if (lost == NULL)
+        return false;
+    printf("kept %s and its key, since the invite's certificate is older and lacks %s; --force "
+           "replaces them\n",
+           plan->files[ADMIN_INVITE_TLS_CERT].path, lost);
+    plan->files[ADMIN_INVITE_TLS_CERT] = plan->files[ADMIN_INVITE_TLS_KEY] =
+        (struct admin_setup_file){0};
+    return true;
+}
+
 static int compare_certificates(const struct plan *plan, const struct tls_context *fresh)
 {
     struct admin_setup_file *cert = &plan->files[ADMIN_INVITE_TLS_CERT];
     struct admin_setup_file *key = &plan->files[ADMIN_INVITE_TLS_KEY];
-    const struct tls_context_config files = {.cert_file = cert->path, .key_file = key->path};
     const struct admin_review_hosts own = {&plan->wishes->host, plan->wishes->host != NULL};
-    char text[TLS_TEXT_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE] = "";
-    struct tls_context *old;
-    if (tls_context_load(&files, text, &old) != TORC_OK)
+    char harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct tls_context *old = load_installed(plan);
+    if (old == NULL)
         return 0;
     admin_review_lockouts(old, fresh, own, harm);
     tls_context_free(old);
@@ -165,6 +208,10 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
     /* A pair that the machine has already must not keep the operator from repairing a node. */
     bool is_new = of_key == ADMIN_SETUP_WRITTEN || of_cert == ADMIN_SETUP_WRITTEN;
     struct tls_context *fresh = admin_review_load(plan->invite, "invite", text);
+    if (is_new && fresh != NULL && keep_newer_certificate(plan, fresh)) {
+        tls_context_free(fresh);
+        return 0;
+    }
     int code = 0;
     if (is_new && (fresh == NULL || !admin_review_is_usable(fresh, text)))
         code = admin_refuse("routers cannot serve with the invite's certificate, so nothing was "

@@ -14,6 +14,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     )
     for name, script, cases, tags in [
         ("profile_test", "procedures.py", ["a_lost_profile"], []),
+        ("grown_test", "procedures.py", ["a_lost_profile_after_a_grow"], ["long"]),
         ("machine_test", "procedures.py", ["a_stolen_machine"], ["long"]),
         ("mistakes_test", "procedures.py", ["steps_that_are_left_out"], ["long"]),
         ("operator_test", "commands.py", [], []),

@@ -24,7 +24,7 @@ def replace_all(site, load, hosts, own_ca=""):
     assert "every node refuses the old ones" in text
     begin, finish = blocks_under(PAGE, "Replacing the clients' secrets")
     site.type(begin)
-    assert site.admits("a", **site.secrets("old")), "the old secrets work until --finish"
+    assert site.admits(hosts[-1], **site.secrets("old")), "the old secrets work until --finish"
     assert "nothing was changed" in site.run(begin)
     new = site.secrets()
     load.give(password=new["password"], ssl_ca_data=own_ca + new["ssl_ca_data"])
@@ -62,6 +62,17 @@ def a_lost_profile(site):
     # The profile does all that the old one did, but founds no second cluster.
     site.run("torc-admin cluster cert --profile prod --hosts d")
     assert "`init` is not needed" in site.run("torc-admin init --profile prod --yes", expect=2)
+
+
+def a_lost_profile_after_a_grow(site):
+    """The profile is rebuilt from a machine whose certificate lacks the new one."""
+    add_shop(site)
+    site.type(blocks_under("docs/run/growing.md", "Adding machines")[0])
+    load = Load(site, "abcd")
+    (site.dir / "prod").rename(site.dir / "old")
+    site.type(blocks_under(PAGE, "A lost profile")[0])
+    replace_all(site, load, "abcd", own_ca=site.secrets("old")["ssl_ca_data"])
+    check_old_secrets_are_refused(site, "abcd")
 
 
 def a_stolen_machine(site):
@@ -125,4 +136,4 @@ def steps_that_are_left_out(site):
     load.check()
 
 
-machines.run(a_lost_profile, a_stolen_machine, steps_that_are_left_out)
+machines.run(a_lost_profile, a_lost_profile_after_a_grow, a_stolen_machine, steps_that_are_left_out)

@@ -63,3 +63,24 @@ Test(rotation_certificates, the_operators_certificate_stays)
     cr_assert_eq(admin_certificates_switch(&rotation) + admin_certificates_retire(&rotation), 0);
     cr_assert(hash_of("prod/tls.key") == key && hash_of("prod/ca.crt") == authority);
 }
+
+Test(rotation_certificates, a_rebuilt_profile_learns_the_machines_that_joined_later)
+{
+    struct cluster_map_node nodes[] = {{.id = 1, .address = "tcp://d:7401"},
+                                       {.id = 2, .address = "tcp://d:7402"},
+                                       {.id = 3, .address = "tcp://e.db.test:7401"},
+                                       {.id = 4, .address = "tcp://stolen:7401"}};
+    struct admin_router router = {.state = WIRE_ROUTER_SERVING, .address = "lb:7379", .peer = ""};
+    profile_begin();
+    cr_assert_eq(command(admin_cluster_cert_main, "--names *.db.test,d,lb"), 0);
+    uint64_t names = hash_of("prod/names");
+    cr_assert(unlink("prod/names") == 0 &&
+              command(admin_cluster_cert_main, "--names *.db.test") == 0);
+    cr_assert_eq(unlink("prod/names") + unlink("prod/ca.key"), 0);
+    begin();
+    rotation.map = (struct cluster_map){.nodes = nodes, .node_count = 4};
+    rotation.routers = (struct admin_routers){.list = &router, .count = 1};
+    rotation.without = (struct admin_texts){{"4"}, 1};
+    cr_assert(admin_certificates_add(&rotation) == 0 && admin_certificates_switch(&rotation) == 0);
+    cr_assert(trusts("prod/ca.crt") && hash_of("prod/names") == names);
+}

@@ -28,7 +28,8 @@ static inline void fixture_certificate(struct craft wish)
     char error[NET_KEY_ERROR_SIZE];
     wish.name = "invited";
     wish.issuer = "ca";
-    wish.hosts = "IP:127.0.0.1";
+    if (wish.hosts == NULL)
+        wish.hosts = "IP:127.0.0.1";
     craft(wish);
     cr_assert_eq(net_small_file_read("invited.crt", error, &invite.files[ADMIN_INVITE_TLS_CERT]),
                  TORC_OK);

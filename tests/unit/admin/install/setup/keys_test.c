@@ -1,6 +1,7 @@
 #include "admin/install/setup/keys.h"
 
 #include "admin/cli/report.h"
+#include "router/tls/inspect.h"
 #include "tests/unit/admin/install/setup/fixture.h"
 
 static struct admin_setup_keys keys;
@@ -11,8 +12,10 @@ static int take(void)
     struct admin_batch batch;
     int code = admin_setup_keys_plan(&machine, &writer, &wishes, &invite, &keys);
     admin_batch_begin(&batch);
-    for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++)
-        code = admin_setup_file_stage(&writer, &keys.files[i], &batch);
+    for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++) {
+        if (keys.files[i].path[0] != '\0')
+            code = admin_setup_file_stage(&writer, &keys.files[i], &batch);
+    }
     return admin_batch_end(&batch, code);
 }
 
@@ -76,4 +79,31 @@ Test(admin_setup_keys, an_edited_cluster_file_does_not_miss_a_rotation)
     cr_assert_eq(take(), 2);
     writer.force = true;
     cr_assert(take() == 0 && access("cluster.yaml.old", F_OK) == 0);
+}
+
+static bool serves_as(const char *name)
+{
+    struct tls_context *context = craft_load("tls");
+    bool has_name = tls_inspect_has_name(context, name);
+    tls_context_free(context);
+    return has_name;
+}
+
+Test(admin_setup_keys, only_force_or_a_newer_certificate_takes_a_name_away)
+{
+    static struct admin_invite first;
+    const struct craft wider = {.hosts = "IP:127.0.0.1,DNS:lb"};
+    begin();
+    first = invite;
+    fixture_certificate(wider);
+    cr_assert_eq(take(), 0);
+    invite = first;
+    cr_assert(take() == 0 && serves_as("lb"));
+    writer.force = true;
+    cr_assert(take() == 0 && !serves_as("lb"));
+    writer.force = false;
+    fixture_certificate(wider);
+    cr_assert(take() == 0 && serves_as("lb"));
+    fixture_certificate((struct craft){.shift_days = 1});
+    cr_assert(take() == 0 && !serves_as("lb"));
 }

@@ -104,6 +104,8 @@ def the_loop_restarts_each_machine(cluster):
     loop = cluster.type_loop()
     for host, node in NODES.items():
         assert loop.stdout.readline() == f"{host}\n"
+        if host == "a":  # The loop has reserved its turn, so a second operator must wait.
+            cluster.wait_for_answer(3, "node 1 on a is about to stop", "b")
         assert cluster.stop(node, host, number=signal.SIGTERM) == [0, 0]
         print(0, file=loop.stdin)  # As with `reboot`, ssh returns before the machine is back.
         if host != "c":

@@ -197,6 +197,11 @@ const char *base_settings_source(const struct base_settings *settings, size_t i)
     return names[settings->origins[i].kind];
 }
 
+const char *base_settings_file(const struct base_settings *settings)
+{
+    return settings->file;
+}
+
 const char *base_settings_storage_name(enum base_settings_storage storage)
 {
     return storage == BASE_SETTINGS_AT_ONCE      ? "at once"

@@ -40,6 +40,8 @@ bool base_settings_spell(const struct base_settings *settings, size_t i, const c
 bool base_settings_has_default(const struct base_settings *settings, size_t i);
 /* Where the value of setting `i` came from: "default", "cluster", "file" or "--set". */
 const char *base_settings_source(const struct base_settings *settings, size_t i);
+/* The settings file that was read last, or "". */
+const char *base_settings_file(const struct base_settings *settings);
 /* "no", "at restart" or "at once". */
 const char *base_settings_storage_name(enum base_settings_storage storage);
 

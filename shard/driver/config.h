@@ -30,6 +30,7 @@ struct shard_driver_config {
     struct shard_memory split;   /* The parts of `memory`. Single settings replace theirs. */
     const struct net_keys *keys; /* From key_file and cluster_file. NULL: the node has none. */
     uint64_t segment_size;       /* That of the data directory, once that is known. */
+    uint64_t file_changed_ns;    /* Tells which version of the settings file host_ports is from. */
     struct base_settings *table; /* The settings that fill this struct. */
 };
 

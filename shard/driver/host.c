@@ -56,7 +56,7 @@ enum {
 };
 
 struct host {
-    const struct shard_driver_config *config;
+    struct shard_driver_config *config;
     struct host_storage storage;
     struct shard_disk *disk;
     struct shard_node *node;
@@ -141,6 +141,7 @@ static void follow_settings(struct host *host)
         .config_report = shard_stored_follow(host->stored, &host->loop, shard_node_map(host->node),
                                              host->endpoint)};
     give_settings(host->config, &config);
+    shard_identity_place(host->config, &config);
     shard_node_reconfigure(host->node, &config);
 }
 
@@ -585,6 +586,7 @@ static void on_facts(uv_timer_t *timer)
     host_storage_watch(&host->storage, host->node);
     shard_disk_check_log(host->disk, host->config);
     shard_disk_ask_facts(host->disk);
+    shard_identity_reload_ports(host->config);
     follow_settings(host);
     measure_disk(host);
     shard_processors_measure(&host->processors);

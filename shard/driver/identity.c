@@ -4,10 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "lib/base/settings_stored.h"
 #include "shard/driver/format.h"
 #include "shard/driver/rebuild.h"
 
@@ -71,6 +73,36 @@ void shard_identity_label(const char *name, char ret_label[CLUSTER_HOST_SIZE])
         if (!cluster_label_fits(alone, sizeof(alone)))
             *at = '-';
     }
+}
+
+static bool has_ports_from_file(const struct base_settings *table)
+{
+    return strcmp(base_settings_source(table, base_settings_find(table, "host_ports")), "file") ==
+           0;
+}
+
+void shard_identity_reload_ports(struct shard_driver_config *config)
+{
+    const char *file = base_settings_file(config->table);
+    struct stat facts;
+    /* Reading a pipe again could block the loop. */
+    if (!has_ports_from_file(config->table) || stat(file, &facts) != 0 || !S_ISREG(facts.st_mode))
+        return;
+    uint64_t changed_ns =
+        (uint64_t)facts.st_mtim.tv_sec * 1000000000 + (uint64_t)facts.st_mtim.tv_nsec;
+    if (changed_ns == config->file_changed_ns)
+        return;
+    config->file_changed_ns = changed_ns;
+    struct shard_driver_config fresh = {0};
+    struct base_settings_error error;
+    struct base_settings *table = shard_driver_settings(&fresh);
+    if (base_settings_load(table, file, &error) == TORC_OK && has_ports_from_file(table) &&
+        fresh.host_ports.count <= SHARD_HOST_PORTS_MAX) {
+        struct base_settings_list former = config->host_ports;
+        config->host_ports = fresh.host_ports;
+        fresh.host_ports = former; /* The table frees it. */
+    }
+    base_settings_free(table);
 }
 
 void shard_identity_place(const struct shard_driver_config *config, struct shard_node_config *node)

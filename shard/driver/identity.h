@@ -25,6 +25,9 @@ bool shard_identity_load(struct shard_driver_config *config);
 bool shard_identity_store(struct shard_driver_config *config, struct store_directory *directory,
                           uint32_t number);
 
+/* Reads host_ports again if it came from a settings file that has changed. So tools find the nodes that were added
+ * to this machine, without a restart of this one. A file with an error changes nothing. */
+void shard_identity_reload_ports(struct shard_driver_config *config);
 /* Fills host, zone, advertise and host_ports from the settings. */
 void shard_identity_place(const struct shard_driver_config *config, struct shard_node_config *node);
 /* Makes a label of a machine's host name: each character that a label may not have becomes '-'. */

@@ -205,6 +205,8 @@ void shard_node_reconfigure(struct shard_node *node, const struct shard_node_con
 {
     struct shard_node_config *to = &node->core.config;
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP, BASE_SETTING_SKIP)
+    memcpy(to->host_ports, from->host_ports, sizeof(to->host_ports));
+    to->host_port_count = from->host_port_count;
     to->config_report = from->config_report;
     node->core.counters.rebuild_rate_max = to->rebuild_rate_max;
 }

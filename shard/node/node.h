@@ -96,8 +96,8 @@ void shard_node_level_stored(struct shard_node *node, uint32_t level, uint64_t n
 void shard_node_take_access(struct shard_node *node, const struct access_record *record);
 /* Tells that this version of shard_node_access is durable in the node's file. */
 void shard_node_access_stored(struct shard_node *node, uint64_t version);
-/* Takes the NODE rows of shard/settings/list.h and config_report from `from`, and ignores its other fields. Only
- * settings that apply at once may differ from those of the start. */
+/* Takes the NODE rows of shard/settings/list.h, host_ports and config_report from `from`, and ignores its other fields.
+ * Only settings that apply at once may differ from those of the start. */
 void shard_node_reconfigure(struct shard_node *node, const struct shard_node_config *from);
 /* Tells the size of the log, which the status and trimming need, and its counters. */
 void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batches,

@@ -48,7 +48,7 @@
         .check = check_zone)                                                                       \
     DRIVER(struct base_settings_list, host_ports, "host_ports", LIST, 0, 0, "",                    \
         "The ports of all nodes on this machine, so that `torc-admin init` and `node add` need "   \
-        "the address of only one of them.",                                                        \
+        "the address of only one of them. A change in the settings file needs no restart.",        \
         .check = check_port)                                                                       \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \

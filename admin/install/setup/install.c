@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/hosts.h"
+#include "admin/install/cluster/review.h"
 #include "admin/install/setup/amend.h"
 #include "admin/install/setup/data.h"
 #include "admin/install/setup/host.h"
@@ -291,6 +293,31 @@ static int plan_step(const struct install *install, struct step *step)
     return code;
 }
 
+/* An operator who names some disks rarely wants the other nodes on the system disk. Only nodes that this run would
+ * format count, so a later run does not ask again. */
+static bool agree_to_default_dirs(const struct install *install)
+{
+    const struct admin_setup_wishes *wishes = install->wishes;
+    char harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    size_t count = 0;
+    for (size_t i = wishes->data.count; wishes->data.count > 0 && i < wishes->nodes; i++) {
+        const struct step *step = &install->steps[i];
+        count += !step->has_other_dir && admin_setup_data_is_empty(step->process.dir);
+    }
+    if (count == 0)
+        return true;
+    admin_text_add(harm, sizeof(harm),
+                   "--data covers only %zu of %" PRIu64
+                   " nodes. So %zu new node%s data in %s, which may be on the system disk. "
+                   "Give --data once for each node. Nodes can share a disk, as in --data /disk1/a "
+                   "--data /disk1/b.",
+                   wishes->data.count, wishes->nodes, count,
+                   count == 1 ? " keeps its" : "s keep their", install->machine->data);
+    admin_agree_name_cluster(install->machine->etc, install->invite->cluster.cluster);
+    return admin_review_agree(install->writer->agreed || install->writer->dry_run,
+                              "Continue anyway?", harm);
+}
+
 static int plan(struct install *install)
 {
     const uint64_t counts[] = {install->wishes->nodes, install->wishes->routers};
@@ -307,6 +334,8 @@ static int plan(struct install *install)
                 return code;
         }
     }
+    if (!agree_to_default_dirs(install))
+        return 1;
     return admin_setup_keys_plan(install->machine, install->writer, install->wishes,
                                  install->invite, &install->keys);
 }
@@ -450,13 +479,15 @@ static void print_next_steps(const struct install *install, bool has_worked)
 {
     const struct admin_setup_wishes *wishes = install->wishes;
     char address[NET_CLUSTER_SEED_SIZE];
-    bool has_new = false;
+    /* The commands name the first new node, because nodes that run already may not know the new ports yet. */
+    unsigned new_port = 0;
     for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
-        has_new = has_new || (step->is_formatted && !step->settings.exists);
+        if (new_port == 0 && step->is_formatted && !step->settings.exists)
+            new_port = admin_setup_port(wishes, &step->process);
         if (step->is_formatted && step->settings.exists)
             print_wiped(install, &step->process);
     }
-    if (has_new && admin_host_address(wishes->host, (unsigned)wishes->port, address))
+    if (new_port != 0 && admin_host_address(wishes->host, new_port, address))
         printf(
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
             "  torc-admin init --profile PROFILE  # for a new cluster, when all hosts are set up\n"
@@ -466,7 +497,7 @@ static void print_next_steps(const struct install *install, bool has_worked)
     if (install->needs_restart && has_worked)
         print_command(install,
                       "The changes need a restart, on one machine at a time:", "restart --wait");
-    if (has_new && !install->machine->systemd)
+    if (new_port != 0 && !install->machine->systemd)
         print_command(
             install, "Without systemd, start the processes after a crash or a boot with:", "start");
 }

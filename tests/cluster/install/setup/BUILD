@@ -7,9 +7,11 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         script = "mistakes.py",
         args = [name],
         data = ["//admin:torc-setup"],
+        tags = ["long"] if name == "added_node" else [],
     )
     for name in [
         "one_machine",
         "three_machines",
+        "added_node",
     ]
 ]

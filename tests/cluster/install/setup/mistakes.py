@@ -93,6 +93,10 @@ def check_refusals_change_nothing():
     admin("cluster", "cert")
     assert "tls.crt" in invite("a", preexec_fn=fill_disk, expect=1)
     assert "an IP address of this machine" in invite("a", "--listen", "192.0.2.1", expect=2)
+    more_nodes = "--nodes", 3, "--memory", "1GiB", "--data", "a/node-1"
+    assert "--data covers only 1 of 3" in invite("a", *more_nodes, answer="no", expect=1)
+    assert "warning: --data" in invite("a", *more_nodes, "--dry-run")
+    assert "warning" not in invite("a", *more_nodes, "--data", "disk/2", "--data", "disk/3", "--dry-run")
     assert files("a") == before
     invite("a")
 
@@ -178,10 +182,18 @@ def three_machines():
     assert "warning" not in setup("a", "restart", "--wait") and not set(pids("a")) & set(before)
 
 
+def added_node():
+    set_up("a")
+    admin("init", "--yes")
+    added = f"tcp://{HOSTS['a']}:{PORT + 1}"
+    assert f"torc-admin grow {added}" in invite("a", "--nodes", 2, "--memory", "768MiB")
+    wait_until(lambda: added in admin("grow", HOSTS["a"], "--dry-run", expect=None), "the first node tells of it")
+
+
 with tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]) as folder:
     os.chdir(folder)
     try:
-        {case.__name__: case for case in (one_machine, three_machines)}[sys.argv[1]]()
+        {case.__name__: case for case in (one_machine, three_machines, added_node)}[sys.argv[1]]()
     finally:
         for machine in filter(os.path.exists, HOSTS):
             Path(machine, "cluster.key").unlink(missing_ok=True)  # Without it, the stop asks no node.

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <unistd.h>
+#include <utime.h>
 
 #include "lib/base/version.h"
 #include "tests/lib/scratch.h"
@@ -73,4 +74,29 @@ Test(shard_identity, the_host_is_the_machine_unless_it_is_set)
     cr_assert_str_eq(node.host, "db1");
     cr_assert_str_eq(node.zone, "east");
     cr_assert(node.host_port_count == 2 && node.host_ports[1] == 7402);
+}
+
+/* Each version gets another time, since the clock of files is coarse. */
+static size_t port_count_after(const char *text)
+{
+    static struct utimbuf times;
+    times.modtime++;
+    scratch_write(dir, "node.yaml", text);
+    cr_assert_eq(utime("node.yaml", &times), 0);
+    shard_identity_reload_ports(&config);
+    return config.host_ports.count;
+}
+
+Test(shard_identity, host_ports_follows_a_valid_file_unless_set_overrides_it)
+{
+    struct base_settings_error error;
+    cr_assert_eq(chdir(dir), 0);
+    scratch_write(dir, "node.yaml", "host_ports: [7401]\n");
+    cr_assert_eq(base_settings_load(settings, "node.yaml", &error), TORC_OK);
+    cr_assert_eq(port_count_after("host_ports: [7401, 7402]\nzone: east\n"), 2);
+    cr_assert_str_empty(config.zone);
+    cr_assert_eq(port_count_after("host_ports: [7401, 7402, 7403, x]\n"), 2);
+    cr_assert_eq(port_count_after(""), 2);
+    set("host_ports", "7401");
+    cr_assert_eq(port_count_after("host_ports: [7401, 7402]\n"), 1);
 }

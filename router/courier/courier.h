@@ -51,7 +51,16 @@ _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
 
 #define ROUTER_NEEDS_UPGRADE "this needs feature level 5: run `torc-admin upgrade`"
-#define ROUTER_OVERLOADED    "the shard is overloaded, and the command could not be sent"
+
+enum router_overload {
+    ROUTER_OVERLOAD_UNSENT,
+    ROUTER_OVERLOAD_PACED,
+    ROUTER_OVERLOAD_BUSY,
+    ROUTER_OVERLOAD_COUNT,
+};
+enum { ROUTER_OVERLOAD_REASON_SIZE = 80 };
+extern const char router_overload_reasons[ROUTER_OVERLOAD_COUNT][ROUTER_OVERLOAD_REASON_SIZE];
+#define ROUTER_OVERLOADED (router_overload_reasons[ROUTER_OVERLOAD_UNSENT])
 
 /* Each operation, and each request that was added as a whole, has exactly one outcome. */
 enum router_outcome_type {
@@ -82,6 +91,8 @@ struct router_outcome {
 
 /* REFUSED, for a write that sink.is_unwanted has kept back. No other outcome has this `reason`. */
 struct router_outcome router_outcome_withdrawn(void);
+/* Whether its `reason` is one of router_overload_reasons. A copy of such a text is not. */
+bool router_outcome_is_overload(const struct router_outcome *outcome);
 
 /* Gets the outcomes. `done` may add operations, and must not free the courier. */
 struct router_courier_sink {

@@ -1,7 +1,5 @@
 #include "router/courier/health.h"
 
-#include <string.h>
-
 #include "router/courier/courier_int.h"
 
 enum {
@@ -14,7 +12,8 @@ enum {
     QUIET_US_MIN = 5 * SECOND_US,
     SLACK_US = 3 * SECOND_US,
     OUTAGE_S_MIN = 2,
-    OUTAGES_EXCUSED_MAX = 2, /* Outages that keep coming back are a lasting failure. */
+    RELAPSE_US = 6 * SECOND_US, /* Longer than a stuck connection lives. */
+    OUTAGES_EXCUSED_MAX = 2,    /* Outages that keep coming back are a lasting failure. */
 };
 
 static uint64_t timeout_us(const struct router_courier *courier)
@@ -40,16 +39,6 @@ static void series_reset(struct router_group_health *health)
 static void count(uint32_t *counter)
 {
     *counter += *counter < UINT32_MAX;
-}
-
-static bool is_overload(const char *reason)
-{
-    static const char word[] = "overloaded";
-    for (size_t size = strlen(reason); size >= sizeof(word) - 1; size--, reason++) {
-        if (memcmp(reason, word, sizeof(word) - 1) == 0)
-            return true;
-    }
-    return false;
 }
 
 /* A leader that is stuck has full queues too, and calls itself overloaded. But less load would not help it. */
@@ -89,8 +78,7 @@ void router_health_note(struct router_courier *courier, const struct router_outc
     else if (gap_us > health->gap_us)
         health->gap_us = gap_us;
     count(writes ? &health->writes : &health->reads);
-    if (outcome->reason != NULL && is_overload(outcome->reason) &&
-        completes_work(courier, group, writes))
+    if (router_outcome_is_overload(outcome) && completes_work(courier, group, writes))
         count(&health->overloaded);
 }
 
@@ -177,6 +165,11 @@ static void probe_idle_groups(struct router_courier *courier)
     }
 }
 
+static bool is_recent(const struct router_courier *courier, uint64_t at_us)
+{
+    return at_us != 0 && courier->now_us - at_us < RELAPSE_US;
+}
+
 void router_health_check(struct router_courier *courier)
 {
     if (courier->now_us - courier->health.checked_us >= CHECK_PAUSE_US) {
@@ -185,12 +178,17 @@ void router_health_check(struct router_courier *courier)
     }
     for (size_t i = 0; i < courier->group_count; i++) {
         struct router_group *group = courier->groups[i];
-        if (unanswered_s(group) > 0)
-            group->health.unanswered_us = courier->now_us;
+        if (unanswered_s(group) >= OUTAGE_S_MIN) {
+            group->health.outage_us = courier->now_us;
+            if (is_recent(courier, group->health.resumed_us))
+                courier->health.relapse_us = courier->now_us;
+        }
         if (group->health.answered_us == group->answered_us)
             continue;
-        if (group->health.probes > OUTAGE_S_MIN)
+        if (group->health.probes > OUTAGE_S_MIN) {
+            group->health.resumed_us = courier->now_us;
             outage_end(courier);
+        }
         group->health.answered_us = group->answered_us;
         group->health.probes = 0;
     }
@@ -223,36 +221,19 @@ bool router_health_failures(const struct router_courier *courier, size_t index,
     return true;
 }
 
-/* On a link that loses large packets, each new connection answers a probe, and sticks at the next large request.
- * Such answers must not keep the router ready. Overload and locks differ, since they leave no probe unanswered. */
-static bool keeps_sticking(const struct router_courier *courier, const struct router_group *group)
-{
-    for (size_t kind = 0; kind < ROUTER_LANE_COUNT; kind++) {
-        if (group->lanes[kind].answered_us + QUIET_US_MIN > courier->now_us)
-            return false;
-    }
-    return group->health.unanswered_us != 0 &&
-           courier->now_us - group->health.unanswered_us < QUIET_US_MIN;
-}
-
-static bool has_lasting_failures(const struct router_courier *courier)
-{
-    for (size_t i = 0; i < courier->group_count; i++) {
-        if (series_lasts(courier, &courier->groups[i]->health))
-            return true;
-    }
-    return false;
-}
-
+/* On a link that loses large packets, each new connection brings a few answers, and sticks at the next large request.
+ * Those answers must not make the router ready. Overload and locks differ, since they leave no probe unanswered. */
 bool router_health_serves_nothing(const struct router_courier *courier)
 {
-    bool clients_fail = has_lasting_failures(courier);
+    bool all_are_unreachable = courier->group_count > 0, clients_fail = false;
+    bool keeps_sticking = is_recent(courier, courier->health.relapse_us);
     for (size_t i = 0; i < courier->group_count; i++) {
-        if (!router_health_is_unreachable(courier, i) &&
-            !(clients_fail && keeps_sticking(courier, courier->groups[i])))
-            return false;
+        const struct router_group_health *health = &courier->groups[i]->health;
+        all_are_unreachable &= router_health_is_unreachable(courier, i);
+        keeps_sticking &= is_recent(courier, health->outage_us);
+        clients_fail |= has_series(courier, health);
     }
-    return courier->group_count > 0;
+    return all_are_unreachable || (keeps_sticking && clients_fail);
 }
 
 bool router_health_is_proxied(const struct router_courier *courier, uint32_t node)

@@ -16,7 +16,8 @@ enum {
 };
 
 struct router_group_health { /* Only health.c uses the fields of these two. */
-    uint64_t unanswered_us;  /* When a check last found a probe unanswered. 0: never. */
+    uint64_t outage_us;      /* When a check last found an outage. 0: never. */
+    uint64_t resumed_us;     /* When an outage last ended. 0: never. */
     uint64_t answered_us;    /* The group's value at the last check. */
     uint32_t probes;         /* Checks that have probed since the last answer. */
     /* The present series of failed commands. `last_us` is 0 if there is none. */
@@ -28,7 +29,8 @@ struct router_group_health { /* Only health.c uses the fields of these two. */
 struct router_health {
     uint64_t checked_us;
     uint64_t excused_until_us; /* Commands that fail until then began during an outage. */
-    size_t next_probed;        /* An index of the courier's groups. */
+    uint64_t relapse_us; /* When a check last found an outage soon after another of that shard. */
+    size_t next_probed;  /* An index of the courier's groups. */
 };
 
 /* A client has got an error for this outcome. Ignores outcomes for which the cluster is not to blame. */
@@ -45,7 +47,8 @@ bool router_health_is_unreachable(const struct router_courier *courier, size_t i
 /* False: the shard has no lasting failures. */
 bool router_health_failures(const struct router_courier *courier, size_t index,
                             Torc__Wire__ShardFailures *ret_failures);
-/* Whether no leader of any shard has answered for ROUTER_HEALTH_UNANSWERED_MIN seconds. */
+/* Whether no leader of any shard has answered for ROUTER_HEALTH_UNANSWERED_MIN seconds, or only between
+ * outages while clients fail. */
 bool router_health_serves_nothing(const struct router_courier *courier);
 /* Whether the node has answered only through a proxy for some seconds. */
 bool router_health_is_proxied(const struct router_courier *courier, uint32_t node);

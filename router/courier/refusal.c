@@ -78,9 +78,9 @@ static const struct refusal refusals[] = {
     {WIRE_BUSY,       WIRE_BUSY_STUCK,     ALWAYS,                  AWAIT_KEY,     AS_BEFORE, WIRE_CAUSE_LOCK,
      "a transaction keeps a key locked; `torc-admin txn list` shows it"},
     {WIRE_BUSY,       WIRE_BUSY_PACED,     ALWAYS,                  SLOW_LANE,     AS_BEFORE, WIRE_CAUSE_PACED,
-     "the shard is overloaded, and its leader did not take the write"},
+     router_overload_reasons[ROUTER_OVERLOAD_PACED]},
     {WIRE_BUSY,       ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
-     "the leader is overloaded"},
+     router_overload_reasons[ROUTER_OVERLOAD_BUSY]},
 
     {WIRE_TOO_EARLY,  WIRE_NO_TIME,        NO_DOUBT | SHARED,       SEND_SINGLY,   AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_EARLY,  WIRE_NO_TIME,        ALWAYS,                  AWAIT_TIME,    AS_BEFORE, WIRE_CAUSE_RETRIES,

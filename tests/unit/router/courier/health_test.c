@@ -118,6 +118,14 @@ Test(router_health, overload_is_told_apart_and_leaves_the_router_ready)
     cr_assert_eq(pass(5), 0);
 }
 
+Test(router_health, the_wording_of_a_reason_does_not_make_it_overload)
+{
+    struct router_outcome outcome = {.reason = "the script overloaded nothing"};
+    cr_assert_not(router_outcome_is_overload(&outcome));
+    outcome.reason = router_overload_reasons[ROUTER_OVERLOAD_BUSY];
+    cr_assert(router_outcome_is_overload(&outcome));
+}
+
 Test(router_health, connections_that_keep_sticking_end_the_readiness)
 {
     start(3);
@@ -126,10 +134,34 @@ Test(router_health, connections_that_keep_sticking_end_the_readiness)
     for (unsigned second = 0; second < 30; second++) {
         dead_count = second % 4 == 3 ? 0 : 3;
         fail(timeout, 1, 1);
-        cr_assert(second < 25 || report.serves_nothing, "second %u", second);
+        cr_assert(second < 7 || report.serves_nothing, "second %u", second);
     }
     read_succeeds();
     pass(0);
+    cr_assert(report.serves_nothing, "a new connection also completes a few small requests");
+    dead_count = 0;
+    pass(6);
+    cr_assert_not(report.serves_nothing);
+}
+
+Test(router_health, one_steady_shard_keeps_the_router_ready_while_others_stick)
+{
+    start(3);
+    for (unsigned second = 0; second < 30; second++) {
+        dead_count = second % 4 == 3 ? 0 : 2;
+        fail(timeout, 1, 1);
+        cr_assert_not(report.serves_nothing);
+    }
+}
+
+Test(router_health, a_router_is_ready_as_soon_as_a_single_outage_ends)
+{
+    start(3);
+    dead_count = 3;
+    fail(timeout, 9, 1);
+    cr_assert(report.serves_nothing);
+    dead_count = 0;
+    fail(timeout, 2, 1);
     cr_assert_not(report.serves_nothing);
 }
 

@@ -69,6 +69,7 @@ static struct right right_of(const struct wire_envelope *envelope, const Protobu
         return (struct right){CLIENT | READER | ROUTER | VIEWER | BACKUP | ADMIN,
                               "read the cluster map"};
     case WIRE_TYPE_FORWARD: /* The target checks the message inside. */
+        return (struct right){CLIENT | READER | ROUTER | VIEWER | BACKUP | ADMIN, "use a proxy"};
     case WIRE_TYPE_HELLO:
     case WIRE_TYPE_REQUEST:
     case WIRE_TYPE_REQUESTS:

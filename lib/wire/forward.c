@@ -13,6 +13,8 @@ bool wire_leg_carries(enum wire_leg leg, enum wire_type type)
     case WIRE_TYPE_HELLO:
     case WIRE_TYPE_MAP_REQUEST:
     case WIRE_TYPE_ACCESS_REQUEST:
+    case WIRE_TYPE_STATUS_REQUEST:
+    case WIRE_TYPE_BACKUP:
     case WIRE_TYPE_PLACE:
     case WIRE_TYPE_TRANSACTION:
     case WIRE_TYPE_MOVE:
@@ -22,6 +24,8 @@ bool wire_leg_carries(enum wire_leg leg, enum wire_type type)
     case WIRE_TYPE_WELCOME:
     case WIRE_TYPE_MAP:
     case WIRE_TYPE_ACCESS:
+    case WIRE_TYPE_STATUS:
+    case WIRE_TYPE_BACKUP_REPLY:
     case WIRE_TYPE_RESULT:
     case WIRE_TYPE_DENIED:
         return wire_leg_has_answer(leg);

@@ -122,6 +122,23 @@ Test(node_forward, the_record_of_the_target_decides_what_the_origin_may_do)
     cr_assert_eq(ask(&hello), 0);
 }
 
+Test(node_forward, a_viewer_gets_the_status_and_nothing_more)
+{
+    struct access_key key = {.key = {1}, .role = ACCESS_ROLE_VIEWER, .name = "viewer"};
+    const struct access_record record = {.version = 1, .keys = &key, .key_count = 1};
+    const struct access_caller viewer = {ACCESS_PROOF_KEY, {1}, "10.0.0.7"};
+    const struct wire_envelope backup = {.type = WIRE_TYPE_BACKUP, .to_node = TARGET};
+    cr_assert_eq(ask(&backup), WIRE_TYPE_BACKUP_REPLY);
+    shard_node_take_access(trio_node(trio, TARGET), &record);
+    shard_node_take_access(trio_node(trio, PROXY), &record);
+    trio_call_as(trio, &viewer);
+    cr_assert_eq(ask(&(struct wire_envelope){.type = WIRE_TYPE_STATUS_REQUEST, .to_node = TARGET}),
+                 WIRE_TYPE_STATUS);
+    cr_assert_eq(ask(&(struct wire_envelope){.type = WIRE_TYPE_REQUEST, .to_node = TARGET}),
+                 WIRE_TYPE_DENIED);
+    cr_assert_eq(ask(&backup), WIRE_TYPE_DENIED);
+}
+
 Test(node_forward, a_node_that_checks_keys_takes_only_proven_origins_from_peers)
 {
     static const struct access_caller cluster_key = {.proof = ACCESS_PROOF_CLUSTER_KEY};

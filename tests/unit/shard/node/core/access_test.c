@@ -138,7 +138,7 @@ static const struct row {
     {WIRE_TYPE_RECOVER, BODY(""), "a"},
     {WIRE_TYPE_DIAGNOSE, BODY(""), "a"},
     {WIRE_TYPE_BEACON, BODY(""), ""},
-    {WIRE_TYPE_FORWARD, BODY(""), "croa"},
+    {WIRE_TYPE_FORWARD, BODY(""), "crovab"},
     {WIRE_TYPE_USAGE, BODY(""), ""},
 };
 

@@ -10,8 +10,10 @@
 #include "admin/client/keys.h"
 #include "admin/client/leader.h"
 #include "admin/client/lookup.h"
+#include "admin/client/proxies.h"
 #include "lib/base/alloc.h"
 #include "lib/net/call.h"
+#include "lib/wire/forward.h"
 #include "ring/cluster/map.h"
 
 enum { CALL_ADDRESS_SIZE = 256 };
@@ -23,6 +25,9 @@ struct admin_caller {
     const struct net_keys *keys; /* NULL: those of the process. */
     struct net_client *client;   /* Connected to `address`, or NULL. */
     char address[CALL_ADDRESS_SIZE];
+    uint32_t proxy; /* Not 0: the client is connected to this node instead. */
+    const struct admin_question *question; /* The one that waits for its answer. */
+    uint64_t asked_ms;
 };
 
 static void (*on_denied)(const char *text);
@@ -54,31 +59,87 @@ void admin_caller_use_keys(struct admin_caller *caller, const struct net_keys *k
     caller->keys = keys;
 }
 
-/* Connects to the address. Keeps the connection if the address is the same as before. */
-static enum torc_status caller_connect(struct admin_caller *caller, const char *address)
+/* A caller with keys of its own tests whether the node itself accepts them, so it uses no proxy. */
+static struct admin_path path_of(const struct admin_caller *caller)
 {
-    if (caller->client != NULL && strcmp(caller->address, address) == 0)
+    static const struct admin_path direct;
+    const struct admin_question *question = caller->question;
+    if (caller->keys != NULL || !wire_leg_carries(WIRE_LEG_FROM_ORIGIN, question->type))
+        return direct;
+    struct admin_path path =
+        admin_proxies_path(question->address, &caller->cluster, admin_now_ms() - caller->asked_ms);
+    return question->node == 0 || question->node == path.node ? path : direct;
+}
+
+static bool path_stays(void *context)
+{
+    const struct admin_caller *caller = context;
+    return path_of(caller).proxy == caller->proxy;
+}
+
+/* Keeps the connection if the address and the path are the same as before. */
+static enum torc_status caller_connect(struct admin_caller *caller, const char *address,
+                                       const struct admin_path *path)
+{
+    if (caller->client != NULL && strcmp(caller->address, address) == 0 &&
+        caller->proxy == path->proxy)
         return TORC_OK;
     net_client_close(caller->client);
     caller->client = NULL;
+    caller->proxy = path->proxy;
     snprintf(caller->address, sizeof(caller->address), "%s", address);
-    enum torc_status status = net_client_open(address, &caller->cluster, &caller->client);
-    if (status == TORC_OK)
-        net_client_use_keys(caller->client, caller->keys != NULL ? caller->keys : admin_keys());
-    return status;
+    enum torc_status status =
+        path->proxy == 0 ? net_client_open(address, &caller->cluster, &caller->client)
+                         : net_client_open(path->proxy_address, &path->cluster, &caller->client);
+    if (status != TORC_OK)
+        return status;
+    net_client_use_keys(caller->client, caller->keys != NULL ? caller->keys : admin_keys());
+    net_client_watch(caller->client, path_stays, caller);
+    return TORC_OK;
+}
+
+/* Asks again whenever the path changes. The first proxy that is found gets the whole timeout anew, since the node
+ * has just answered through it. */
+static enum torc_status caller_call(struct admin_caller *caller, struct wire_envelope *ret_answer,
+                                    const ProtobufCMessage **ret_body)
+{
+    const struct admin_question *question = caller->question;
+    caller->asked_ms = admin_now_ms();
+    uint64_t deadline_ms = caller->asked_ms + question->timeout_ms;
+    struct admin_path path = path_of(caller);
+    for (bool is_prolonged = false;;) {
+        enum torc_status status = caller_connect(caller, question->address, &path);
+        if (status != TORC_OK)
+            return status;
+        net_client_expect(caller->client, question->node);
+        net_client_forward_to(caller->client, path.node);
+        status = net_client_call(caller->client, question->type, question->body, question->payload,
+                                 question->answer_type, (uint32_t)(deadline_ms - caller->asked_ms),
+                                 ret_answer, ret_body);
+        if (status != TORC_TIMEOUT)
+            return status;
+        caller->asked_ms = admin_now_ms();
+        path = path_of(caller);
+        if (path.proxy != 0 && !is_prolonged) {
+            is_prolonged = true;
+            deadline_ms = caller->asked_ms + question->timeout_ms;
+        }
+        if (path.proxy == caller->proxy || caller->asked_ms >= deadline_ms)
+            return TORC_TIMEOUT;
+    }
 }
 
 enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,
                                   struct wire_envelope *ret_answer)
 {
-    const ProtobufCMessage *body;
-    enum torc_status status = caller_connect(caller, question->address);
-    if (status != TORC_OK)
-        return status;
-    net_client_expect(caller->client, question->node);
-    status = net_client_call(caller->client, question->type, question->body, question->payload,
-                             question->answer_type, question->timeout_ms, ret_answer, &body);
+    static const Torc__Wire__Result no_result = TORC__WIRE__RESULT__INIT;
+    const ProtobufCMessage *body = &no_result.base;
+    caller->question = question;
+    enum torc_status status = caller_call(caller, ret_answer, &body);
+    caller->question = NULL;
+    if (status == TORC_OK && caller->proxy == 0 && ret_answer->node != 0)
+        admin_proxies_heard(question->address, &ret_answer->cluster);
     /* `status` asks for the users without the keys, and goes on without them. */
     bool is_optional = question->type == WIRE_TYPE_ACCESS_REQUEST && !question->needs_users &&
                        !((const Torc__Wire__AccessRequest *)question->body)->wants_keys;

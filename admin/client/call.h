@@ -40,7 +40,7 @@ struct admin_question {
  * Sends the question and waits for the answer. *ret_answer borrows its bytes from `caller` until
  * the next question. TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered.
  * TORC_MALFORMED, TORC_TOO_LARGE: the answer cannot be decoded. TORC_INVALID: the address is not
- * valid.
+ * valid. If only another node reaches the node, the question goes through that proxy (admin/client/proxies.h).
  */
 enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,

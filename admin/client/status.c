@@ -56,6 +56,7 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status == TORC_OK) {
         asking->clusters[index] = answer.cluster;
+        node->proxy = answer.proxy;
         node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
     }
     if (node->reply == NULL)

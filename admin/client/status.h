@@ -16,11 +16,15 @@
 
 enum { ADMIN_STATUS_TIMEOUT_MS = 1000, ADMIN_VERSION_SIZE = 32 };
 
+/* A node has reached its peers so long after its start. */
+enum { ADMIN_STARTED_MS = 3000 };
+
 struct admin_status_node {
     const char *address;            /* Borrowed from the target or map_addresses. */
     Torc__Wire__StatusReply *reply; /* NULL: it did not answer. */
     const char *reason;             /* Why it did not answer (static memory). */
     uint32_t id;                    /* From the target or the map. 0: unknown. */
+    uint32_t proxy;                 /* The node that has forwarded the answer, or 0. */
     struct admin_birth birth;       /* The birth of its cluster. */
     bool younger;                   /* It belongs to a younger cluster with the same id. */
 };

@@ -154,6 +154,7 @@ cc_library(
     srcs = ["descriptors.c"],
     hdrs = ["descriptors.h"],
     visibility = [
+        "//admin/client:__pkg__",
         "//admin/data/cut:__pkg__",
         "//router/driver:__pkg__",
         "//shard/driver:__pkg__",

@@ -13,9 +13,12 @@
 #include "lib/net/handshakes.h"
 #include "lib/net/probe.h"
 #include "lib/net/socket.h"
+#include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 
 enum {
     CALL_RESEND_MS = 250,
+    CALL_WATCH_MS = 50,
     CALL_QUEUE_MAX = 16,
     CALL_MESSAGE_SIZE_MAX = 64 << 20,
     CALL_ADDRESS_SIZE = NET_DIAL_ADDRESS_SIZE,
@@ -35,7 +38,11 @@ struct net_client {
     struct wire_id cluster;
     zmq_msg_t answer; /* The answer to the last call. */
     struct wire_arena *arena;
-    uint32_t node; /* 0: any. */
+    uint32_t node;                    /* 0: any. */
+    uint32_t target;                  /* Of a proxy. 0: the calls are direct. */
+    struct wire_arena *forward_arena; /* NULL until there is a target. */
+    bool (*goes_on)(void *context);   /* May be NULL. */
+    void *watcher;
     enum net_silence silence;
     enum net_refusal refusal;
     bool has_keys;
@@ -45,6 +52,7 @@ struct net_client {
 
 /* A request that waits for its answer. */
 struct call {
+    const struct net_client *client;
     void *socket, *events;
     struct net_dial *dial;
     size_t copies; /* How often the question was sent. */
@@ -104,12 +112,26 @@ void net_client_close(struct net_client *client)
     zmq_msg_close(&client->answer);
     zmq_ctx_term(client->context);
     wire_arena_free(client->arena);
+    wire_arena_free(client->forward_arena);
     base_free(base_allocator_system(), client, sizeof(*client));
 }
 
 void net_client_expect(struct net_client *client, uint32_t node)
 {
     client->node = node;
+}
+
+void net_client_forward_to(struct net_client *client, uint32_t node)
+{
+    client->target = node;
+    if (node != 0 && client->forward_arena == NULL)
+        client->forward_arena = wire_arena_new(base_allocator_system(), WIRE_FORWARD_ARENA_SIZE);
+}
+
+void net_client_watch(struct net_client *client, bool (*goes_on)(void *context), void *context)
+{
+    client->goes_on = goes_on;
+    client->watcher = context;
 }
 
 enum net_silence net_client_silence(const struct net_client *client)
@@ -175,7 +197,7 @@ static void call_close(struct net_client *client, const struct call *call, enum 
                       : net_dial_address_count(call->dial) == 0 ? NET_SILENCE_NAME_SERVER
                                                                 : NET_SILENCE_NODE;
     client->connection.number = call->question.number;
-    if (client->has_keys && status == TORC_OK && call->copies == 1)
+    if ((client->has_keys || client->target != 0) && status == TORC_OK && call->copies == 1)
         (void)net_dial_step(call->dial, clock_ms(CLOCK_MONOTONIC)); /* Reads the last events. */
     else
         connection_close(&client->connection);
@@ -199,6 +221,19 @@ static void call_send(struct call *call, uint64_t now_ms)
     call->resend_at_ms = now_ms + CALL_RESEND_MS;
 }
 
+/* Replaces a FORWARD by the target's message. False: there is none. A message of the proxy itself must not pass
+ * for the answer, or a dead target would look alive. */
+static bool unwrap(const struct net_client *client, struct wire_envelope *envelope)
+{
+    struct wire_forwarded forwarded;
+    if (envelope->type != WIRE_TYPE_FORWARD ||
+        wire_forward_read(client->forward_arena, envelope, &forwarded) != TORC_OK ||
+        forwarded.leg != WIRE_LEG_TO_ORIGIN || forwarded.inner.node != client->target)
+        return false;
+    *envelope = forwarded.inner;
+    return true;
+}
+
 /* Reads messages until one is the answer. TORC_STALE: none yet. TORC_TIMEOUT: none can come. */
 static enum torc_status call_take(struct call *call, zmq_msg_t *message,
                                   struct wire_envelope *ret_answer)
@@ -206,6 +241,8 @@ static enum torc_status call_take(struct call *call, zmq_msg_t *message,
     while (zmq_msg_recv(message, call->socket, ZMQ_DONTWAIT) >= 0) {
         struct base_bytes bytes = base_bytes_of(zmq_msg_data(message), zmq_msg_size(message));
         enum torc_status status = wire_envelope_read(bytes, ret_answer);
+        if (status == TORC_OK && call->client->target != 0 && !unwrap(call->client, ret_answer))
+            continue;
         if (status == TORC_OK && call->question.to_node != 0 &&
             !net_probe_is_from(ret_answer, &call->question.cluster, call->question.to_node)) {
             call->wrong_node = true;
@@ -233,6 +270,8 @@ static void call_wait(struct call *call, uint64_t now_ms, uint64_t deadline_ms)
         until_ms = call->resend_at_ms;
     if (deadline_ms < until_ms)
         until_ms = deadline_ms;
+    if (call->client->goes_on != NULL && now_ms + CALL_WATCH_MS < until_ms)
+        until_ms = now_ms + CALL_WATCH_MS;
     zmq_poll(items, 2, (long)(until_ms - now_ms));
 }
 
@@ -248,8 +287,21 @@ static enum torc_status call_run(struct call *call, zmq_msg_t *message, uint32_t
         enum torc_status status = call_take(call, message, ret_answer);
         if (status != TORC_STALE)
             return status;
+        if (call->client->goes_on != NULL && !call->client->goes_on(call->client->watcher))
+            break;
     }
     return TORC_TIMEOUT;
+}
+
+/* Turns the question into a FORWARD, whose body is in `packed`. */
+static void wrap(struct wire_envelope *question, uint32_t target, struct base_builder *packed)
+{
+    question->to_node = target;
+    const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, question);
+    wire_bundle_append(packed, &body.base);
+    question->type = WIRE_TYPE_FORWARD;
+    question->to_node = 0;
+    question->body = base_builder_bytes(packed);
 }
 
 enum torc_status net_client_call(struct net_client *client, enum wire_type type,
@@ -261,7 +313,8 @@ enum torc_status net_client_call(struct net_client *client, enum wire_type type,
     size_t size = protobuf_c_message_get_packed_size(body);
     uint8_t *packed = base_alloc(base_allocator_system(), size + 1);
     protobuf_c_message_pack(body, packed);
-    struct call call = {.question = {.type = type,
+    struct call call = {.client = client,
+                        .question = {.type = type,
                                      .cluster = client->cluster,
                                      .to_node = client->node,
                                      .body = base_bytes_of(packed, size),
@@ -269,9 +322,13 @@ enum torc_status net_client_call(struct net_client *client, enum wire_type type,
                         .answer_type = answer_type};
     struct wire_envelope answer;
     TORC_ASSERT(client->node == 0 || answer_type != WIRE_TYPE_MAP); /* A probe gets a MAP too. */
+    struct base_builder wrapped = base_builder_empty(base_allocator_system());
+    if (client->target != 0)
+        wrap(&call.question, client->target, &wrapped);
     call_open(client, &call);
     enum torc_status status = call_run(&call, &client->answer, timeout_ms, &answer);
     call_close(client, &call, status);
+    base_builder_fini(&wrapped);
     base_free(base_allocator_system(), packed, size + 1);
     if (status == TORC_OK)
         status = wire_body_read(client->arena, &answer, ret_body);

@@ -5,7 +5,7 @@
  * An unanswered request is sent again until the deadline, so it must be idempotent. A late answer to an
  * earlier request must never be mistaken for the answer to this one, so each request has its own connection.
  * But a handshake of CURVE is dear. So a client with keys keeps a connection on which each message has got
- * its answer.
+ * its answer. So does a client of a proxy, since the target remembers each such connection for a minute.
  */
 #ifndef TORC_LIB_NET_CALL_H
 #define TORC_LIB_NET_CALL_H
@@ -31,6 +31,11 @@ void net_client_close(struct net_client *client); /* NULL is a no-op. */
  * such a call, and if another one answers, the name's other IP addresses are tried. The answer must not
  * be a MAP. */
 void net_client_expect(struct net_client *client, uint32_t node);
+/* Makes the node at the client's address a proxy, which forwards the next calls to this node (lib/wire/forward.h).
+ * 0: the calls are for the node at the address. */
+void net_client_forward_to(struct net_client *client, uint32_t node);
+/* A waiting call asks `goes_on` at least every 50 ms, and ends with TORC_TIMEOUT if that returns false. */
+void net_client_watch(struct net_client *client, bool (*goes_on)(void *context), void *context);
 
 enum net_silence {
     NET_SILENCE_NODE,        /* Nothing answered at the address. */

@@ -5,10 +5,13 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "admin/client/proxies.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
 #include "lib/base/descriptors.h"
 #include "lib/net/net.h"
+#include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 
 enum {
     MESSAGE_SIZE_MAX = 64 << 20,
@@ -22,6 +25,9 @@ struct line {
     char address[CLUSTER_ADDRESS_SIZE];
     struct net_peer *peer; /* NULL: the line is free. */
     uint64_t number;       /* That of its last message. */
+    uint32_t node;         /* The receiver of that message. */
+    uint32_t proxy;        /* That message went through this node, or 0. */
+    uint64_t asked_ms; /* The node has owed an answer on that path since then. 0: it owes none. */
 };
 
 struct admin_lines {
@@ -32,12 +38,23 @@ struct admin_lines {
     struct wire_id cluster;
     uint32_t incarnation;
     uint64_t number;
-    struct wire_arena *arena;
-    struct base_builder body;
+    struct wire_arena *arena, *forward_arena;
+    struct base_builder body, forward;
     admin_lines_receiver *receive;
     void *context;
     struct line list[LINES_MAX];
 };
+
+static void note_answer(struct admin_lines *lines, const struct net_peer *peer,
+                        const struct wire_envelope *answer)
+{
+    for (struct line *line = lines->list; line < lines->list + LINES_MAX; line++) {
+        if (line->node == answer->node && line->proxy == answer->proxy)
+            line->asked_ms = 0;
+        if (line->peer == peer)
+            admin_proxies_heard(line->address, &answer->cluster);
+    }
+}
 
 static void on_answer(void *context, struct net_peer *peer, struct base_bytes message)
 {
@@ -47,6 +64,14 @@ static void on_answer(void *context, struct net_peer *peer, struct base_bytes me
     if (wire_envelope_read(message, &envelope) != TORC_OK)
         return;
     net_peer_heard(peer, &envelope);
+    if (envelope.type == WIRE_TYPE_FORWARD) {
+        struct wire_forwarded forwarded;
+        if (wire_forward_read(lines->forward_arena, &envelope, &forwarded) != TORC_OK ||
+            forwarded.leg != WIRE_LEG_TO_ORIGIN)
+            return;
+        envelope = forwarded.inner;
+    }
+    note_answer(lines, peer, &envelope);
     if (wire_body_read(lines->arena, &envelope, &body) == TORC_OK)
         lines->receive(lines->context, &envelope, body);
     uv_stop(&lines->loop);
@@ -88,6 +113,32 @@ static void message_make(void *envelope, uint8_t *at)
     wire_envelope_write(envelope, at);
 }
 
+/* Returns the line that carries the message. If that leads to a proxy, turns the message into a FORWARD. */
+static struct line *choose_path(struct admin_lines *lines, struct line *line,
+                                struct wire_envelope *envelope)
+{
+    if (!wire_leg_carries(WIRE_LEG_FROM_ORIGIN, envelope->type))
+        return line;
+    uint64_t now_ms = admin_now_ms();
+    const struct admin_path path = admin_proxies_path(
+        line->address, &lines->cluster, line->asked_ms == 0 ? 0 : now_ms - line->asked_ms);
+    if (line->asked_ms == 0 || line->proxy != path.proxy)
+        line->asked_ms = now_ms;
+    line->node = envelope->to_node;
+    line->proxy = path.proxy;
+    if (path.proxy == 0)
+        return line;
+    const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, envelope);
+    lines->forward.size = 0;
+    wire_bundle_append(&lines->forward, &body.base);
+    envelope->type = WIRE_TYPE_FORWARD;
+    envelope->to_node = path.proxy;
+    envelope->body = base_builder_bytes(&lines->forward);
+    struct line *proxy = line_to(lines, path.proxy_address);
+    proxy->number = envelope->number;
+    return proxy;
+}
+
 bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
                       enum wire_type type, const ProtobufCMessage *body)
 {
@@ -113,7 +164,10 @@ bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_n
                                      .wall_ms = admin_unix_ms(),
                                      .body = base_bytes_of(packed, size),
                                      .payload = payload};
-    net_peer_expect(line->peer, &lines->cluster, node->id);
+    line = choose_path(lines, line, &envelope);
+    if (line->peer == NULL)
+        return false;
+    net_peer_expect(line->peer, &lines->cluster, envelope.to_node);
     return net_send_made(lines->net, line->peer, wire_envelope_size(&envelope), message_make,
                          &envelope) == TORC_OK;
 }
@@ -149,7 +203,8 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
     lines->incarnation |= 1;
     lines->cluster = *cluster;
     lines->arena = wire_arena_new(allocator, MESSAGE_SIZE_MAX);
-    lines->body = base_builder_empty(allocator);
+    lines->forward_arena = wire_arena_new(allocator, WIRE_FORWARD_ARENA_SIZE);
+    lines->body = lines->forward = base_builder_empty(allocator);
     lines->receive = receive;
     lines->context = context;
     if (net_open(&lines->loop, &config, &callbacks, text, &lines->net) == TORC_OK)
@@ -176,6 +231,8 @@ void admin_lines_free(struct admin_lines *lines)
     while (lines->net != NULL);
     uv_loop_close(&lines->loop);
     wire_arena_free(lines->arena);
+    wire_arena_free(lines->forward_arena);
+    base_builder_fini(&lines->forward);
     base_builder_fini(&lines->body);
     base_free(base_allocator_system(), lines, sizeof(*lines));
 }

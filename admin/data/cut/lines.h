@@ -2,7 +2,7 @@
  * admin/data/cut/lines -- lasting connections to the nodes of a cluster, all served by the calling thread.
  *
  * admin/client/call dials anew for most questions, and waits for one answer at a time. A cut can afford neither
- * while nodes hold.
+ * while nodes hold. Both use the same proxies (admin/client/proxies.h).
  */
 #ifndef TORC_ADMIN_DATA_CUT_LINES_H
 #define TORC_ADMIN_DATA_CUT_LINES_H

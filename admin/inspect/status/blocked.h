@@ -11,9 +11,6 @@
 #include "admin/client/status.h"
 #include "ring/plan/nodes/repair.h"
 
-/* A node has reached its peers so long after its start. */
-enum { ADMIN_STARTED_MS = 3000 };
-
 struct admin_blocked {
     uint32_t node;
     uint32_t replicas;              /* The node's replicas that can get no successor. */

@@ -202,7 +202,7 @@ static uint32_t follower_of(const struct admin_status *status, uint32_t group, u
     return 0;
 }
 
-/* This tool uses no proxy, so a broken link may hide a leader that serves all clients. The usual advice would then
+/* If no proxy is found, a broken link may hide a leader that serves all clients. The usual advice would then
  * point to `recover`. The problem stays an outage, since a leader that has just died looks the same. */
 static bool hidden_leader_judge(const struct admin_status *status, const Torc__Wire__Group *group,
                                 struct admin_health *health)
@@ -867,6 +867,12 @@ static void notes_add(const struct admin_status *status, struct admin_health *he
                               "there, remove the address from --nodes or from the seeds in "
                               "cluster.yaml: each command waits for it",
                               status->nodes[i].address, status->nodes[i].reason);
+        if (status->nodes[i].reply != NULL && status->nodes[i].proxy != 0)
+            admin_health_note(health,
+                              "node %u answers this machine only through node %u: check the "
+                              "network and the firewall between here and %s",
+                              status->nodes[i].reply->node, status->nodes[i].proxy,
+                              status->nodes[i].address);
     }
     const Torc__Wire__Map *map = status->map;
     for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)

@@ -21,4 +21,15 @@ torc_python_test(
     name = "broken_test",
     size = "medium",
     script = "broken.py",
+    args = ["broken_links"],
+)
+
+# A stall of a second makes a command miss its proxy.
+torc_python_test(
+    name = "broken_tool_test",
+    size = "medium",
+    script = "broken.py",
+    alone = True,
+    args = ["the_tool_uses_a_proxy"],
+    tags = ["long"],
 )

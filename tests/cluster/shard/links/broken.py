@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""A router and a node that cannot reach node 1 use a proxy, in a cluster with keys.
+"""A router, a node and torc-admin that cannot reach node 1 use a proxy, in a cluster with keys.
 
 They get a wrong address for the name of node 1. Each shard has one replica, so no other leader can hide the fault.
 """
@@ -16,7 +16,8 @@ class Cluster(keyed.KeyedCluster):
         return super().admin(*words, *(["--replicas", 1] if words[0] == "init" else []), **options)
 
 
-def broken_links(cluster):
+def create_and_break(cluster):
+    """Processes that start afterwards cannot reach node 1."""
     cluster.make_keys()
     cluster.give_keys()
     cluster.router_settings["request_timeout_ms"] = 25000
@@ -24,6 +25,10 @@ def broken_links(cluster):
     names = shutil.copytree(cluster.dir / "names", cluster.dir / "wrong_names")
     (names / "node1.test").write_text(f"{cluster.net}.99")
     cluster.env["TORC_TEST_NAMES"] = str(names)
+
+
+def broken_links(cluster):
+    create_and_break(cluster)
     cluster.stop("router", 2)
     cluster.start(2, 2)
     cluster.start_router([cluster.name(3)])
@@ -37,4 +42,16 @@ def broken_links(cluster):
     assert client.info("everything")["path_changes"] > 0
 
 
-processes.run(broken_links, kind=Cluster)
+def the_tool_uses_a_proxy(cluster):
+    create_and_break(cluster)
+    wait_until(cluster.is_healthy, "the tool sees all leaders")
+    assert cluster.client().mset({f"key{i}": os.urandom(100_000) for i in range(20)})
+    assert "node 1 answers this machine only through node" in cluster.admin("status", expect=0)[1]
+    assert "20 keys" in cluster.admin("backup", cluster.dir / "backup", expect=0)[1]
+    cluster.admin("verify", expect=0)
+    cluster.admin("config", "set", "timeout=500", "--yes", expect=0)
+    cluster.stop(1)
+    assert "2 of 3 up" in cluster.admin("status", expect=1)[1]
+
+
+processes.run(broken_links, the_tool_uses_a_proxy, kind=Cluster)

@@ -122,3 +122,16 @@ torc_unit_test(
         "//tests/unit/admin:three_nodes",
     ],
 )
+
+torc_unit_test(
+    name = "proxies_test",
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+    ],
+)
+
+torc_unit_test(
+    name = "proxy_search_test",
+    deps = ["//admin/client"],
+)

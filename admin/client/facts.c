@@ -29,6 +29,24 @@ const char *admin_facts_obstacle(const struct admin_view *view,
     return node->slow ? "is slow" : node->disk_full ? "has a full disk" : NULL;
 }
 
+/* The silence of a peer that has only just started says nothing about the link. */
+static bool misses(const Torc__Wire__StatusReply *reply, const Torc__Wire__StatusReply *peer)
+{
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        if (reply->silent_peers[i]->node == peer->node)
+            return peer->uptime_ms > ADMIN_STARTED_MS;
+    }
+    return false;
+}
+
+bool admin_facts_is_link_down(const struct admin_view *view, uint32_t node, uint32_t other)
+{
+    const Torc__Wire__StatusReply *ends[] = {admin_view_node(view, node),
+                                             admin_view_node(view, other)};
+    return ends[0] != NULL && ends[1] != NULL &&
+           (misses(ends[0], ends[1]) || misses(ends[1], ends[0]));
+}
+
 static void add_usage(const struct cluster_map *map, const struct admin_ring_usage *usage,
                       struct admin_facts *facts)
 {
@@ -65,9 +83,11 @@ void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage
         shard->bytes = is_sized ? size->bytes : 0;
         shard->leader = leader == NULL ? 0 : leader->node;
         shard->stays = leader == NULL;
-        for (uint32_t i = 0; i < group->replica_count; i++)
-            shard->unfit |= (uint32_t)(admin_facts_obstacle(view, &group->replicas[i]) != NULL)
-                            << i;
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            bool is_unfit = admin_facts_obstacle(view, &group->replicas[i]) != NULL ||
+                            admin_facts_is_link_down(view, shard->leader, group->replicas[i].node);
+            shard->unfit |= (uint32_t)is_unfit << i;
+        }
         if (leader != NULL && !is_sized && (usage == NULL || !usage->knows_bytes))
             ret_facts->unsized = group->id;
     }

@@ -21,9 +21,11 @@ struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply);
  * may lead. */
 const char *admin_facts_obstacle(const struct admin_view *view,
                                  const struct cluster_map_replica *replica);
+/* Whether both nodes answer this tool, and one of them has not heard the other for some seconds. */
+bool admin_facts_is_link_down(const struct admin_view *view, uint32_t node, uint32_t other);
 
 /* A moving vnode counts at its target. Without `usage`, no shard has load, and the sizes are those of the
- * status. A shard without a leader stays. */
+ * status. A shard without a leader stays. A replica that is cut off from its leader is unfit, since it lacks entries. */
 void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage *usage,
                     struct admin_facts *ret_facts);
 

@@ -3,9 +3,10 @@
 #include "admin/cli/report.h"
 #include "admin/change/nodes/order.h"
 #include "admin/cli/wait.h"
+#include "admin/client/facts.h"
 #include "ring/cluster/balancing_codec.h"
 
-enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
+enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200, RETRY_MS = 2000 };
 
 struct transfers {
     uint32_t groups[CLUSTER_GROUPS_MAX], nodes[CLUSTER_GROUPS_MAX];
@@ -101,7 +102,12 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
         }
         if (open == plan->count)
             return 0;
-        if (admin_now_ms() + wait.pause_ms >= wait.deadline_ms)
+        bool is_late = admin_now_ms() + wait.pause_ms >= wait.deadline_ms;
+        if (is_late && admin_facts_is_link_down(view, leaders[open], plan->nodes[open]))
+            return admin_fail("node %u has not taken group %u over, since it is cut off from the "
+                              "leader on node %u. Repair the network between them",
+                              plan->nodes[open], plan->groups[open], leaders[open]);
+        if (is_late)
             return admin_fail("node %u has not taken group %u over; `torc-admin status` shows "
                               "whether it lags or is cut off",
                               plan->nodes[open], plan->groups[open]);
@@ -126,7 +132,43 @@ int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t nod
     return 0;
 }
 
+void admin_leaders_avoid_broken_links(const struct admin_view *view, const struct admin_goal *goal,
+                                      uint64_t *next_ms)
+{
+    static struct transfers plan;
+    static uint32_t leaders[CLUSTER_GROUPS_MAX];
+    if (admin_now_ms() < *next_ms)
+        return;
+    plan.count = 0;
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        uint32_t better = admin_goal_better_leader(view, goal, &view->map.groups[g]);
+        if (better == 0)
+            continue;
+        leaders[plan.count] = leader_of(view, view->map.groups[g].id);
+        add(&plan, view->map.groups[g].id, better);
+    }
+    for (uint32_t i = 0; i < view->map.node_count; i++)
+        ask(view, &view->map.nodes[i], &plan, leaders);
+    *next_ms = admin_now_ms() + RETRY_MS;
+}
+
 /* ---- A balance ---- */
+
+static void warn_of_broken_link(const struct admin_view *view, const struct cluster_facts *facts)
+{
+    for (uint32_t g = 1; g < view->map.group_count; g++) {
+        const struct cluster_map_group *group = &view->map.groups[g];
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            if (!admin_facts_is_link_down(view, facts->shards[g].leader, group->replicas[i].node))
+                continue;
+            admin_print(stderr,
+                        "Node %u cannot reach node %u, so the leaders may stay uneven. `torc-admin "
+                        "status` lists the broken links.\n",
+                        facts->shards[g].leader, group->replicas[i].node);
+            return;
+        }
+    }
+}
 
 static bool all_can_lead(const struct cluster_facts *facts)
 {
@@ -201,6 +243,7 @@ int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *f
         if (plan->leaders[g] != 0 && plan->leaders[g] != facts->shards[g].leader)
             add(&moves, view->map.groups[g].id, plan->leaders[g]);
     }
+    warn_of_broken_link(view, facts);
     bool stores = plan->figures.by == CLUSTER_BY_VNODES || all_can_lead(facts);
     if (!stores)
         admin_print(stderr, "Some replicas cannot lead now, so the nodes will not keep to these "

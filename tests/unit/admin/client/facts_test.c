@@ -66,3 +66,15 @@ Test(admin_facts, a_vnode_counts_at_its_target)
     cr_assert(facts.shards[1].bytes == 3 && facts.shards[2].bytes == 120 && facts.unsized == 0);
     cr_assert(facts.shards[2].load == 600 && facts.shards[2].follower_load == 0);
 }
+
+Test(admin_facts, a_replica_that_is_cut_off_from_its_leader_cannot_take_over)
+{
+    Torc__Wire__SilentPeer peer = {.node = 1}, *peers = &peer;
+    replies[1].silent_peers = &peers;
+    replies[1].n_silent_peers = 1;
+    admin_facts_of(&view, NULL /* usage */, &facts);
+    cr_assert_eq(facts.shards[1].unfit, 1 << 2, "node 1 has only just started");
+    replies[0].uptime_ms = 60000;
+    admin_facts_of(&view, NULL /* usage */, &facts);
+    cr_assert_eq(facts.shards[1].unfit, 1 << 1 | 1 << 2);
+}

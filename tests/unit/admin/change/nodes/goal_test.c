@@ -81,3 +81,32 @@ Test(admin_goal, one_silent_voter_blocks_nothing)
     view.replies[2] = NULL;
     expect(0, "");
 }
+
+static void cut_from_successor(uint32_t node)
+{
+    static Torc__Wire__SilentPeer peer = {.node = 4}, *peers = &peer;
+    replies[3].uptime_ms = 60000;
+    replies[node - 1].silent_peers = &peers;
+    replies[node - 1].n_silent_peers = 1;
+}
+
+Test(admin_goal, a_voter_that_reaches_the_successor_should_lead)
+{
+    const struct admin_goal goal = {.all_groups = true};
+    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 0);
+    cut_from_successor(2);
+    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 3);
+    cut_from_successor(3);
+    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 0);
+    expect(1, "needs node 4, which its leader on node 2 cannot reach");
+}
+
+Test(admin_goal, the_planner_must_reach_a_free_node)
+{
+    group.replica_count = 3;
+    group.replicas[0].fate = CLUSTER_STAYS;
+    expect(0, "");
+    cut_from_successor(2);
+    expect(1, "node 2 chooses the new replica of group 0, and cannot reach node 4");
+    cr_assert_eq(admin_goal_better_leader(&view, &(struct admin_goal){.leaver = 1}, &group), 3);
+}

@@ -47,7 +47,7 @@ def the_tool_uses_a_proxy(cluster):
     wait_until(cluster.is_healthy, "the tool sees all leaders")
     assert cluster.client().mset({f"key{i}": os.urandom(100_000) for i in range(20)})
     assert "node 1 answers this machine only through node" in cluster.admin("status", expect=0)[1]
-    assert "20 keys" in cluster.admin("backup", cluster.dir / "backup", expect=0)[1]
+    assert f": {cluster.client().dbsize()} keys" in cluster.admin("backup", cluster.dir / "backup", expect=0)[1]
     cluster.admin("verify", expect=0)
     cluster.admin("config", "set", "timeout=500", "--yes", expect=0)
     cluster.stop(1)

@@ -45,9 +45,24 @@ static bool delays_messages(const struct sim *sim)
            sim_has(sim, SIM_FAULT_long_pauses);
 }
 
+/*
+ * A time to live is exact only "up to the skew of the right clocks and the delay of messages" (docs/understand/time.md).
+ * The switch holds all messages, beacons too, so every right clock of a peer looks slow by that time. If the wrong clock
+ * is slow too, a starting node finds such a late reading as the median. The error outlasts the queue while the right
+ * clocks that the node hears are no majority of all machines. So the longest hold so far counts, and counts once.
+ *
+ * The queue of a single link earns no slack: beacons overtake it, and nodes ignore the wall clocks of overtaken messages.
+ * No delay makes a clock look fast, so check_clock allows nothing for delays.
+ */
+void check_clock_held(struct sim *sim, uint64_t held_us)
+{
+    if (held_us > sim->held_us_max)
+        sim->held_us_max = held_us;
+}
+
 static uint64_t slack_ms_of(const struct sim *sim)
 {
-    return delays_messages(sim) ? CLOCK_LATE_SLACK_MS : CLOCK_SLACK_MS;
+    return delays_messages(sim) ? CLOCK_LATE_SLACK_MS : CLOCK_SLACK_MS + sim->held_us_max / 1000;
 }
 
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)

@@ -112,6 +112,8 @@ static bool enqueue(struct sim *sim, struct sim_packet *packet, uint8_t type)
 {
     uint64_t *until_us = &sim->queued_until_us[packet->head.from][packet->head.to];
     packet->left_us = switch_passed_us(sim);
+    if (packet->head.from < SIM_NODES_MAX && packet->head.to < SIM_NODES_MAX)
+        check_clock_held(sim, packet->left_us - sim->now_us);
     if (sim->options.link_rate == 0 || type == WIRE_TYPE_BEACON)
         return true;
     if (*until_us > sim->now_us + NETWORK_QUEUE_US_MAX)

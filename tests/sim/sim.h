@@ -149,6 +149,7 @@ struct sim {
     uint64_t states_base[SIM_GROUPS_MAX]; /* See sim_base_of. */
     uint32_t leaders[SIM_GROUPS_MAX];     /* Node ids. 0: none yet. */
     uint64_t clocks[SIM_GROUPS_MAX];      /* The highest clock of each group's states. */
+    uint64_t held_us_max;                 /* See check_clock_held. */
     bool leader_changed;
 
     /* Reports. */

@@ -48,13 +48,24 @@ struct wire_path {
 void wire_bulk_note(struct wire_bulk *bulk, size_t size, uint64_t now_ms)
 {
     uint64_t ms = base_earlier(size / SLOW_LINK_BYTES_PER_MS, BASE_DELAY_MS_MAX);
-    if (ms >= wire_bulk_ms(bulk, now_ms))
-        *bulk = (struct wire_bulk){.ms = (uint32_t)ms, .until_ms = now_ms + ms + BULK_KEPT_MS};
+    const struct wire_bulk_message message = {(uint32_t)ms, now_ms + ms + BULK_KEPT_MS};
+    if (now_ms >= bulk->largest.until_ms)
+        *bulk = (struct wire_bulk){.largest = bulk->later};
+    if (ms >= wire_bulk_ms(bulk, now_ms)) {
+        *bulk = (struct wire_bulk){.largest = message};
+        return;
+    }
+    if (message.ms > bulk->later.ms)
+        bulk->later.ms = message.ms;
+    if (message.until_ms > bulk->later.until_ms)
+        bulk->later.until_ms = message.until_ms;
 }
 
 uint32_t wire_bulk_ms(const struct wire_bulk *bulk, uint64_t now_ms)
 {
-    return now_ms < bulk->until_ms ? bulk->ms : 0;
+    if (now_ms < bulk->largest.until_ms)
+        return bulk->largest.ms;
+    return now_ms < bulk->later.until_ms ? bulk->later.ms : 0;
 }
 
 /* ---- The table ---- */

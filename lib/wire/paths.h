@@ -23,8 +23,11 @@ enum {
 
 /* Remembers the largest recent message. A slow link is silent for as long as that message takes. Starts as zero. */
 struct wire_bulk {
-    uint32_t ms;
-    uint64_t until_ms;
+    /* `later` is the largest message since `largest`. It may still be under way when `largest` is forgotten. */
+    struct wire_bulk_message {
+        uint32_t ms;
+        uint64_t until_ms;
+    } largest, later;
 };
 
 /* Call it for messages of WIRE_BULK_SIZE_MIN bytes or more. */

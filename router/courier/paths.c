@@ -63,7 +63,8 @@ static uint32_t speedup_of(size_t size, uint64_t took_ms)
     enum { MARGIN = 8, SPEEDUP_MAX = 8 };
     struct wire_bulk slow = {0};
     wire_bulk_note(&slow, size, 0 /* now */);
-    return (uint32_t)base_earlier(slow.ms / (MARGIN * (took_ms + 1)), SPEEDUP_MAX);
+    return (uint32_t)base_earlier(wire_bulk_ms(&slow, 0 /* now */) / (MARGIN * (took_ms + 1)),
+                                  SPEEDUP_MAX);
 }
 
 void router_paths_measure(struct router_courier *courier, const struct router_request *request,

@@ -199,6 +199,19 @@ Test(paths, a_large_message_gets_time_to_cross_a_slow_link)
     cr_assert_eq(wire_bulk_ms(&bulk, now_ms + 5000), 0);
 }
 
+Test(paths, a_message_keeps_its_time_when_a_larger_one_is_forgotten)
+{
+    struct wire_bulk bulk = {0};
+    for (uint32_t kib = 1000; kib > 900; kib--, now_ms += 700) {
+        wire_bulk_note(&bulk, kib << 10, now_ms);
+        wire_bulk_note(&bulk, WIRE_BULK_SIZE_MIN, now_ms);
+        cr_assert_geq(wire_bulk_ms(&bulk, now_ms + 2000), 2 * kib);
+    }
+    for (int i = 0; i < 15; i++, now_ms += 1000)
+        wire_bulk_note(&bulk, WIRE_BULK_SIZE_MIN, now_ms);
+    cr_assert_eq(wire_bulk_ms(&bulk, now_ms), 32);
+}
+
 Test(paths, nodes_that_may_be_of_an_earlier_version_are_no_proxies)
 {
     wire_paths_heard(&paths, &(struct wire_envelope){.node = 2, .incarnation = 2});

@@ -91,7 +91,7 @@ static void follow_incarnation(struct shard_link *link, uint32_t incarnation)
         return;
     link->incarnation = incarnation;
     link->taken = link->pulse_sent_ms = 0;
-    link->mark_count = link->delay_ms = link->late_ms = 0;
+    link->mark_count = link->delay_ms = link->sent_delay_ms = link->late_ms = 0;
 }
 
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number)
@@ -110,6 +110,11 @@ void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t nu
 bool shard_link_is_behind(const struct shard_link *link)
 {
     return link->mark_count > 0;
+}
+
+bool shard_link_has_queue(const struct shard_link *link)
+{
+    return link->delay_ms > 0 || link->sent_delay_ms > 0;
 }
 
 /* They were sent after the last pulse that has arrived. The arrival of another message proves nothing: it may have
@@ -140,6 +145,7 @@ uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
     mark(link, beacon->sent, now_ms);
     uint64_t overdue_ms = link->mark_count == 0 ? 0 : now_ms - link->marks[0].announced_ms;
     link->delay_ms = (uint32_t)base_earlier(overdue_ms, BASE_DELAY_MS_MAX);
+    link->sent_delay_ms = beacon->delay_ms;
     link->beacon_ms = now_ms;
     link->owes_answer |= beacon->asks;
     if (beacon->taken > link->confirmed && beacon->taken <= link->sent)

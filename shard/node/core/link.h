@@ -33,7 +33,8 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
-    uint64_t pad_at_ms; /* See shard_link_padding. */
+    uint32_t sent_delay_ms; /* The delay of these messages, by the peer's last beacon. */
+    uint64_t pad_at_ms;     /* See shard_link_padding. */
     struct shard_link_load {
         uint64_t hash, number, sent_ms, until_ms;
     } loads[SHARD_LINK_LOADS_MAX]; /* A ring of the newest large payloads. */
@@ -64,7 +65,9 @@ bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t n
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
 /* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
 bool shard_link_is_behind(const struct shard_link *link);
-/* For how long the oldest of these messages has waited, at most. 0: there is none, or no pulse has come yet. */
+/* Whether the peer's last beacon has shown a queue in either direction. */
+bool shard_link_has_queue(const struct shard_link *link);
+/* For how long the oldest overtaken message has waited, at most. 0: there is none, or no pulse has come yet. */
 uint32_t shard_link_stuck_ms(const struct shard_link *link, uint64_t now_ms);
 /* Takes a beacon. Returns how long a message and its answer may be queued now. 0: nothing is overdue. */
 uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,

@@ -28,7 +28,7 @@ static uint32_t bulk_ms(struct node_core *node, uint32_t to)
     uint32_t proxy = wire_paths_proxy(&node->paths, to);
     const struct shard_link *link = &node_find_peer(node, proxy != 0 ? proxy : to)->link;
     bool is_recent = node->now_ms - link->beacon_ms < node->config.timing.election_timeout_ms;
-    return link->delay_ms > 0 && is_recent ? BASE_DELAY_MS_MAX : 0;
+    return shard_link_has_queue(link) && is_recent ? BASE_DELAY_MS_MAX : 0;
 }
 
 BASE_COUNTER(shard_node_counters, path_changes, "path_changes", TOTAL, "times",

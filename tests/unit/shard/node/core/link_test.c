@@ -69,6 +69,17 @@ Test(link, both_sides_learn_the_delay)
     cr_assert_eq(sender_delay_ms + receiver_delay_ms, 0);
 }
 
+/* The sender's probes wait in that queue. If only the receiver knew of the queue, the sender would take a proxy. */
+Test(link, the_sender_knows_of_its_own_queue)
+{
+    shard_link_sent(&sender, 1, LARGE_SIZE, START_MS);
+    run(START_MS, START_MS + 1000);
+    cr_assert(shard_link_has_queue(&sender) && shard_link_has_queue(&receiver));
+    shard_link_taken(&receiver, 1, 1);
+    run(START_MS + 1001, START_MS + 2000);
+    cr_assert_not(shard_link_has_queue(&sender) || shard_link_has_queue(&receiver));
+}
+
 /* Otherwise a first connection that is stuck would keep off elections for ever. */
 Test(link, beacons_end_if_the_message_never_arrives)
 {

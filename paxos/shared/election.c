@@ -389,7 +389,6 @@ enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from
 enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
                                     const struct consensus_message *message)
 {
-    (void)from;
     bool mine = replica->role != CONSENSUS_FOLLOWER &&
                 base_generation_equal(message->generation, replica->generation);
     /* During a change, the majority that won the canvass need not be enough for the votes. Such a candidate
@@ -400,11 +399,13 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
     if (!mine ||
         (replica->protocol->compare(message->other, replica->generation) <= 0 && !may_never_win))
         return TORC_STALE;
-    bool led = replica->role == CONSENSUS_LEADER;
+    /* The target of a handover refuses heartbeats while it stores its own vote. An election would compete with it. */
+    bool is_deposed =
+        replica->role == CONSENSUS_LEADER && replica->transfer_to != replica->peers[from].replica;
     replica_step_down(replica);
     /* One replica has a higher generation and so deposed the leader. The leader starts an election
      * at once: the other voters heard it a moment ago and would wait for an election timeout. */
-    if (led)
+    if (is_deposed)
         replica->election_at_ms =
             replica->now_ms +
             base_prng_range(&replica->prng, 0, replica->config.heartbeat_interval_ms);

@@ -1,4 +1,4 @@
-/* Timeouts that CONSENSUS_STRETCH has made longer, with both protocols. */
+/* Election timeouts after a CONSENSUS_STRETCH and in a handover, with both protocols. */
 #include "tests/unit/paxos/rule.h"
 
 #define RULE(name) RULE_OF(election, name, NONE, CONSENSUS_PAXOS, CONSENSUS_RAFT)
@@ -49,4 +49,32 @@ RULE(nothing_is_left_of_a_stretch)
     rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 2, 0));
     rig_tick(rig, RIG_ELECTION_MS + RIG_ELECTION_MS / 3);
     return rig_info(rig).role == CONSENSUS_CANDIDATE;
+}
+
+/* Replica `from` refuses a leader that hands over to replica 2. Returns whether that leader canvasses at once. */
+static bool canvasses_after_refusal(struct rig *rig, uint64_t from)
+{
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
+    cr_assert_eq(rig_step(rig, (struct consensus_event){.type = CONSENSUS_TRANSFER}), TORC_OK);
+    rig_turn(rig);
+    rig_receive(rig, from,
+                (struct consensus_message){.type = REPLICA_REFUSED,
+                                           .generation = generation,
+                                           .other = rig_generation(generation.round + 1, from)});
+    rig_tick(rig, RIG_ELECTION_MS - 1);
+    return rig_info(rig).role == CONSENSUS_CANDIDATE;
+}
+
+RULE(a_leader_gives_its_successor_an_election_timeout)
+{
+    bool waited = !canvasses_after_refusal(rig, 2);
+    rig_tick(rig, RIG_ELECTION_MS + 1);
+    return waited && rig_info(rig).role == CONSENSUS_CANDIDATE;
+}
+
+RULE(a_leader_that_another_replica_deposes_stands_at_once)
+{
+    return canvasses_after_refusal(rig, 3);
 }

@@ -29,10 +29,25 @@ Test(slowness, a_node_gives_way_only_to_a_much_faster_one)
  * that hangs. */
 Test(slowness, a_peer_that_was_slow_gets_nothing_back_soon)
 {
-    cr_assert_not(gives_way(1, 100, 2000));
+    cr_assert_not(gives_way(1, 100, 2200));
     cr_assert_not(gives_way(100, 1, SHARD_SLOW_MEMORY_MS - 1000));
     cr_assert(gives_way(2000, 1, 100));
     cr_assert(gives_way(100, 1, 2000));
+}
+
+/* Otherwise a slow leader would stay for a minute after each of its peers has stalled once. */
+Test(slowness, a_peer_that_has_stalled_once_still_takes_over)
+{
+    cr_assert_not(gives_way(1, 1000, 1900));
+    cr_assert(gives_way(100, 1, 2200));
+}
+
+Test(slowness, a_peer_of_an_earlier_version_is_remembered_before_it_hands_over)
+{
+    const struct shard_waits peer = {.usual_ms = 100, .longest_ms = UINT32_MAX};
+    for (; now_ms < 1500; now_ms += 100)
+        (void)shard_slowness_compare(&slowness, (struct shard_waits){.usual_ms = 1}, peer, now_ms);
+    cr_assert_not(gives_way(100, 1, 10000));
 }
 
 /* Two outliers among five measurements change nothing, and of two peers the nearer one counts. */

@@ -113,7 +113,8 @@ static void oversized_print(const struct admin_plan *plan, uint32_t at, FILE *ou
 static void limits_print(const struct admin_plan *plan, FILE *out)
 {
     const struct ring_balance_result *balance = &plan->balance;
-    if (balance->oversized_count > 0 || balance->is_faint || balance->lacks_room)
+    if (balance->oversized_count > 0 || balance->is_faint || balance->concedes ||
+        balance->lacks_room)
         fputc('\n', out);
     for (uint32_t i = 0; i < oversized_listed(plan); i++)
         oversized_print(plan, i, out);
@@ -123,8 +124,13 @@ static void limits_print(const struct admin_plan *plan, FILE *out)
     if (balance->is_faint)
         fprintf(out,
                 "There is too little %s to compare the shards. The plan only fills shards that "
-                "have no data,\nspreads the empty vnodes, and empties shards with the weight 0.\n",
+                "have no data,\nevens out the numbers of vnodes, and empties shards with the "
+                "weight 0.\n",
                 plan->by == CLUSTER_BY_LOAD ? "load" : "data");
+    if (balance->concedes)
+        fputs("Large vnodes fill some shards. The plan leaves the shards a little less even, so "
+              "that new keys\nspread over all of them.\n",
+              out);
     if (balance->lacks_room)
         admin_print(out, "WARNING: some vnodes stay, because a disk has too little room for them; "
                          "`torc-admin node list` shows the free space\n");

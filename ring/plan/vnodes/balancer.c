@@ -1,6 +1,6 @@
 /*
  * Each vnode is placed in one of three passes: by its amount, or by its bytes if it has no amount, or by number if it
- * is empty. A pass repeats its steps until they change nothing.
+ * is empty. A pass repeats its steps until they change nothing. A fourth pass brings the shards near their quotas.
  */
 #include "ring/plan/vnodes/balancer.h"
 
@@ -15,8 +15,9 @@ enum {
     PLANS_MAX = 8,
     TRIMMED_ROUNDS =
         4, /* Trimming can give the next round something to do, so it has to end first. */
-    /* Writes fill empty vnodes by chance. So a shard may be off by this part of ALL its vnodes. */
-    EMPTY_TOLERANCE_PER_MILLE = 100,
+    /* Empty vnodes cost nothing to move, so they keep a shard closer to its quota than trades do. */
+    EMPTY_TOLERANCE_PER_MILLE = RING_QUOTA_TOLERANCE_PER_MILLE / 2,
+    IDLE_TOLERANCE_PER_MILLE = 30, /* A trade of idle data may change a shard's bytes by so much. */
 };
 
 static bool shard_is_valid(const struct ring_balance_request *request, uint32_t at)
@@ -64,9 +65,9 @@ static uint64_t noise_of(const struct ring_board *board)
 
 /* ---- What all passes do ---- */
 
-/* Divides the shards' amounts by their weights, and returns the sum of these. With `skips_isolated`, the shards of
+/* Divides the shards' amounts by their weights. With `skips_isolated`, the shards of
  * oversized vnodes have the weight 0. */
-static uint64_t bounds_set(struct ring_board *board, uint64_t noise, bool skips_isolated)
+static void bounds_set(struct ring_board *board, uint64_t noise, bool skips_isolated)
 {
     uint64_t total = 0, weights = 0;
     for (uint32_t s = 0; s < board->shard_count; s++) {
@@ -85,13 +86,23 @@ static uint64_t bounds_set(struct ring_board *board, uint64_t noise, bool skips_
         bounds->tolerance = ring_part(bounds->share, board->tolerance_per_mille) + noise;
     }
     board->slack = noise / 2;
-    return weights;
+}
+
+static void steps_renew(struct ring_board *board)
+{
+    board->steps_left = board->request->steps_max == 0 ? STEPS_DEFAULT : board->request->steps_max;
+}
+
+static void moves_undo(struct ring_board *board)
+{
+    for (uint32_t v = 0; v < board->vnode_count; v++)
+        ring_board_move(board, v, board->start[v]);
 }
 
 /* Returns true if a full disk has left a shard unbalanced. */
 static bool rounds_run(struct ring_board *board)
 {
-    board->steps_left = board->request->steps_max == 0 ? STEPS_DEFAULT : board->request->steps_max;
+    steps_renew(board);
     ring_board_list(board);
     for (unsigned round = 0; round < ROUNDS_MAX && board->movable_count > 0; round++) {
         ring_balancer_fill(board, ring_balancer_shed(board));
@@ -127,16 +138,8 @@ static uint64_t amounts_take(struct ring_board *board)
     board->tolerance_per_mille = request->tolerance_per_mille;
     board->goal_per_mille = request->goal_per_mille;
     board->has_prices = request->by_load;
-    (void)bounds_set(board, noise, false /* skips_isolated */);
+    bounds_set(board, noise, false /* skips_isolated */);
     return noise;
-}
-
-/* Sums up what each shard had before the plan. */
-static void start_weigh(const struct ring_board *board, uint64_t *ret_held)
-{
-    memset(ret_held, 0, board->shard_count * sizeof(*ret_held));
-    for (uint32_t v = 0; v < board->vnode_count; v++)
-        ret_held[board->start[v]] += board->amounts[v];
 }
 
 /* Isolating can raise the peak, if full disks keep the other vnodes from leaving, or if only shards with small
@@ -144,7 +147,7 @@ static void start_weigh(const struct ring_board *board, uint64_t *ret_held)
 static bool has_raised_peak(const struct ring_board *board)
 {
     uint64_t *before = board->shard_numbers[0];
-    start_weigh(board, before);
+    ring_board_weigh_start(board, before);
     uint32_t fullest = ring_board_fullest(board, before);
     bool is_raised = false;
     for (uint32_t s = 0; s < board->shard_count; s++) {
@@ -161,21 +164,21 @@ static bool has_raised_peak(const struct ring_board *board)
 static void amounts_balance(struct ring_board *board, struct ring_balance_result *result)
 {
     ring_balancer_isolate(board, amounts_take(board), result);
+    for (uint32_t s = 0; s < board->shard_count; s++)
+        board->centers[s] = board->bounds[s].center;
+    if (!board->request->by_load)
+        ring_balancer_sample(board);
     result->lacks_room |= rounds_run(board);
     if (!has_raised_peak(board))
         return;
-    for (uint32_t v = 0; v < board->vnode_count; v++)
-        ring_board_move(board, v, board->start[v]);
+    moves_undo(board);
     memset(board->is_isolated, 0, board->shard_count * sizeof(*board->is_isolated));
 }
 
 /* ---- The second pass: data without load ---- */
 
-/* Such data leaves the shards that are emptied, and fills shards that have no data. It stays where it is otherwise: a
- * plan at night must not undo the balance of the day. */
-static void idle_data_balance(struct ring_board *board, struct ring_balance_result *result)
+static void idle_data_take(struct ring_board *board, const struct ring_balance_result *result)
 {
-    uint64_t *before = board->shard_numbers[0];
     for (uint32_t v = 0; v < board->vnode_count; v++) {
         board->amounts[v] = ring_board_bytes(board, v);
         board->is_movable[v] = board->amounts[v] > 0 && !board->request->vnodes[v].stays &&
@@ -184,8 +187,18 @@ static void idle_data_balance(struct ring_board *board, struct ring_balance_resu
     (void)ring_board_weigh(board);
     board->tolerance_per_mille = board->goal_per_mille = 0;
     board->has_prices = false;
-    (void)bounds_set(board, 0 /* noise */, false /* skips_isolated */);
-    start_weigh(board, before);
+    bounds_set(board, 0 /* noise */, false /* skips_isolated */);
+}
+
+/* Such data leaves the shards that are emptied, and fills shards that have no data. Uneven sizes do not move it: a
+ * plan at night must not undo the balance of the day. */
+static void idle_data_balance(struct ring_board *board, struct ring_balance_result *result)
+{
+    uint64_t *before = board->shard_numbers[0];
+    idle_data_take(board, result);
+    if (board->request->by_load)
+        ring_balancer_sample(board);
+    ring_board_weigh_start(board, before);
     for (uint32_t s = 0; s < board->shard_count; s++) {
         board->bounds[s].sheds = false;
         board->bounds[s].asks = before[s] == 0 || board->now.held[s] == 0;
@@ -195,30 +208,104 @@ static void idle_data_balance(struct ring_board *board, struct ring_balance_resu
 
 /* ---- The third pass: empty vnodes ---- */
 
-/* New data goes to the shards that have the empty vnodes. So the shard of a vnode that is too large gives them away.
- * That of a hot vnode keeps them, since hot spots wander, and each move makes a new map. */
+/* Empty vnodes even out the numbers of all vnodes. The shard of a vnode that is too large gives them away, since new
+ * data would go there. That of a hot vnode keeps them, since hot spots wander, and each move makes a new map. */
 static void empties_balance(struct ring_board *board, struct ring_balance_result *result)
 {
     for (uint32_t v = 0; v < board->vnode_count; v++) {
-        bool counts = ring_board_bytes(board, v) == 0 &&
-                      (result->is_faint || amount_of(board, v) == 0) &&
-                      !(board->request->by_load && board->is_isolated[board->now.at[v]]);
-        board->amounts[v] = counts;
-        board->is_movable[v] = counts && !board->request->vnodes[v].stays;
+        uint32_t s = board->now.at[v];
+        bool has_quota = !board->is_isolated[s] && board->request->shards[s].weight > 0;
+        board->is_movable[v] = ring_board_bytes(board, v) == 0 &&
+                               !board->request->vnodes[v].stays &&
+                               (result->is_faint || amount_of(board, v) == 0) &&
+                               !(board->request->by_load && board->is_isolated[s]);
+        board->amounts[v] = has_quota || board->is_movable[v];
     }
     (void)ring_board_weigh(board);
     board->tolerance_per_mille = EMPTY_TOLERANCE_PER_MILLE;
     board->goal_per_mille = 0;
     board->has_prices = false;
-    uint64_t weights = bounds_set(board, 0 /* noise */, true /* skips_isolated */);
-    for (uint32_t s = 0; s < board->shard_count; s++) {
-        uint64_t vnodes = (uint64_t)board->vnode_count * board->bounds[s].weight / weights;
-        board->bounds[s].tolerance = ring_part(vnodes, EMPTY_TOLERANCE_PER_MILLE);
-    }
+    bounds_set(board, 0 /* noise */, true /* skips_isolated */);
     result->lacks_room |= rounds_run(board);
 }
 
+/* ---- The fourth pass: quotas ---- */
+
+/* Exchanges idle data for about equally many bytes, so that a plan by load leaves the sizes as they are. */
+static void idle_data_trade(struct ring_board *board, const struct ring_balance_result *result)
+{
+    idle_data_take(board, result);
+    board->tolerance_per_mille = board->goal_per_mille = IDLE_TOLERANCE_PER_MILLE;
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        struct ring_bounds *bounds = &board->bounds[s];
+        bounds->center = ring_min(bounds->center, board->now.held[s]);
+        bounds->share = ring_max(bounds->share, board->now.held[s]);
+    }
+    ring_quotas_list(board);
+    ring_balancer_trade(board);
+}
+
+/* As amounts_take, with the centers of the first pass. Vnodes without an amount can move too. Faint amounts count as none. */
+static void all_vnodes_take(struct ring_board *board, const struct ring_balance_result *result)
+{
+    (void)amounts_take(board);
+    for (uint32_t v = 0; v < board->vnode_count; v++) {
+        board->is_movable[v] = !board->request->vnodes[v].stays;
+        board->amounts[v] = result->is_faint ? 0 : board->amounts[v];
+    }
+    for (uint32_t s = 0; s < board->shard_count; s++) {
+        board->now.held[s] = result->is_faint ? 0 : board->now.held[s];
+        board->bounds[s].center = board->centers[s];
+    }
+    board->has_prices = false;
+}
+
+/* The first pass of the next plan takes back what this pass concedes, and this pass then concedes it again, perhaps
+ * with other vnodes. So a plan with a concession counts only if it gains something as a whole. */
+static void quotas_balance(struct ring_board *board, struct ring_balance_result *result)
+{
+    bool has_outlook = !board->request->by_load && !result->is_faint;
+    ring_quotas_set(board);
+    if (ring_quotas_are_met(board) && !has_outlook)
+        return;
+    steps_renew(board);
+    if (board->request->by_load)
+        idle_data_trade(board, result);
+    all_vnodes_take(board, result);
+    ring_quotas_list(board);
+    ring_balancer_trade(board);
+    bool concedes = !result->is_faint && ring_balancer_concede(board, has_outlook);
+    result->concedes |= concedes;
+    result->lacks_room |= board->was_blocked && !ring_quotas_are_met(board);
+    board->was_blocked = false;
+    if (concedes && !ring_balancer_has_gained(board, has_outlook))
+        moves_undo(board);
+}
+
 /* ---- All passes ---- */
+
+/* Returns false if the plan is empty. */
+static bool plan_make(struct ring_board *board, struct ring_balance_result *result)
+{
+    result->lacks_room = false;
+    if (!result->is_faint)
+        amounts_balance(board, result);
+    idle_data_balance(board, result);
+    empties_balance(board, result);
+    quotas_balance(board, result);
+    return memcmp(board->now.at, board->start, board->vnode_count * sizeof(*board->start)) != 0;
+}
+
+/* A moving vnode that returns to its owner needs no copy. But whether a plan is empty must not depend on how far the
+ * moves of the last one have got. So only a plan that is known to be needed looks at the owners. */
+static void plan_remake_for_owners(struct ring_board *board, struct ring_balance_result *result)
+{
+    moves_undo(board);
+    ring_board_start(board, board->now.at);
+    board->origin = board->owner;
+    (void)plan_make(board, result);
+    board->origin = board->start;
+}
 
 /* A later pass can give an earlier one something new to do. So this also makes the second plan, and further ones,
  * until one is empty. */
@@ -227,14 +314,10 @@ static void passes_run(struct ring_board *board, struct ring_balance_result *res
     size_t size = board->vnode_count * sizeof(*board->start);
     uint32_t *first_start = ring_board_array(board, board->vnode_count, sizeof(*first_start));
     memcpy(first_start, board->start, size);
-    for (unsigned plan = 0; plan < PLANS_MAX; plan++) {
-        result->lacks_room = false;
-        if (!result->is_faint)
-            amounts_balance(board, result);
-        idle_data_balance(board, result);
-        empties_balance(board, result);
-        if (board->ran_out || memcmp(board->now.at, board->start, size) == 0)
-            break;
+    for (unsigned plan = 0; plan < PLANS_MAX && !board->ran_out && plan_make(board, result);
+         plan++) {
+        if (plan == 0 && memcmp(board->owner, board->start, size) != 0)
+            plan_remake_for_owners(board, result);
         ring_board_start(board, board->now.at);
     }
     ring_board_start(board, first_start);
@@ -270,7 +353,7 @@ static void result_count(const struct ring_board *board, uint32_t *ret_targets,
         if (at != board->start[v] && at != board->owner[v])
             result->bytes += ring_board_bytes(board, v);
     }
-    start_weigh(board, before);
+    ring_board_weigh_start(board, before);
     uint32_t fullest = ring_board_fullest(board, before);
     result->fullest = before[fullest] == 0 ? 0 : shards[fullest].id;
     result->before_per_mille = per_mille_of(board, fullest, before);

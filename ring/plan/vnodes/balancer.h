@@ -5,6 +5,9 @@
  *
  * A vnode's *amount* is its bytes or its load, whichever is balanced. A shard's *share* is the sum of all
  * amounts, divided by the weights. A vnode that is moving counts at its target.
+ *
+ * New keys hash evenly over the vnodes. So a plan also keeps each shard near its *quota*, which is its share of the
+ * number of vnodes. A shard that isolates an oversized vnode has no quota.
  */
 #ifndef TORC_RING_PLAN_VNODES_BALANCER_H
 #define TORC_RING_PLAN_VNODES_BALANCER_H
@@ -22,6 +25,10 @@ enum {
     RING_BALANCE_TOLERANCE_MAX = 10000,
     RING_SHARD_DISKS_MAX = 9,
     RING_OVERSIZED_MAX = 16,
+    /* A shard that is far below its quota may get so much of a share too much. */
+    RING_BALANCE_ALLOWANCE_PER_MILLE = 75,
+    /* By size, a shard is to have at most so much of its share after evenly hashed keys have doubled the data. */
+    RING_BALANCE_OUTLOOK_PER_MILLE = 1200,
 };
 /* A vnode with more bytes or a larger amount counts as having so much. Sums of all vnodes then fit 63 bits. */
 #define RING_BALANCE_AMOUNT_MAX (UINT64_C(1) << 43)
@@ -75,8 +82,10 @@ struct ring_balance_result {
     uint32_t fullest;
     uint32_t before_per_mille, after_per_mille;
     /* The mean share is no more than the noise. So the plan only empties the shards with the weight 0, gives data
-     * to shards that have none, and spreads the empty vnodes. */
+     * to shards that have none, and keeps the quotas. */
     bool is_faint;
+    bool
+        concedes; /* The amounts may be less even than they could be, so that new keys spread well. */
     bool is_cut;       /* `bytes_max` has left out some moves. */
     bool lacks_room;   /* A disk had no room for a vnode, so the plan may be less even. */
     uint32_t stranded; /* Vnodes whose target still has the weight 0. */

@@ -36,6 +36,7 @@ static void arrays_new(struct ring_board *board)
     board->base = layout_new(board);
     board->best = layout_new(board);
     board->is_isolated = ring_board_array(board, shards, sizeof(*board->is_isolated));
+    board->centers = ring_board_array(board, shards, sizeof(*board->centers));
     board->amounts = ring_board_array(board, vnodes, sizeof(*board->amounts));
     board->is_movable = ring_board_array(board, vnodes, sizeof(*board->is_movable));
     board->bounds = ring_board_array(board, shards, sizeof(*board->bounds));
@@ -47,6 +48,10 @@ static void arrays_new(struct ring_board *board)
     board->sort_spare = ring_board_array(board, either, sizeof(*board->sort_spare));
     board->vnode_list = ring_board_array(board, vnodes, sizeof(*board->vnode_list));
     board->shard_list = ring_board_array(board, shards + 1, sizeof(*board->shard_list));
+    board->quotas = ring_board_array(board, shards, sizeof(*board->quotas));
+    board->shard_order = ring_board_array(board, shards, sizeof(*board->shard_order));
+    board->largest = ring_board_array(board, vnodes, sizeof(*board->largest));
+    board->smallest = ring_board_array(board, vnodes, sizeof(*board->smallest));
     board->vnode_flags = ring_board_array(board, vnodes, sizeof(*board->vnode_flags));
     for (size_t i = 0; i < sizeof(board->shard_numbers) / sizeof(board->shard_numbers[0]); i++)
         board->shard_numbers[i] = ring_board_array(board, shards, sizeof(uint64_t));
@@ -161,6 +166,7 @@ bool ring_board_init(struct ring_board *board, const struct base_allocator *allo
                                  .vnode_count = request->vnode_count,
                                  .shard_count = request->shard_count};
     arrays_new(board);
+    board->origin = board->start;
     for (uint32_t v = 0; v < board->vnode_count; v++) {
         const struct ring_balance_vnode *vnode = &request->vnodes[v];
         uint32_t owner = position_of(request, vnode->owner);
@@ -219,23 +225,34 @@ unsigned ring_board_weigh(struct ring_board *board)
     return shift;
 }
 
+void ring_board_weigh_start(const struct ring_board *board, uint64_t *ret_held)
+{
+    memset(ret_held, 0, board->shard_count * sizeof(*ret_held));
+    for (uint32_t v = 0; v < board->vnode_count; v++)
+        ret_held[board->start[v]] += board->amounts[v];
+}
+
 uint64_t ring_price(uint64_t bytes, uint64_t amount)
 {
     return amount == 0 ? UINT64_MAX : ((bytes + 1) << RING_PRICE_BITS) / amount;
 }
 
-void ring_board_list(struct ring_board *board)
+uint32_t ring_board_span(const struct ring_board *board)
 {
-    /* Equal vnodes are taken in strides, so that those of each shard stay spread over the ring. The stride is odd,
-     * and near the golden section of 2^16. */
-    enum { STRIDE = 40503 };
-    uint32_t span = 1, count = 0;
+    uint32_t span = 1;
     while (span < board->vnode_count)
         span *= 2;
+    return span;
+}
+
+/* Equal vnodes are taken in strides, so that those of each shard stay spread over the ring. */
+void ring_board_list(struct ring_board *board)
+{
+    uint32_t span = ring_board_span(board), count = 0;
     for (uint32_t s = 0; s < board->shard_count; s++)
         board->bounds[s].fixed = board->now.held[s];
     for (uint32_t i = 0; i < span; i++) {
-        uint32_t v = (i * STRIDE) & (span - 1);
+        uint32_t v = ring_stride(i, span);
         if (v >= board->vnode_count || !board->is_movable[v])
             continue;
         board->by_amount[count++] = v;
@@ -252,6 +269,18 @@ void ring_board_list(struct ring_board *board)
         board->sort_keys[v] = ring_price(ring_board_bytes(board, v), board->amounts[v]);
     }
     ring_board_sort(board, board->by_price, count);
+}
+
+void ring_board_group(struct ring_board *board, const uint32_t *vnodes, uint32_t *ret_grouped)
+{
+    uint32_t *next = board->shard_list;
+    memset(next, 0, (board->shard_count + 1) * sizeof(*next));
+    for (uint32_t i = 0; i < board->movable_count; i++)
+        next[board->now.at[vnodes[i]] + 1]++;
+    for (uint32_t s = 0; s < board->shard_count; s++)
+        next[s + 1] += next[s];
+    for (uint32_t i = 0; i < board->movable_count; i++)
+        ret_grouped[next[board->now.at[vnodes[i]]]++] = vnodes[i];
 }
 
 /* ---- The order of shards ---- */

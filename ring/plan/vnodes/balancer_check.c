@@ -1,5 +1,6 @@
 #include "ring/plan/vnodes/balancer_check.h"
 
+#include "lib/base/assert.h"
 #include "lib/base/search.h"
 
 __extension__ typedef unsigned __int128 wide;
@@ -7,6 +8,7 @@ __extension__ typedef unsigned __int128 wide;
 struct shard_sums {
     uint64_t before, after; /* Amounts. */
     uint64_t bytes_before;
+    uint32_t vnodes_before, vnodes_after;
 };
 
 struct disk_sums {
@@ -75,6 +77,8 @@ static const char *vnode_add(struct check *check, const struct ring_balance_vnod
     check->shards[from - check->request->shards].before += amount;
     check->shards[from - check->request->shards].bytes_before += bytes;
     check->shards[to - check->request->shards].after += amount;
+    check->shards[from - check->request->shards].vnodes_before++;
+    check->shards[to - check->request->shards].vnodes_after++;
     check->total += amount;
     check->total_bytes += bytes;
     check->changes += to != from;
@@ -120,11 +124,25 @@ static uint64_t less(uint64_t number, uint64_t by)
     return number > by ? number - by : 0;
 }
 
+/* Whether a shard is above the bound after evenly hashed keys have doubled the data. Isolated shards get none of these
+ * keys, so beside them the bound may be out of reach. */
+static bool has_bad_outlook(const struct check *check, uint32_t shard, uint64_t margin,
+                            const struct ring_balance_result *result)
+{
+    const struct shard_sums *sums = &check->shards[shard];
+    uint64_t more = check->total / check->request->vnode_count * sums->vnodes_after;
+    return result->oversized_count == 0 &&
+           exceeds(check, less(sums->after + more, margin), check->request->shards[shard].weight,
+                   2 * RING_BALANCE_OUTLOOK_PER_MILLE);
+}
+
 /* `blur` is how far the balancer's rounding can take an amount. */
-static const char *peak_flaw(const struct check *check, uint64_t blur)
+static const char *peak_flaw(const struct check *check, uint64_t blur,
+                             const struct ring_balance_result *result)
 {
     const struct ring_balance_request *request = check->request;
     uint64_t peak = 0, peak_weight = 1;
+    TORC_ASSERT(check->weights > 0);
     for (uint32_t s = 0; s < request->shard_count; s++) {
         uint64_t before = check->shards[s].before + blur, weight = request->shards[s].weight;
         if (weight > 0 && (wide)before * peak_weight > (wide)peak * weight) {
@@ -136,12 +154,25 @@ static const char *peak_flaw(const struct check *check, uint64_t blur)
         uint64_t after = check->shards[s].after;
         uint32_t weight = request->shards[s].weight, allowed = 1000 + request->tolerance_per_mille;
         uint64_t margin = capped(request->noise) + blur * (allowed / 1000 + 1);
+        if (result->concedes && !request->by_load && !has_bad_outlook(check, s, margin, result))
+            continue;
+        uint64_t share = (check->total / check->weights + 1) * weight; /* Rounded up. */
+        if (result->concedes)
+            after = less(after, (share / 1000 + 1) * RING_BALANCE_ALLOWANCE_PER_MILLE);
         if (after > check->shards[s].before + blur &&
             exceeds(check, less(after, margin), weight, allowed) &&
             (wide)after * peak_weight > (wide)peak * weight)
             return "a shard ends further above its share than any was before";
     }
     return NULL;
+}
+
+/* Whether a shard had its share of the vnodes, to within a tenth. */
+static bool had_quota(const struct check *check, uint32_t shard)
+{
+    uint64_t had = check->shards[shard].vnodes_before * check->weights;
+    uint64_t quota = (uint64_t)check->request->vnode_count * check->request->shards[shard].weight;
+    return less(had, quota) + less(quota, had) <= quota / 10;
 }
 
 static bool was_balanced(const struct check *check, uint64_t blur)
@@ -151,6 +182,8 @@ static bool was_balanced(const struct check *check, uint64_t blur)
     for (uint32_t s = 0; s < request->shard_count; s++) {
         const struct shard_sums *sums = &check->shards[s];
         uint32_t weight = request->shards[s].weight;
+        if (!had_quota(check, s))
+            return false;
         if (weight == 0 ? sums->before + sums->bytes_before > 0
                         : sums->bytes_before == 0 ||
                               exceeds(check, sums->before + 2 * blur, weight, 1000 + tolerance) ||
@@ -177,7 +210,7 @@ static const char *flaw_find(struct check *check, const uint32_t *targets,
     if (flaw == NULL)
         flaw = limits_flaw(check, result);
     if (flaw == NULL && check->total > capped(request->noise) * weighted)
-        flaw = peak_flaw(check, blur);
+        flaw = peak_flaw(check, blur, result);
     if (flaw == NULL && check->bytes > 0 && result->oversized_count == 0 &&
         was_balanced(check, blur))
         flaw = "data moves although every shard has its share";

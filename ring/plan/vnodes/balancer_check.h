@@ -13,8 +13,9 @@
  * - Every new target exists and has a weight, and vnodes that must stay do so.
  * - Shards with the weight 0 keep nothing that could leave.
  * - No disk gets more than its room, and the plan keeps to `bytes_max`.
- * - No shard ends further above its share than the fullest one was, unless other shards are emptied.
- * - No data moves if every shard has its share.
+ * - No shard ends further above its share than the fullest one was, unless other shards are emptied. A plan that
+ *   concedes may add the allowance, and by size more for a shard that stays within the bound once the data has doubled.
+ * - No data moves if every shard has its share and its quota.
  * - The result counts what the plan does.
  */
 const char *ring_balance_flaw(const struct base_allocator *allocator,

@@ -15,7 +15,7 @@
 /* The amounts of a pass are scaled down to about this sum, so that an amount times a weight fits 64 bits. */
 #define RING_PASS_TOTAL_MAX (UINT64_C(1) << 40)
 
-enum { RING_BOARD_ARRAYS_MAX = 48, RING_PRICE_BITS = 20 };
+enum { RING_BOARD_ARRAYS_MAX = 48, RING_PRICE_BITS = 20, RING_QUOTA_TOLERANCE_PER_MILLE = 200 };
 
 struct ring_layout {
     uint32_t *at;      /* The shard of each vnode. RING_NOWHERE: it is lifted. */
@@ -37,13 +37,24 @@ struct ring_bounds {
     uint64_t fixed; /* The amount of its vnodes that cannot move. */
 };
 
+/* One shard's number of vnodes. */
+struct ring_quota {
+    uint32_t weight; /* 0: it has no quota, since it is emptied or isolated. */
+    uint32_t count, count_before;
+    uint32_t wanted, tolerance;
+    bool is_trading;
+};
+
 struct ring_board {
     const struct base_allocator *allocator;
     const struct ring_balance_request *request;
     uint32_t vnode_count, shard_count;
     uint32_t *owner, *start; /* Each vnode's owner, and its target before the plan. */
+    const uint32_t
+        *origin; /* `owner` or `start`: the shard that a lifted vnode prefers to any third one. */
     struct ring_layout now, base, best;
     bool *is_isolated; /* Whether each shard has an oversized vnode. */
+    uint64_t *centers; /* Each shard's center in the first pass. */
 
     /* The present pass. */
     uint64_t *amounts;
@@ -59,13 +70,16 @@ struct ring_board {
     uint32_t *by_amount; /* The movable vnodes, the largest first. */
     uint32_t *by_price;  /* The same, those with the fewest bytes for their amount first. */
 
+    struct ring_quota
+        *quotas; /* Valid from ring_quotas_set on, while only ring_quotas_move moves vnodes. */
+
     /* A tournament tree that finds the shard with the highest key. */
     int64_t *keys;
     uint32_t *winners;
 
     /* Room for one function at a time. */
     uint64_t *sort_keys;
-    uint32_t *sort_spare, *vnode_list, *shard_list;
+    uint32_t *sort_spare, *vnode_list, *shard_list, *shard_order, *largest, *smallest;
     bool *vnode_flags;
     uint64_t *shard_numbers[3];
 
@@ -120,6 +134,26 @@ static inline bool ring_board_is_fuller(const struct ring_board *board, uint32_t
     return a_held * board->bounds[b].weight > b_held * board->bounds[a].weight;
 }
 
+/* Visits the numbers below `span`, a power of two, so that any first part of them is spread over the ring. The stride
+ * is odd, and near the golden section of 2^16. */
+static inline uint32_t ring_stride(uint32_t step, uint32_t span)
+{
+    return (step * 40503) & (span - 1);
+}
+
+static inline uint64_t ring_quota_distance(const struct ring_quota *quota)
+{
+    return quota->weight == 0
+               ? 0
+               : ring_above(quota->count, quota->wanted) + ring_above(quota->wanted, quota->count);
+}
+
+/* Returns the distance that is near enough for a shard that trades. */
+static inline uint64_t ring_quota_goal(const struct ring_quota *quota)
+{
+    return quota->tolerance / 2;
+}
+
 /* ---- balancer_board.c ---- */
 
 /* Puts each vnode at its target. Returns false if an owner or target does not exist. Call ring_board_fini in both
@@ -147,6 +181,12 @@ void ring_board_sort(struct ring_board *board, uint32_t *items, uint32_t count);
 unsigned ring_board_weigh(struct ring_board *board);
 /* Makes `by_amount`, `by_price` and each shard's `fixed`, from `amounts` and `is_movable`. */
 void ring_board_list(struct ring_board *board);
+/* Copies a list of the movable vnodes, those of one shard after the other. `shard_list` gets where each shard's end. */
+void ring_board_group(struct ring_board *board, const uint32_t *vnodes, uint32_t *ret_grouped);
+/* Sums up what each shard had before the plan. */
+void ring_board_weigh_start(const struct ring_board *board, uint64_t *ret_held);
+/* Returns the number of vnodes, rounded up to a power of two. */
+uint32_t ring_board_span(const struct ring_board *board);
 /* Returns the bytes for one unit of the amount, times 2^RING_PRICE_BITS. */
 uint64_t ring_price(uint64_t bytes, uint64_t amount);
 
@@ -170,6 +210,17 @@ uint32_t ring_board_fullest(const struct ring_board *board, const uint64_t *held
 bool ring_board_is_high(const struct ring_board *board, uint32_t shard);
 bool ring_board_is_low(const struct ring_board *board, uint32_t shard);
 
+/* ---- balancer_quota.c ---- */
+
+void ring_quotas_set(struct ring_board *board);
+void ring_quotas_move(struct ring_board *board, uint32_t vnode, uint32_t shard);
+/* Whether all shards are within the tolerance of their quotas. */
+bool ring_quotas_are_met(const struct ring_board *board);
+/* As ring_board_list, but `by_price` begins with the vnodes that are smallest in amount and bytes together. */
+void ring_quotas_list(struct ring_board *board);
+/* Gives ordinary vnodes from all over the ring to the shards that had no vnode, up to their quotas and centers. */
+void ring_balancer_sample(struct ring_board *board);
+
 /* ---- The steps of a pass, each in the file of its name ---- */
 
 /* Finds the oversized vnodes, gives each a shard, closes these shards, and lowers the centers of the others. */
@@ -182,6 +233,13 @@ bool ring_balancer_shed(struct ring_board *board);
 void ring_balancer_fill(struct ring_board *board, bool all);
 /* Looks for a plan that is as even and moves fewer bytes. */
 void ring_balancer_trim(struct ring_board *board);
+/* Exchanges large vnodes for small ones. This step and the next need ring_quotas_set and ring_quotas_list. */
+void ring_balancer_trade(struct ring_board *board);
+/* Moves small vnodes to shards that are far below their quotas, and with `has_outlook` away from shards that new keys
+ * would overfill. Returns false if it moved none. */
+bool ring_balancer_concede(struct ring_board *board, bool has_outlook);
+/* Whether the plan empties or isolates a shard, or is clearly better than its start in amounts and quotas together. */
+bool ring_balancer_has_gained(struct ring_board *board, bool has_outlook);
 /* Takes moves back until the rest keep to `bytes_max`. The board has the amounts and bounds of the first pass.
  * Returns false if it took none back. */
 bool ring_balancer_cut(struct ring_board *board);

@@ -23,19 +23,6 @@ struct attempt {
     const uint32_t *list_ends;
 };
 
-/* Makes the attempt's lists for the layout in `base`. */
-static void lists_make(struct ring_board *board)
-{
-    uint32_t *next = board->shard_list;
-    memset(next, 0, (board->shard_count + 1) * sizeof(*next));
-    for (uint32_t i = 0; i < board->movable_count; i++)
-        next[board->base.at[board->by_price[i]] + 1]++;
-    for (uint32_t s = 0; s < board->shard_count; s++)
-        next[s + 1] += next[s];
-    for (uint32_t i = 0; i < board->movable_count; i++)
-        board->vnode_list[next[board->base.at[board->by_price[i]]]++] = board->by_price[i];
-}
-
 static int64_t room_of(const struct attempt *attempt, uint32_t shard)
 {
     return (int64_t)attempt->limits[shard] - (int64_t)attempt->board->now.held[shard];
@@ -126,7 +113,7 @@ static bool can_make_room(const struct attempt *attempt, uint32_t vnode, uint32_
 static uint32_t free_place(const struct attempt *attempt, uint32_t vnode)
 {
     struct ring_board *board = attempt->board;
-    uint32_t home = board->base.at[vnode], owner = board->owner[vnode];
+    uint32_t home = board->base.at[vnode], owner = board->origin[vnode];
     if (has_room(attempt, vnode, home))
         return home;
     if (!board->bounds[owner].is_closed && has_room(attempt, vnode, owner))
@@ -272,7 +259,7 @@ bool ring_balancer_shed(struct ring_board *board)
     uint64_t *caps = board->shard_numbers[2];
     bool is_high = false;
     ring_board_copy(board, &board->base, &board->now);
-    lists_make(board);
+    ring_board_group(board, board->by_price, board->vnode_list);
     for (uint32_t s = 0; s < board->shard_count; s++)
         caps[s] = board->bounds[s].cap;
     (void)attempt_run(board, board->goal_per_mille, true /* is_forced */, caps);

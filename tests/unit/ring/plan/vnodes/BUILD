@@ -32,6 +32,7 @@ torc_unit_test(
         "balancer_check_test.c",
         "balancer_fixture.h",
         "balancer_property_test.c",
+        "balancer_quota_test.c",
         "balancer_test.c",
     ],
     deps = [

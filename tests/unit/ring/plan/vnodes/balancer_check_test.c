@@ -67,3 +67,19 @@ Test(balancer_check, harmful_and_needless_moves_are_found, .init = begin)
     targets[1] = 1;
     expect("every shard has its share");
 }
+
+/* Shard 3 had 1.33 shares, as much as any. With two more vnodes it has 1.6, also after doubling. */
+Test(balancer_check, a_concession_has_limits, .init = begin)
+{
+    for (int is_load = 0; is_load <= 1; is_load++) {
+        for (uint64_t size = 100; size <= 1000; size *= 10) {
+            request.by_load = is_load;
+            size_set(0, size);
+            size_set(3, size);
+            targets[0] = targets[3] = 3;
+            result =
+                (struct ring_balance_result){.changes = 2, .bytes = 2 * size, .concedes = true};
+            expect(size == 100 ? NULL : "further above its share");
+        }
+    }
+}

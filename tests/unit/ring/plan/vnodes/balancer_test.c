@@ -225,7 +225,7 @@ Test(balancer, vnodes_stay_if_they_must)
     cr_assert(result.changes >= 29 && result.changes <= 30);
 }
 
-/* Cut plans relieve the fullest shard first, and reach the tolerance together. */
+/* Cut plans relieve the fullest shard first, and reach the tolerance and the quotas together. */
 Test(balancer, a_limit_of_bytes_gives_steps)
 {
     ring_make(300, 4, 3);
@@ -239,7 +239,7 @@ Test(balancer, a_limit_of_bytes_gives_steps)
     cr_assert_eq(result.changes, 1, "a single vnode may exceed the limit");
     request.bytes_max = 10 * MIB;
     for (int plans = 0; result.changes > 0; plans++) {
-        cr_assert_lt(plans, 15);
+        cr_assert_lt(plans, 25);
         order(true /* arrive */);
         plan();
     }

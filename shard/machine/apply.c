@@ -281,7 +281,6 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
                                     struct store_hold *hold, struct shard_outcomes *outcomes)
 {
     TORC_ASSERT(!machine->unwritten);
-    TORC_ASSERT(!wire_request_writes(request));
     struct wire_request stored = shard_request_stored(machine, request);
     enum torc_status status = shard_request_read(machine, &stored, stamp, hold, outcomes);
     /* The run has stopped at its first missing row. The others should come together with that one. */

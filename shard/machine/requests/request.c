@@ -343,6 +343,7 @@ enum torc_status shard_request_read(struct shard_machine *machine,
                                     struct store_hold *hold, struct shard_outcomes *outcomes)
 {
     struct shard_request_plan plan = shard_request_plan(machine, request);
+    TORC_ASSERT(!plan.writes);
     struct shard_run run = {
         .machine = machine,
         .hold = hold,
@@ -358,7 +359,12 @@ enum torc_status shard_request_read(struct shard_machine *machine,
         return TORC_OK;
     if (shard_txn_has_locked(machine, request) && !TORC_MUTANT(TXN_READS_UNLOCKED))
         return TORC_BUSY;
+    /* Tools look at the largest vnodes. If that counted as load, an open console would change the plans. */
+    uint64_t weight = machine->traffic.weight;
+    if (wire_client_is_loader(request->client))
+        machine->traffic.weight = 0;
     enum torc_status status = request_run(&run, request, &plan, &answer);
+    machine->traffic.weight = weight;
     shard_rows_settle(&run);
     if (status == TORC_TOO_LARGE) {
         (void)shard_answer_refusal(&run, request->client, request->number, WIRE_REFUSED,

@@ -79,6 +79,27 @@ Test(shard_traffic, operations_count_with_their_bytes)
     cr_assert(seen.read_bytes / 60000 == 1 && seen.written_bytes / 60000 == 1);
 }
 
+/* The console and other commands of torc-admin read as loaders. */
+Test(shard_traffic, reads_of_tools_do_not_count)
+{
+    const struct wire_op op = op_get("key");
+    struct wire_request request;
+    uint8_t bytes[256];
+    size_t size =
+        wire_request_begin(bytes, sizeof(bytes), (struct wire_client_id){WIRE_LOADER_HIGH, 1},
+                           1000 /* number */, 0 /* last time */, 0 /* flags */);
+    size += wire_op_write(bytes + size, sizeof(bytes) - size, &op);
+    wire_request_end(bytes, size, 1 /* operation */);
+    cr_assert_eq(wire_request_read(base_bytes_of(bytes, size), &fixture.config.limits, &request),
+                 TORC_OK);
+    cr_assert_eq(shard_machine_read(fixture.machine, &request, fixture.stamp, NULL /* hold */,
+                                    fixture.outcomes),
+                 TORC_OK);
+    pass(1000, 1000);
+    cr_assert_eq(look("key"), 1000);
+    cr_assert_eq(seen.reads, 60, "only the client's read counts");
+}
+
 /* A steady load reads the same at any moment, even a very small one. After its end it fades. */
 Test(shard_traffic, the_rate_follows_the_load)
 {

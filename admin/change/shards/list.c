@@ -7,6 +7,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/client/size.h"
+#include "admin/client/usage.h"
 
 /* Returns the id of the node that leads the shard and serves, or 0 if there is none. */
 static uint32_t leader_of(const struct admin_status *status, uint32_t shard)
@@ -17,11 +18,27 @@ static uint32_t leader_of(const struct admin_status *status, uint32_t shard)
                : admin_status_node_id(&status->nodes[at]);
 }
 
-static void shard_print(const struct admin_status *status, const Torc__Wire__Group *group)
+/* Takes the leaders' counts. Only without them, as from an earlier version, a sample has to do: hash tags and large
+ * collections can make that far off. */
+static struct admin_size size_of(const struct admin_status *status,
+                                 const struct admin_ring_usage *used, uint32_t shard)
+{
+    const Torc__Wire__Ring *ring = status->map->ring;
+    bool is_counted = leader_of(status, shard) != 0;
+    for (uint32_t v = 0; v < used->vnode_count; v++)
+        is_counted &= ring->owners[v] != shard || used->vnodes[v].knows_bytes;
+    if (!is_counted)
+        return admin_size_ask(status, shard);
+    const struct ring_usage sum = admin_usage_of_shard(used, ring, shard);
+    return (struct admin_size){.known = true, .keys = sum.keys, .bytes = sum.bytes};
+}
+
+static void shard_print(const struct admin_status *status, const struct admin_ring_usage *used,
+                        const Torc__Wire__Group *group)
 {
     char lack[ADMIN_SHARD_TEXT_SIZE], keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
-    struct admin_size size = admin_size_ask(status, group->id);
+    struct admin_size size = size_of(status, used, group->id);
     uint32_t leader = leader_of(status, group->id);
     printf("%5u  %6u  %6u  %12s  %10s  ", group->id, vnodes.owned, vnodes.wanted,
            size.known ? admin_count(size.keys, keys) : "?",
@@ -38,11 +55,12 @@ static void shard_print(const struct admin_status *status, const Torc__Wire__Gro
     putchar('\n');
 }
 
-static json_t *shard_json(const struct admin_status *status, const Torc__Wire__Group *group)
+static json_t *shard_json(const struct admin_status *status, const struct admin_ring_usage *used,
+                          const Torc__Wire__Group *group)
 {
     char lack[ADMIN_SHARD_TEXT_SIZE];
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
-    struct admin_size size = admin_size_ask(status, group->id);
+    struct admin_size size = size_of(status, used, group->id);
     uint32_t leader = leader_of(status, group->id);
     json_t *replicas = json_array();
     for (size_t i = 0; i < group->n_replicas; i++)
@@ -60,22 +78,22 @@ static json_t *shard_json(const struct admin_status *status, const Torc__Wire__G
                      admin_consensus_name(group->consensus));
 }
 
-static void list_print(const struct admin_status *status)
+static void list_print(const struct admin_status *status, const struct admin_ring_usage *used)
 {
     printf(
         "shard  vnodes  wanted   about: keys        data  leader  consensus  replicas on nodes\n");
     for (size_t i = 0; i < status->map->n_groups; i++) {
         if (status->map->groups[i]->id != 0)
-            shard_print(status, status->map->groups[i]);
+            shard_print(status, used, status->map->groups[i]);
     }
 }
 
-static void list_print_json(const struct admin_status *status)
+static void list_print_json(const struct admin_status *status, const struct admin_ring_usage *used)
 {
     json_t *shards = json_array();
     for (size_t i = 0; i < status->map->n_groups; i++) {
         if (status->map->groups[i]->id != 0)
-            json_array_append_new(shards, shard_json(status, status->map->groups[i]));
+            json_array_append_new(shards, shard_json(status, used, status->map->groups[i]));
     }
     json_t *json =
         json_pack("{s:I, s:o}", "map_version", (json_int_t)status->map->version, "shards", shards);
@@ -129,10 +147,13 @@ int admin_shard_list_main(int argc, char **argv)
     code = admin_look(&line.where, &target, &status);
     if (code != 0)
         return code;
+    struct admin_ring_usage used;
+    admin_usage_ask(&status, &used);
     if (line.json)
-        list_print_json(&status);
+        list_print_json(&status, &used);
     else
-        list_print(&status);
+        list_print(&status, &used);
+    admin_usage_free(&used);
     code = served_code(&status);
     admin_status_free(&status);
     return code;

@@ -25,5 +25,9 @@ void admin_choose_removed_shards(const struct cluster_map *map, uint32_t count, 
 /* Returns LOAD if the cluster is busy, and its shards differ clearly more in load than in size. Otherwise SIZE. */
 enum cluster_measure admin_choose_measure(const struct cluster_map *map,
                                           const struct admin_ring_usage *usage);
+/* Whether the requests between two measurements, at least `interval_ms` apart, also speak for LOAD. One measurement
+ * cannot tell, since a bulk load stays in the leaders' means for minutes after its end. */
+bool admin_uneven_load_lasts(const struct cluster_map *map, const struct admin_ring_usage *earlier,
+                             const struct admin_ring_usage *later, uint32_t interval_ms);
 
 #endif /* TORC_ADMIN_CHANGE_GROW_CHOICE_H */

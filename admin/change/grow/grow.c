@@ -4,8 +4,10 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
 #include "admin/client/names.h"
 #include "admin/client/size.h"
+#include "admin/change/grow/choice.h"
 #include "admin/change/grow/commands.h"
 #include "admin/change/grow/run.h"
 #include "admin/change/rebalance/measure.h"
@@ -18,6 +20,8 @@ enum {
     JOINER_PATIENCE_MS =
         10000, /* Another `grow` may just have restarted the node for its number. */
     USAGE_WAIT_MS = 5000,
+    LOAD_INTERVAL_MS = 1000,
+    LOAD_INTERVALS = 4, /* Clients that pause for less than so many intervals still count. */
 };
 
 /* ---- Looking ---- */
@@ -103,12 +107,31 @@ static int measure(struct admin_resize *run)
     return code != 0 ? code : admin_plan_usage_ask(&view->status, needed_measure(run), &run->usage);
 }
 
+/* Measures again until the uneven load shows in new requests. Returns true if it never does. */
+static bool has_load_ended(const struct admin_view *view)
+{
+    struct admin_ring_usage earlier, later;
+    bool lasts = false;
+    admin_usage_ask(&view->status, &earlier);
+    for (unsigned i = 0; i < LOAD_INTERVALS && !lasts && admin_wait_delay(LOAD_INTERVAL_MS); i++) {
+        admin_usage_ask(&view->status, &later);
+        lasts = admin_uneven_load_lasts(&view->map, &earlier, &later, LOAD_INTERVAL_MS);
+        admin_usage_free(&earlier);
+        earlier = later;
+    }
+    admin_usage_free(&earlier);
+    return !lasts;
+}
+
 /* A command that has ended has nothing to do, also while a node is down. Any other plan needs all nodes. */
 static int make_first_plan(struct admin_resize *run)
 {
     int code = measure(run);
     if (code != 0)
         return code;
+    if (admin_resize_chooses_measure(&run->request) &&
+        admin_choose_measure(&run->order.view.map, &run->usage) == CLUSTER_BY_LOAD)
+        run->request.load_has_ended = has_load_ended(&run->order.view);
     if (!admin_resize_nodes_answer(run)) {
         if (admin_resize_plan_make(&run->request, &run->plan) == 0 && run->plan.is_finished)
             return 0;

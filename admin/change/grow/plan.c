@@ -8,7 +8,8 @@
 static enum cluster_measure measure_of(const struct admin_resize_request *request)
 {
     if (admin_resize_chooses_measure(request))
-        return admin_choose_measure(&request->view->map, request->usage);
+        return request->load_has_ended ? CLUSTER_BY_SIZE
+                                       : admin_choose_measure(&request->view->map, request->usage);
     return request->has_by ? request->by : request->view->map.balancing.by;
 }
 

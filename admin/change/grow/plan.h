@@ -24,6 +24,8 @@ struct admin_resize_request {
     uint32_t shard_count; /* 0: the plan chooses it. */
     bool has_by;
     enum cluster_measure by;
+    bool
+        load_has_ended; /* The uneven load in `usage` is over, and no reason to choose that measure. */
     bool only_replicas; /* Shards and vnodes stay as they are. */
 };
 

@@ -77,6 +77,9 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
     cluster.fill()
     grow = ["grow", *cluster.boot(4, 5)]
     before = cluster.layout()
+    # While the client stalls, its load looks as if it had ended, and the command chooses size.
+    wait_until(lambda: cluster.json(*grow, "--dry-run")["plan"]["by"] == "load", "grow chooses the measure load")
+    grow += ["--by", "load"]
     plan = cluster.json(*grow, "--dry-run")["plan"]
     assert (plan["by"], plan["shards_then"]) == ("load", 5) and plan["bytes"] > 0 and plan["ms"] > 3000, plan
     assert [node["node"] for node in plan["nodes"] if node["joins"]] == [4, 5], plan
@@ -101,6 +104,22 @@ def a_loaded_cluster_grows_and_shrinks(cluster):
     assert cluster.causes("vnodes") == ["grow", "shrink"]
     cluster.check_repeat("shrink", 4, 5)
     cluster.check_data()
+
+
+def new_shards_get_new_keys_after_a_bulk_load(cluster):
+    """The writes are far more uneven than the sizes, but they have ended."""
+    cluster.create(shards=3)
+    grow = ["grow", *cluster.boot(4, 5), "--yes"]
+    client = cluster.client()
+    for n in range(1, TENANTS + 1):
+        assert client.mset({f"{{tenant{n}}}:{i}": VALUE for i in range(600 // (n + 4))})
+        assert client.mset({f"session:{n}:{i}": VALUE[:500] for i in range(60)})
+        assert client.mset({f"{{index}}:{i}": n for i in range(400)})
+    counted = [shard["usage"]["bytes"] for shard in cluster.json("ring", "show")["groups"]]
+    assert [shard["bytes"] for shard in cluster.json("shard", "list")["shards"]] == counted
+    assert cluster.json(*grow)["plan"]["by"] == "size"
+    owners, places = cluster.layout()
+    assert all(41 <= owners.count(shard) <= 61 for shard in places), owners
 
 
 def kill_at_each_step(cluster, *words):
@@ -182,4 +201,4 @@ def zones_stay_apart(cluster):
 
 
 run(a_loaded_cluster_grows_and_shrinks, commands_are_killed_and_repeated, ctrl_c_leaves_the_moves_running,
-    two_commands_run_at_once, zones_stay_apart, kind=Loaded)
+    two_commands_run_at_once, zones_stay_apart, new_shards_get_new_keys_after_a_bulk_load, kind=Loaded)

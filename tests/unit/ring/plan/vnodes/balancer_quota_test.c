@@ -169,7 +169,7 @@ Test(balancer_quota, a_skewed_ring_is_repaired)
         cr_assert_leq(five_shards_plan(measure, true /* is_skewed */), 1.5 * 0.4);
 }
 
-/* Of five shards, two must hold two of seven equal hashes. Taking their few other keys away would gain next to nothing. */
+/* Two of the five shards must hold two of seven equal hashes. Taking their few other keys away would gain next to nothing. */
 Test(balancer_quota, shards_with_large_hashes_keep_their_part_of_the_ring)
 {
     for (enum measure measure = SIZE; measure <= LOAD; measure++) {

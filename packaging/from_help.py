@@ -63,9 +63,16 @@ def option_of(entry: str) -> Option:
     return Option(found.group(1), found.group(2), found.group(3), " ".join(found.group(4).split()))
 
 
+def help_of(program: Path, words: str) -> str:
+    """The --help of torc-admin itself lists only the common commands."""
+    if program.name == "torc-admin" and not words:
+        return output_of(program, "help", "--all")
+    return output_of(program, *words.split(), "--help")
+
+
 def commands_of(program: Path) -> list[Command]:
     """Returns the program itself, and then its commands."""
-    text = output_of(program, "--help")
+    text = help_of(program, "")
     listed = [("", PROGRAMS[program.name])]
     for entry in entries_of(block_under("Commands", text)):
         words, summary = re.split(r"  +", entry.strip(), maxsplit=1)
@@ -76,11 +83,12 @@ def commands_of(program: Path) -> list[Command]:
         listed += [(word, "") for word in re.findall(rf"{program.name} ([a-z]+) ", usage)]
     commands = []
     for words, summary in listed:
-        text = output_of(program, *words.split(), "--help")
+        text = help_of(program, words)
         options = [option_of(entry) for entry in entries_of(block_under("Options", text))]
         if not options and (words or len(listed) == 1):
             sys.exit(f"from_help.py: {program.name} {words} --help lists no options")
-        options = options or [Option("-h", "--help", None, "the commands"), Option("-V", "--version", None, "")]
+        if not any(option.name == "--help" for option in options):
+            options += [Option("-h", "--help", None, "the commands"), Option("-V", "--version", None, "")]
         commands.append(Command(words, summary, text, options))
     return commands
 
@@ -150,6 +158,20 @@ def next_words(commands: list[Command]) -> dict[str, dict[str, str]]:
     return following
 
 
+def leading_skip(name: str, commands: list[Command]) -> list[str]:
+    """Returns the lines that drop the options before a command of torc-admin from $typed."""
+    if name != "torc-admin":
+        return []
+    flags = " | ".join(f"'{flag} '*" for option in commands[0].options if not option.value
+                       for flag in (option.short, option.name) if flag)
+    return [
+        "while [[ $typed == -*' '* ]]; do",
+        f"    case $typed in {flags}) ;; *) typed=${{typed#* }} typed=${{typed#= }} ;; esac",
+        "    typed=${typed#* }",
+        "done",
+    ]
+
+
 def bash_completion(name: str, commands: list[Command]) -> str:
     following, cases = next_words(commands), []
     for command in sorted(commands, key=lambda one: not one.words):  # The program itself matches all, so it is last.
@@ -160,13 +182,14 @@ def bash_completion(name: str, commands: list[Command]) -> str:
         pattern = f"'{command.words} '*" if command.words else "*"
         cases.append(f"    {pattern}) options='{options}' paths='{paths}' others='{others}' ;;")
     nexts = [f"    '{begun}{' ' if begun else ''}') next='{' '.join(words)}' ;;" for begun, words in following.items()]
+    skip = "".join(f"    {line}\n" for line in leading_skip(name, commands))
     function, newline = "_" + name.replace("-", "_"), "\n"
     return f"""# Completion of {name} for bash, made from its --help.
 {function}() {{
     local word=${{COMP_WORDS[COMP_CWORD]}} before=${{COMP_WORDS[COMP_CWORD - 1]}}
     local typed='' next='' options paths others i
     for ((i = 1; i < COMP_CWORD; i++)); do typed+="${{COMP_WORDS[i]}} "; done
-    case $typed in
+{skip}    case $typed in
 {newline.join(cases)}
     esac
     case $typed in

@@ -26,6 +26,28 @@ void admin_agree_name_cluster(const char *where, const uint8_t id[ADMIN_AGREE_ID
         snprintf(cluster_id + 2 * i, 3, "%02x", id[i]);
 }
 
+bool admin_is_dry_run;
+static bool has_stopped;
+
+bool admin_dry_run_stops(void)
+{
+    has_stopped = admin_is_dry_run;
+    return has_stopped;
+}
+
+bool admin_dry_run_has_stopped(void)
+{
+    return has_stopped;
+}
+
+int admin_dry_run_end(int code)
+{
+    if (!has_stopped)
+        return code;
+    fputs("This was a dry run: nothing was changed.\n", stderr);
+    return 0;
+}
+
 bool admin_has_terminal(void)
 {
     return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
@@ -46,6 +68,8 @@ bool admin_ask(const char *question)
 
 bool admin_agree(bool agreed, const char *question)
 {
+    if (admin_dry_run_stops())
+        return false;
     if (agreed)
         return true;
     fflush(stdout);
@@ -62,6 +86,7 @@ bool admin_agree(bool agreed, const char *question)
 
 bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_format, ...)
 {
+    TORC_ASSERT(!admin_is_dry_run); /* Without a terminal, the command would continue. */
     if (agreed)
         return true;
     bool asks = admin_has_terminal();

@@ -14,6 +14,23 @@
         "--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &(agreed), 0, 0                            \
     }
 
+/*
+ * A dry run is the real run up to its question, which then gets the answer no, also with --yes. So both runs have
+ * the same plan and the same checks. Before a change without a question, the command calls admin_dry_run_stops.
+ */
+extern bool admin_is_dry_run;
+#define ADMIN_DRY_RUN_OPTION                                                                       \
+    {                                                                                              \
+        "--dry-run", ADMIN_OPTION_FLAG, NULL, "show what would happen, and change nothing",        \
+            &admin_is_dry_run, 0, 0                                                                \
+    }
+
+/* Returns true in a dry run. The command must then return as if the operator had said no. */
+bool admin_dry_run_stops(void);
+bool admin_dry_run_has_stopped(void);
+/* Takes the command's exit status. Returns 0 instead, and says so, if a dry run got as far as the first change. */
+int admin_dry_run_end(int code);
+
 enum { ADMIN_AGREE_ID_SIZE = 16 };
 
 /*

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 
@@ -68,5 +69,7 @@ int admin_json_end(int argc, char **argv, int code)
     if (wanted && !written && code != 0)
         admin_json_print(
             json_pack("{s:o, s:i}", "error", admin_json_error(code), "exit_status", code));
+    else if (wanted && !written && admin_dry_run_has_stopped())
+        admin_json_print(json_pack("{s:b}", "dry_run", true));
     return code;
 }

@@ -31,7 +31,8 @@ json_t *admin_json_error(int code);
 
 /*
  * Call this last in the program. If --json is on the command line and the command failed without
- * printing a value, prints {"error": TEXT, "exit_status": CODE}. Returns the code.
+ * printing a value, prints {"error": TEXT, "exit_status": CODE}. After a dry run without a value it prints
+ * {"dry_run": true}. Returns the code.
  */
 int admin_json_end(int argc, char **argv, int code);
 

@@ -162,13 +162,13 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
     free(synopsis);
     for (size_t i = 0; i < option_count; i++) {
         char name[64];
-        snprintf(name, sizeof(name), "%s %s", options[i].name,
-                 options[i].value == NULL ? "" : options[i].value);
+        snprintf(name, sizeof(name), "%s%s %s", strcmp(options[i].name, "--yes") == 0 ? "-y, " : "",
+                 options[i].name, options[i].value == NULL ? "" : options[i].value);
         int column = printf("  %-20s ", name);
         base_program_print_text(stdout, options[i].help, (size_t)column, HELP_INDENT);
     }
     if (ignores_yes(options, option_count))
-        printf("  %-20s %s\n", "--yes", "has no effect: this command does not ask");
+        printf("  %-20s %s\n", "-y, --yes", "has no effect: this command does not ask");
     printf("  %-20s %s\n", "-h, --help", "this text");
     units_help_print(options, option_count);
     if (has_option(options, option_count, "--json")) {
@@ -183,6 +183,37 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
 }
 
 /* ---- The command line ---- */
+
+/* Whether `word`, up to any "=", is the option `name`. The help shows one name for each thing, but scripts still
+ * use the names that some commands had in earlier versions. */
+static bool is_option(const char *word, const char *name)
+{
+    static const struct {
+        const char *alias, *name;
+    } aliases[] = {{"-y", "--yes"}, {"--patience", "--timeout"}, {"--rate", "--throttle"}};
+    size_t size = strcspn(word, "=");
+    for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++) {
+        if (strcmp(aliases[i].name, name) == 0 && strlen(aliases[i].alias) == size &&
+            strncmp(aliases[i].alias, word, size) == 0)
+            return true;
+    }
+    return strlen(name) == size && strncmp(name, word, size) == 0;
+}
+
+int admin_options_span(const struct admin_option *options, size_t option_count, int argc,
+                       char **argv)
+{
+    int count = 0;
+    while (count < argc) {
+        size_t i = 0;
+        while (i < option_count && !is_option(argv[count], options[i].name))
+            i++;
+        if (i == option_count)
+            return count;
+        count += options[i].type == ADMIN_OPTION_FLAG || strchr(argv[count], '=') != NULL ? 1 : 2;
+    }
+    return argc;
+}
 
 static bool number_read(const char *text, uint64_t *ret_number)
 {
@@ -244,7 +275,7 @@ static const struct admin_option *option_find(const struct admin_usage *usage,
     const char *word = argv[*i];
     size_t size = strcspn(word, "=");
     for (size_t j = 0; j < option_count; j++) {
-        if (strlen(options[j].name) != size || strncmp(options[j].name, word, size) != 0)
+        if (!is_option(word, options[j].name))
             continue;
         if (options[j].type == ADMIN_OPTION_FLAG) {
             if (word[size] == '=') {
@@ -292,7 +323,8 @@ int admin_options_read(const struct admin_usage *usage, const struct admin_optio
         } else if (base_program_asks_help(argv[i])) {
             help_print(usage, options, option_count);
             return 0;
-        } else if (strcmp(argv[i], "--yes") != 0 || !ignores_yes(options, option_count)) {
+        } else if (!is_option(argv[i], "--yes") || strchr(argv[i], '=') != NULL ||
+                   !ignores_yes(options, option_count)) {
             const char *value;
             const struct admin_option *option =
                 option_find(usage, options, option_count, argc, argv, &i, &value);

@@ -36,7 +36,7 @@ enum admin_option_type {
     ADMIN_OPTION_SIZE,                /* --memory 4GiB -> bytes. A bare number counts bytes. */
     ADMIN_OPTION_RATE,        /* --throttle 20MiB/s -> bytes per second. A unit is required. */
     ADMIN_OPTION_RATE_OR_MIB, /* The same, but a bare number counts MiB. */
-    ADMIN_OPTION_COUNT_RATE,  /* --rate 1000/s, or 1000 -> a count per second. */
+    ADMIN_OPTION_COUNT_RATE,  /* --throttle 1000/s, or 1000 -> a count per second. */
 };
 
 struct admin_option {
@@ -62,6 +62,10 @@ struct admin_usage {
  */
 int admin_options_read(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count, int argc, char **argv, size_t *ret_positional_count);
+
+/* Counts the words at the beginning of `argv` that are these options or their values. Stores nothing. */
+int admin_options_span(const struct admin_option *options, size_t option_count, int argc,
+                       char **argv);
 
 /*
  * Reads an amount into the option's target. A command calls this for a text option that takes either an amount or

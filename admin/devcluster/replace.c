@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/change/nodes/commands.h"
@@ -132,6 +133,19 @@ static int start_new_node(struct replacement *job, const char *dir)
            check_cluster(job) != 0;
 }
 
+static int preview(struct replacement *job, FILE *out)
+{
+    struct admin_run run;
+    admin_run_load(&job->dev, &run);
+    if (admin_process_runs(run.supervisor, NULL) && check_cluster(job) != 0)
+        return 1;
+    fprintf(
+        out,
+        "%s becomes the empty node %u, which the other nodes fill. Its old data is then deleted.\n",
+        job->name, job->new_id);
+    return admin_dry_run_stops();
+}
+
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
 {
     (void)status;
@@ -147,6 +161,7 @@ int admin_dev_replace_main(int argc, char **argv)
     bool json = false;
     const struct admin_option options[] = {
         {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's directory (.torc)", &dir, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         {"--json", ADMIN_OPTION_FLAG, NULL, "the last line is that of `node replace --json`", &json,
          0, 0},
     };
@@ -157,14 +172,15 @@ int admin_dev_replace_main(int argc, char **argv)
         "A cluster that does not run is started.\n",
         "  torc-admin dev replace s2\n", 1, 1};
     size_t count;
-    int code = admin_options_read(&usage, options, 2, argc, argv, &count);
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
     if (code >= 0)
         return code;
     code = admin_dev_need(dir, &job.dev);
     if (code == 0)
         code = find_process(&job, argv[1]);
     if (code == 0)
-        code = start_new_node(&job, dir);
+        code = admin_is_dry_run ? preview(&job, json ? stderr : stdout) : start_new_node(&job, dir);
     if (code != 0)
         return code;
     char old[ADMIN_NUMBER_SIZE];

@@ -4,7 +4,12 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 # uses admin/. So it stands above both.
 cc_library(
     name = "main",
-    srcs = ["main.c"],
+    srcs = [
+        "commands.c",
+        "help.c",
+        "main.c",
+        "main_int.h",
+    ],
     visibility = ["//admin:__pkg__"],
     deps = [
         "//admin/change/balance",
@@ -38,6 +43,7 @@ cc_library(
         "//admin/services/follow",
         "//admin/services/record:commands",
         "//admin/services/standby",
+        "//lib/base",
         "//lib/base:program",
     ],
 )

@@ -185,7 +185,8 @@ static int carry_out(struct admin_order *order, enum cluster_measure by,
                      const struct cluster_replica_plan *plan, json_t *fields)
 {
     const struct admin_goal goal = {.steps = plan->steps, .step_count = plan->figures.count};
-    bool orders = !order->flag && goal.step_count > 0, waits = !order->flag && !order->detach;
+    bool orders = !admin_is_dry_run && goal.step_count > 0,
+         waits = !admin_is_dry_run && !order->detach;
     if (orders &&
         (!admin_agree(order->agreed, "Move them?") || order_steps(order, by, plan, &goal) != 0))
         return 1;
@@ -210,7 +211,7 @@ static int balance(struct admin_order *order)
     enum cluster_measure by;
     int code = admin_facts_read_by(order->text, &view->map, &by);
     /* A plan leaves out groups whose members change, such as those of an interrupted run. */
-    if (code == 0 && !order->flag && !order->detach)
+    if (code == 0 && !admin_is_dry_run && !order->detach)
         code = admin_order_wait(order, &(struct admin_goal){.all_groups = true});
     if (code == 0)
         code = admin_facts_gather(view, by, &facts);
@@ -228,8 +229,6 @@ static int balance(struct admin_order *order)
 int admin_replica_balance_main(int argc, char **argv)
 {
     static const struct admin_option by = ADMIN_FACTS_BY_OPTION(NULL);
-    static const struct admin_option dry_run = {
-        "--dry-run", ADMIN_OPTION_FLAG, NULL, "only show the plan", NULL, 0, 0};
     static const struct admin_usage usage = {
         "torc-admin replica balance [--by size|load|vnodes] [--dry-run] [OPTIONS]",
         "Moves replicas until no shard has too many on one host or in one zone, and each node is "
@@ -245,5 +244,5 @@ int admin_replica_balance_main(int argc, char **argv)
         "  torc-admin replica balance --dry-run --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin replica balance --by size --yes --json\n",
         0, 0};
-    return admin_order_main_with_two(&usage, &by, &dry_run, balance, argc, argv);
+    return admin_order_main(&usage, &by, balance, argc, argv);
 }

@@ -229,6 +229,10 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
         return admin_fail(
             "node %s has left the cluster already; `torc-admin node add %s` adds the new one",
             order->arguments[0], node.address);
+    if (has_left &&
+        admin_order_stops_dry(
+            order, "The old node has left already. The new node gets what it lacks of its share."))
+        return 1;
     if (has_left)
         return finish_replacement(order, &goal, "The old node had left already.");
     if (old->id == node.id)
@@ -256,6 +260,8 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
         if (admin_joiners_check(joiners, &view->map) != 0 ||
             !admin_agree(order->agreed, "Continue?"))
             return 1;
+    } else if (admin_order_stops_dry(order, "The replacement is ordered already, and continues.")) {
+        return 1;
     }
     int code = admin_joiners_take_in(joiners, order);
     goal.joiner = joiners->discovery.found[0].node.id;

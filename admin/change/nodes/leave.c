@@ -97,6 +97,8 @@ static int drain(struct admin_order *order)
     snprintf(result, sizeof(result),
              "The node may get replicas again. `torc-admin node add %s` gives it its share.",
              node->address);
+    if (admin_order_stops_dry(order, "The node may get replicas again."))
+        return 1;
     int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
     return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
 }

@@ -9,6 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/inspect/status/rebuilds.h"
+#include "lib/base/assert.h"
 
 enum {
     LOOK_INTERVAL_MS = 200,
@@ -44,6 +45,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
         first == NULL ? (struct admin_option){0} : *first,
         second == NULL ? (struct admin_option){0} : *second,
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(order.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
         ADMIN_PATIENCE_OPTION(order),
@@ -74,6 +76,7 @@ FILE *admin_order_out(const struct admin_order *order)
 enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
                                        char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
+    TORC_ASSERT(!admin_is_dry_run);
     if (order->view.status.map == NULL) {
         snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                  "the nodes do not answer any more; `torc-admin status` may say more");
@@ -227,8 +230,17 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
     return ADMIN_EXIT_BLOCKED;
 }
 
+bool admin_order_stops_dry(const struct admin_order *order, const char *plan)
+{
+    if (admin_is_dry_run)
+        fprintf(admin_order_out(order), "%s\n", plan);
+    return admin_dry_run_stops();
+}
+
 int admin_order_finish(struct admin_order *order, const struct admin_goal *goal, const char *result)
 {
+    if (admin_order_stops_dry(order, "This is ordered or done already."))
+        return 1;
     int code = order->detach ? 0 : admin_order_wait(order, goal);
     return code != 0 ? code : admin_order_report(order, result);
 }

@@ -17,7 +17,7 @@ enum {
 
 #define ADMIN_PATIENCE_OPTION(order)                                                               \
     {                                                                                              \
-        "--patience", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",                                \
+        "--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",                                 \
             "how long to wait while it is blocked (30s)", &(order).patience_ms, 1, BASE_DAY_MS     \
     }
 
@@ -75,6 +75,8 @@ int admin_order_planned_steps(struct admin_order *order, const struct admin_goal
                               Torc__Wire__Decision *decision);
 /* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
+/* For a step without a question: in a dry run, prints the sentence `plan` and returns true. */
+bool admin_order_stops_dry(const struct admin_order *order, const char *plan);
 /* Waits unless --detach was given, and prints the result. */
 int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
                        const char *result);

@@ -29,6 +29,8 @@ static int set_zone(struct admin_order *order)
         return admin_fail("the setting zone of node %u puts it into zone %s. Change or remove that "
                           "setting, and restart the node",
                           node->id, reply->zone);
+    if (admin_order_stops_dry(order, "The cluster stores the node's zone. No replica moves."))
+        return 1;
     Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     label.node = node->id;

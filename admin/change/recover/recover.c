@@ -229,6 +229,8 @@ static int recover(struct command *command)
         print_next(command, plan);
         return 0;
     }
+    if (admin_dry_run_stops())
+        return 1;
     if (command->agreed)
         return carry_out(command);
     if (!admin_agree(false,
@@ -327,6 +329,7 @@ int admin_recover_main(int argc, char **argv)
          &command.empty_names, 0, 0},
         {"--apply", ADMIN_OPTION_TEXT, "PLAN_ID", "carry out the plan with this id",
          &command.plan_id, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(command.agreed),
         {"--silence", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long the lost nodes must have been unreachable; at least a lease (60s)",

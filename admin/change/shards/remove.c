@@ -116,6 +116,8 @@ static int order_removal(const struct admin_target *target, const struct admin_s
     if (admin_shard_needed(status, removal->shard, text, sizeof(text)) != NULL)
         return admin_fail("shard %u is not removed: %s", removal->shard, text);
     snprintf(question, sizeof(question), "Shard %u owns nothing. Remove it?", removal->shard);
+    if (admin_is_dry_run)
+        fprintf(stderr, "Shard %u owns nothing, and can be removed.\n", removal->shard);
     if (!admin_agree(removal->agreed, question))
         return 1;
     if (obstacle(target, removal, map, text, sizeof(text)) != NULL)
@@ -181,6 +183,11 @@ int admin_shard_remove(const struct admin_shard_removal *removal)
             admin_fail("there is no shard %u; `torc-admin shard list` shows them", removal->shard);
     if (code == 0 && group != NULL && !group->closing)
         code = order_removal(&target, &status, removal);
+    if (code == 0 && admin_dry_run_stops()) {
+        fprintf(stderr, "Shard %u is %s already.\n", removal->shard,
+                group == NULL ? "removed" : "being removed");
+        code = 1;
+    }
     admin_status_free(&status);
     return code != 0 || removal->detach ? code : wait_until_gone(removal);
 }
@@ -191,6 +198,7 @@ int admin_shard_remove_main(int argc, char **argv)
     bool json = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(removal.where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(removal.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it has gone", &removal.detach, 0,
          0},

@@ -367,6 +367,7 @@ int admin_shard_add_main(int argc, char **argv)
          &consensus, 0, 0},
         {"--force", ADMIN_OPTION_FLAG, NULL,
          "even if too few hosts or zones are up to keep replicas apart", &force, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(add_options.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
          0, 0},

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/access/record.h"
@@ -269,6 +270,26 @@ static int take(struct backup *backup, const struct admin_target_options *where)
     return code;
 }
 
+static int preview(struct backup *backup, const struct admin_target_options *where, FILE *out)
+{
+    char cluster[33];
+    const struct cluster_map *map = &backup->view.map;
+    if (!check_places(backup))
+        return 2;
+    if (backup->keep == 0 && admin_archive_exists(backup->dir))
+        return admin_refuse("%s has a backup already; name a new directory", backup->dir);
+    int code = admin_view_open(&backup->view, where);
+    if (code == 0 && cluster_map_is_loading(map))
+        code = admin_fail("no backup can be made: %s", cluster_loading_text(map));
+    if (code == 0) {
+        fprintf(out, "A backup of cluster %s goes into %s.\n",
+                admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster), backup->dir);
+        code = backup->keep > 0 && !admin_rotation_preview(backup->dir, backup->keep, cluster, out);
+    }
+    admin_view_close(&backup->view);
+    return code != 0 ? code : admin_dry_run_stops();
+}
+
 static bool note_key(void *context, const struct admin_record *record)
 {
     if (!record->continues)
@@ -380,8 +401,9 @@ int admin_backup_main(int argc, char **argv)
     bool json = false, check = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--rate", ADMIN_OPTION_RATE_OR_MIB, "RATE", "copy at most so much per second (no limit)",
-         &backup.bytes_per_second, 1 << 20, UINT64_C(1) << 40},
+        {"--throttle", ADMIN_OPTION_RATE_OR_MIB, "RATE",
+         "copy at most so much per second (no limit)", &backup.bytes_per_second, 1 << 20,
+         UINT64_C(1) << 40},
         {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
          &backup.keep, 1, 100000},
         {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",
@@ -391,6 +413,7 @@ int admin_backup_main(int argc, char **argv)
          0},
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only verify the backup that is there; needs no cluster", &check, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     size_t count;
@@ -411,6 +434,8 @@ int admin_backup_main(int argc, char **argv)
         struct admin_manifest *manifest = &backup.archive.manifest;
         code = !admin_rotation_named_backup(backup.dir, manifest) ||
                !admin_archive_read(backup.dir, manifest, "verifying", note_key, &backup.spread);
+    } else if (admin_is_dry_run) {
+        code = preview(&backup, &where, json ? stderr : stdout);
     } else {
         code = take(&backup, &where);
     }

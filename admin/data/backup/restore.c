@@ -154,7 +154,7 @@ static int check_target(const struct restore *restore, uint64_t count)
                     "healthy, also if the restore does not end. `torc-admin upgrade` raises the "
                     "level.\n",
                     CLUSTER_LEVEL_GUARDS);
-    return admin_agree(restore->agreed, "Restore them?") ? 0 : 1;
+    return 0;
 }
 
 static int mark(struct restore *restore, bool begins)
@@ -221,8 +221,10 @@ static int fill(struct restore *restore)
     if (!admin_writer_count(writer, &count))
         return 1;
     int code = check_target(restore, count);
+    if (code == 0 && admin_is_dry_run) /* The real run verifies after its question. */
+        code = verify(restore);
     if (code == 0)
-        code = prepare(restore, writer, count);
+        code = admin_agree(restore->agreed, "Restore them?") ? prepare(restore, writer, count) : 1;
     if (code != 0)
         return code;
     /* Users come before the keys, so that those are never open to all. */
@@ -309,9 +311,9 @@ static int check_options(const struct restore *restore)
     if (wish->into != ADMIN_NO_DATABASE && wish->database == ADMIN_NO_DATABASE)
         return admin_refuse("--into needs --database, which names the database in the backup");
     if (!restore->only_missing &&
-        (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE || wish->is_dry ||
-         wish->log != NULL || wish->keys_per_second != 0))
-        return admin_refuse("--match, --database, --dry-run, --log and --rate need --missing, "
+        (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE || wish->log != NULL ||
+         wish->keys_per_second != 0))
+        return admin_refuse("--match, --database, --log and --throttle need --missing, "
                             "which also works with an empty cluster");
     return 0;
 }
@@ -453,12 +455,11 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
          &wish->database, 0, BASE_DATABASES_MAX - 1},
         {"--into", ADMIN_OPTION_NUMBER, "M", "put that database's keys into this one", &wish->into,
          0, BASE_DATABASES_MAX - 1},
-        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only count what --missing would do", &wish->is_dry,
-         0, 0},
         {"--log", ADMIN_OPTION_TEXT, "FILE",
          "note each key's outcome; a repeat skips the keys that are done", &wish->log, 0, 0},
-        {"--rate", ADMIN_OPTION_COUNT_RATE, "KEYS", "at most so many keys per second (no limit)",
-         &wish->keys_per_second, 1, 1000000000},
+        {"--throttle", ADMIN_OPTION_COUNT_RATE, "KEYS",
+         "at most so many keys per second (no limit)", &wish->keys_per_second, 1, 1000000000},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(restore.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},
     };
@@ -467,6 +468,7 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
                                   &count);
     if (code >= 0)
         return code;
+    wish->is_dry = admin_is_dry_run;
     restore.dir = restore.time.location = argv[1];
     return check_options(&restore) != 0 ? 2 : run(&restore, &where, points);
 }

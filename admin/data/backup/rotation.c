@@ -283,6 +283,33 @@ void admin_rotation_close(struct admin_rotation *rotation)
         close(rotation->parent_fd);
 }
 
+bool admin_rotation_preview(const char *parent, uint64_t keep, const char *cluster, FILE *out)
+{
+    TORC_ASSERT(keep > 0);
+    struct names names = {0};
+    bool is_in_bucket = admin_objects_is_remote(parent);
+    bool is_new = !is_in_bucket && access(parent, F_OK) != 0 && errno == ENOENT;
+    if (!is_new && !names_read(parent, &names))
+        return false;
+    uint64_t found = 1;
+    for (size_t i = 0; i < names.count; i++) {
+        char path[PATH_MAX];
+        struct admin_manifest manifest;
+        path_of(parent, names.items[i], path);
+        bool is_backup = is_in_bucket
+                             ? admin_bucket_state(path) == ADMIN_BUCKET_FINISHED &&
+                                   admin_archive_manifest(path, &manifest)
+                             : inspect_directory(path, names.items[i], &manifest) == FOUND_BACKUP;
+        if (is_backup && strcmp(manifest.cluster, cluster) == 0 && ++found > keep)
+            fprintf(out, "%s is deleted, unless it is over twice as large as every newer backup.\n",
+                    path);
+    }
+    if (found <= keep)
+        fputs("No older backup is deleted.\n", out);
+    names_fini(&names);
+    return true;
+}
+
 /* ---- A rotation in the place of a backup ---- */
 
 static void list_backups(const char *dir, const struct names *names)

@@ -167,7 +167,7 @@ int admin_cluster_rotate_main(int argc, char **argv)
         {"--without", ADMIN_OPTION_TEXTS, "HOST",
          "do not wait for this host, node or router, which is lost; it is locked out",
          &rotation->without, 0, 0},
-        {"--patience", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
+        {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait until a step is safe (20s)", &command.patience_ms, 0, BASE_DAY_MS},
         {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only check the next step", &command.dry_run, 0, 0},
         ADMIN_YES_OPTION(rotation->agreed),

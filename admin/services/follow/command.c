@@ -95,8 +95,9 @@ static int options_check(struct command *command, size_t count, size_t address_c
     if ((command->follows || command->finishes) && (import->overwrite || import->skips))
         return admin_refuse("a cluster that follows must have exactly the source's keys, so "
                             "--overwrite and --skip-unsupported are only for one snapshot");
-    if (command->finishes && import->only_checks)
-        return admin_refuse("--finish has no --check; `torc-admin status` shows the lag");
+    if (command->finishes && (import->only_checks || admin_is_dry_run))
+        return admin_refuse(
+            "--finish has no --check or --dry-run; `torc-admin status` shows the lag");
     if ((wish->pause_ms != 0 || wish->sample_keys != 0) && !command->finishes)
         return admin_refuse("--pause-writers and --sample belong to --finish");
     return 0;
@@ -170,6 +171,7 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
          "for the names of keys, and for large collections ($TMPDIR, or /var/tmp)",
          &import->space.dir, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(import->agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &import->json, 0, 0},
     };

@@ -377,11 +377,19 @@ static int prepare(struct follower *follower)
 {
     const struct admin_follow_wish *wish = follower->wish;
     int code = cluster_check(follower);
+    bool begins = wish->restarts || follower->site.position.stage == ADMIN_FOLLOW_NO_ROW;
+    /* Opening the spool writes files, so a dry run leaves the spool unchecked. */
+    if (code == 0 && begins && admin_is_dry_run)
+        return begin(follower);
+    if (code == 0 && admin_dry_run_stops()) {
+        fputs("The cluster continues the import that it has begun.\n", follower->out);
+        return 1;
+    }
     if (code == 0)
         code = spool_open(follower);
     if (code == 0 && !wish->restarts)
         code = spool_check(follower);
-    if (code == 0 && (wish->restarts || follower->site.position.stage == ADMIN_FOLLOW_NO_ROW))
+    if (code == 0 && begins)
         code = begin(follower);
     return code;
 }

@@ -1,5 +1,6 @@
 #include "admin/services/record/commands.h"
 
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
@@ -56,6 +57,26 @@ static int record(struct recorder_order *order, const struct admin_target_option
     return admin_service_end(code);
 }
 
+static int record_preview(const struct recorder_order *order,
+                          const struct admin_target_options *where)
+{
+    static struct admin_view view;
+    char text[ADMIN_NUMBER_SIZE];
+    uint64_t now_ms = admin_unix_ms();
+    int code = admin_view_open(&view, where);
+    if (code == 0 && view.map.settings.history.id != 0)
+        printf("The cluster has a history in %s.\n", view.map.settings.archive);
+    admin_view_close(&view);
+    if (code != 0)
+        return code;
+    printf("The recorder adds a point to %s every %s. A dry run does not check that archive.\n",
+           order->location, admin_duration(order->interval_ms, text));
+    if (order->keep_ms < now_ms)
+        printf("The recorder begins to delete the points before %s.\n",
+               admin_date(now_ms - order->keep_ms, "", text));
+    return admin_dry_run_stops();
+}
+
 static const struct admin_usage record_usage = {
     "torc-admin history record ARCHIVE [OPTIONS]",
     "Records the cluster's history: it adds a point to the archive again and again, and the\n"
@@ -87,6 +108,7 @@ int admin_history_record_main(int argc, char **argv)
         {"--journal-size", ADMIN_OPTION_SIZE, "SIZE",
          "disk space on each node for changes that are not recorded yet (4GiB)",
          &order.journal_size, CLUSTER_JOURNAL_LIMIT_MIN, JOURNAL_SIZE_MAX},
+        ADMIN_DRY_RUN_OPTION,
     };
     size_t count;
     int code = admin_options_read(&record_usage, options, sizeof(options) / sizeof(options[0]),
@@ -102,7 +124,7 @@ int admin_history_record_main(int argc, char **argv)
         admin_option_read_amount(&keep_option, "forever", keep) != 0)
         return 2;
     order.location = argv[1];
-    return record(&order, &where);
+    return admin_is_dry_run ? record_preview(&order, &where) : record(&order, &where);
 }
 
 int admin_history_record_once(struct admin_view *view, const char *archive,
@@ -145,6 +167,12 @@ static int stop(struct admin_view *view, bool json)
     char archive[CLUSTER_SOURCE_SIZE];
     bool was_on = view->map.settings.history.id != 0;
     memcpy(archive, view->map.settings.archive, sizeof(archive));
+    if (was_on && admin_dry_run_stops()) {
+        fprintf(json ? stderr : stdout,
+                "The history in %s ends, and the shards drop their journals. The archive stays.\n",
+                archive);
+        return 1;
+    }
     int code = admin_history_end(view);
     if (code != 0)
         return code;
@@ -175,8 +203,14 @@ int admin_history_stop_main(int argc, char **argv)
         "\n"
         "Fields of --json: stopped (false: no history was on), archive\n",
         "  torc-admin history stop --profile prod\n", 0, 0};
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
+    struct admin_command_line line = {0};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(line.where),
+        ADMIN_DRY_RUN_OPTION,
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &line.json, 0, 0},
+    };
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &line.positional_count);
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &line.where);

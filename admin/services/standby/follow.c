@@ -109,6 +109,9 @@ static int retry(struct follower *follower, const char *trouble)
 
 /* ---- Becoming a standby ---- */
 
+#define NO_POINT  "the archive has no point yet; `history record` stores them"
+#define NO_LEADER "a group has no leader; `torc-admin status` says more"
+
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {
     const struct cluster_map_settings *settings = &follower->site.view.map.settings;
@@ -140,7 +143,7 @@ static int check(struct follower *follower)
     if (site->input.reader == NULL || !admin_site_newest(site, &head))
         return retry(follower, site->archive_failure);
     if (head.number == 0)
-        return retry(follower, "the archive has no point yet; `history record` stores them");
+        return retry(follower, NO_POINT);
     enum admin_loader_status status = admin_loader_check(site->loader, &head);
     if (status == ADMIN_LOADER_UNFIT)
         return admin_refuse("%s", admin_loader_failure(site->loader));
@@ -151,7 +154,7 @@ static int check(struct follower *follower)
         return GOES_ON;
     uint64_t keys = admin_site_key_count(site);
     if (keys == UINT64_MAX)
-        return retry(follower, "a group has no leader; `torc-admin status` says more");
+        return retry(follower, NO_LEADER);
     if (admin_ring_moves_left(site->view.status.map != NULL ? site->view.status.map->ring : NULL) >
         0)
         return retry(follower, "vnodes are moving; `torc-admin move list` shows them");
@@ -329,6 +332,31 @@ static int follow(struct follower *follower, const struct admin_target_options *
     return code;
 }
 
+/* The dry run fails where the service would wait. */
+static int preview(struct follower *follower, const struct admin_target_options *where)
+{
+    struct admin_site *site = &follower->site;
+    const struct cluster_map *map = &site->view.map;
+    struct admin_history_head head;
+    int code = admin_site_open(site, where);
+    if (code != 0)
+        return code;
+    if (cluster_map_is_loading(map) && !cluster_map_is_standby(map))
+        return admin_loading_refuse(map->settings.loading, "changed");
+    if (!admin_site_open_archive(site, follower->archive) || !admin_site_newest(site, &head))
+        return admin_fail("%s", site->archive_failure);
+    if (head.number == 0)
+        return admin_fail(NO_POINT);
+    if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK)
+        return admin_refuse("%s", admin_loader_failure(site->loader));
+    if (cluster_map_is_standby(map)) {
+        fputs("This cluster is a standby already. Its keys become those of the archive.\n", stderr);
+        return admin_dry_run_stops();
+    }
+    uint64_t keys = admin_site_key_count(site);
+    return keys == UINT64_MAX ? admin_fail(NO_LEADER) : ask(follower, &head, keys);
+}
+
 int admin_standby_follow_main(int argc, char **argv)
 {
     static struct follower follower;
@@ -344,6 +372,7 @@ int admin_standby_follow_main(int argc, char **argv)
          "continue after this recovery of the source, and drop what it has lost",
          &wish.accepted_recovery, 1, UINT32_MAX},
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(follower.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs: a line for each point", &follower.json,
          0, 0},
@@ -374,6 +403,11 @@ int admin_standby_follow_main(int argc, char **argv)
     if (code != 0 || (code = address_check(follower.archive)) != 0 ||
         (code = admin_site_check_spool(spool)) != 0)
         return code;
+    if (admin_is_dry_run) {
+        code = preview(&follower, &where);
+        admin_site_close(&follower.site);
+        return code;
+    }
     /* The shards know how far the loader has come, so the process may exit at any moment. */
     static const struct admin_service service = {.name = "standby"};
     code = admin_service_begin(&service);

@@ -178,6 +178,7 @@ int admin_standby_promote_main(int argc, char **argv)
          &promotion.empties, 0, 0},
         ADMIN_STANDBY_ARCHIVE_OPTION(promotion.archive),
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(promotion.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &promotion.json, 0, 0},
     };

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -107,6 +108,9 @@ static int new_archive_check(struct handover *handover)
     struct admin_history_head head = {0};
     if (admin_site_name_archive(handover->new_archive, handover->new_name) != 0)
         return 2;
+    if (admin_is_dry_run && !admin_objects_is_remote(handover->new_name) &&
+        access(handover->new_name, F_OK) != 0)
+        return 0; /* A dry run makes no directory. */
     struct admin_objects *objects =
         admin_objects_open(handover->new_name, true /* may_create */, failure);
     if (objects == NULL)
@@ -121,7 +125,8 @@ static int new_archive_check(struct handover *handover)
         code = admin_refuse("%s has the history of another cluster than %s; each cluster needs an "
                             "archive of its own",
                             handover->new_archive, handover->to.name);
-    else if (admin_objects_probe(objects, "probe-of-switch") != ADMIN_OBJECTS_OK)
+    else if (!admin_is_dry_run &&
+             admin_objects_probe(objects, "probe-of-switch") != ADMIN_OBJECTS_OK)
         code = admin_fail("%s", objects->failure);
     admin_history_reader_free(reader);
     admin_objects_close(objects);
@@ -372,6 +377,7 @@ int admin_standby_switch_main(int argc, char **argv)
          "begin the standby's own history there, so that the old source can follow it",
          &handover.new_archive, 0, 0},
         ADMIN_STANDBY_ARCHIVE_OPTION(handover.archive),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(handover.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &handover.json, 0, 0},
     };

@@ -181,7 +181,7 @@ def selects(cluster):
     assert "no key" in cluster.restore("--match", "usr:*", expect=1)["error"]
     cluster.restore("--overwrite", expect=2)
     cluster.restore("--into", 1, expect=2)
-    cluster.admin("restore", cluster.backup, "--dry-run", "--yes", expect=2)
+    cluster.admin("restore", cluster.backup, "--match", "x", "--yes", expect=2)
 
 
 def resumes(cluster):

@@ -50,6 +50,7 @@ def check_help(root):
         ("torc-admin node re", "remove replace"),
         ("torc-admin node replace 2 --wi", "--with"),
         ("torc-admin node replace 2 --with --", ""),
+        ("torc-admin -y --profile prod node re", "remove replace"),
         ("torc-admin --v", "--version"),
         ("torc-setup sta", "status start"),
         ("torc-setup --dr", "--dry-run"),

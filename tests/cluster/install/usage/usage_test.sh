@@ -64,7 +64,7 @@ while read -r first second; do
     # Unquoted, because a command has one or two words.
     # shellcheck disable=SC2086
     help_of "$admin" $first $second
-done < <("$admin" --help | sed -n '/^Commands/,$s/^  \(.\{16\}\).*/\1/p')
+done < <("$admin" help --all | sed -n '/^Commands/,/^Options/s/^  \(.\{16\}\).*/\1/p')
 ((commands > 8)) || fail "torc-admin lists $commands commands"
 answers 2 "did you mean 'status'\?" "$admin" stauts
 answers 2 "did you mean 'ring show'\?" "$admin" ring sow

@@ -85,3 +85,13 @@ Test(agree, harm_and_cluster_come_before_the_question)
                               "Cluster: prod (id ab000000000000000000000000000000)\r\nDo it?"),
                        "%s", shown);
 }
+
+/* A dry run that fails before its question keeps its exit status. */
+Test(agree, a_dry_run_says_no_in_spite_of_yes_and_succeeds)
+{
+    cr_assert_not(admin_dry_run_stops());
+    admin_is_dry_run = true;
+    cr_assert_eq(admin_dry_run_end(1), 1);
+    cr_assert_not(admin_agree(true /* agreed */, "Do it?"));
+    cr_assert_eq(admin_dry_run_end(1), 0);
+}

@@ -108,7 +108,7 @@ Test(options, commands_with_json_take_yes, .init = cr_redirect_stdout)
     cr_assert_eq(admin_options_read(&usage, &json, 1, 2, help, &positional_count), 0);
     fflush(stdout);
     said[fread(said, 1, sizeof(said) - 1, cr_get_redirected_stdout())] = '\0';
-    cr_assert_not_null(strstr(said, "  --yes "), "%s", said);
+    cr_assert_not_null(strstr(said, "  -y, --yes "), "%s", said);
     cr_assert_not_null(strstr(said, "Exit status: 0"), "%s", said);
 }
 

@@ -10,3 +10,15 @@ sh_test(
     ],
     tags = ["unit"],
 )
+
+sh_test(
+    name = "commands_test",
+    size = "medium",
+    srcs = ["commands_test.py"],
+    data = [
+        "released_commands.txt",
+        "//admin:torc-admin",
+        "//shard/driver:torc-shard",
+    ],
+    tags = ["unit"],
+)

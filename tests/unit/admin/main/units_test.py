@@ -28,7 +28,8 @@ def all_options():
     """Yields each option that has a value once, even if several commands share the option."""
     seen = set()
     for program in ADMIN, SETUP:
-        lists = "".join(re.findall(r"^Commands.*\n((?:  .*\n)+)", ask(program).stdout, re.M))
+        listing = ask(ADMIN, "help", "--all") if program == ADMIN else ask(program)
+        lists = "".join(re.findall(r"^Commands.*\n((?:  .*\n)+)", listing.stdout, re.M))
         for words in [""] + re.findall(r"^  (\S+(?: \S+)?)  ", lists, re.M):
             command = [program, *words.split()]
             for option in re.findall(r"^  (--\S+) ([A-Z]\S*) +(.*)", ask(*command).stdout, re.M):
@@ -52,7 +53,7 @@ class Units(unittest.TestCase):
                 if "'x'; it must be a whole number" in error:
                     counts.add(name)
         self.assertEqual(counts, COUNTS)
-        self.assertLessEqual({"--timeout", "--memory", "--rate"}, amounts)
+        self.assertLessEqual({"--timeout", "--memory", "--throttle"}, amounts)
 
     def test_bare_numbers_keep_their_units(self):
         """The largest number that an option takes shows which unit the number has."""

@@ -1,0 +1,104 @@
+#!/usr/bin/python3
+"""The table of torc-admin's commands: the help about them, their spellings, and which of them have --dry-run."""
+
+import functools
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+KEYS = "--profile= --cluster-file= --key-file= --key-rollout="
+EARLIER_NAMES = {"--patience": "--timeout", "--rate": "--throttle"}
+# A command needs --dry-run unless it is here. Never add one that moves or deletes keys, replicas or backups.
+LEAVES_DATA = {
+    "dev up", "dev ps", "dev status", "dev console", "dev restart", "dev down", "dev admin", "format", "init",
+    "cluster new", "cluster invite", "cluster cert", "cluster adopt", "cluster keys", "cluster keygen",
+    "status", "console", "hot", "key", "explain", "txn list", "txn show", "verify", "rehearse", "report",
+    "shard list", "ring show", "ring plan", "move list", "move compare", "ok-to-stop", "node list", "replica list",
+    "leader transfer", "leader prefer", "config get", "limits", "upgrade",
+    "user list", "user set", "user delete", "user load", "access list", "access add", "access revoke",
+    "history list", "history extract", "history check", "history feed", "export", "loading end",
+    "standby pause", "standby resume", "standby verify",
+}
+
+
+@functools.cache
+def admin(line, status=0, **env):
+    done = subprocess.run(["admin/torc-admin", *line.split()], stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, env=env)
+    assert done.returncode == status, done
+    return done.stderr if status else done.stdout
+
+
+def commands_in(text):
+    return re.findall(r"^  ([a-z-]+(?: [a-z]+)?)  ", text.partition("\nOptions")[0], re.M)
+
+
+def options_of(command):
+    found = re.findall(r"^  (?:-\w, )?(--[\w-]+)( [A-Z])?", admin(f"help {command}"), re.M)
+    return {name + "=" * bool(value) for name, value in found}
+
+
+ALL = commands_in(admin("help --all"))
+
+
+class Help(unittest.TestCase):
+    def test_the_first_help_fits_one_screen_and_names_real_commands(self):
+        lines, commands = admin("--help").splitlines(), commands_in(admin("--help"))
+        self.assertLessEqual(len(lines), 40)
+        self.assertLessEqual(max(map(len, lines)), 80)
+        self.assertEqual(commands[:4], ["status", "console", "explain", "grow"])
+        for command in commands:
+            self.assertIn(f" {command} ", admin(f"help {command}"))
+
+    def test_the_topics_have_each_command_once(self):
+        topics = admin("--help").splitlines()[-1].split(",")
+        self.assertEqual([command for topic in topics for command in commands_in(admin(f"help {topic}"))], ALL)
+
+    def test_dev_admin_has_the_same_help(self):
+        for line in "--help", "help --all", "help grow", "node --help", "export --help", "version":
+            self.assertEqual(admin(f"dev admin -- {line}"), admin(line))
+        self.assertIn("./dev admin -- help", admin("dev admin -- --help", TORC_DEV="1"))
+        self.assertIn("without it", admin("dev admin --dir other -- dev down", 2))
+
+    def test_an_incomplete_command_gets_advice(self):
+        self.assertIn("config unset", admin("config", 2))
+        self.assertIn("did you mean 'node replace'?", admin("replace a --with b", 2))
+        self.assertIn("no command 'nonsense'", admin("help nonsense", 2))
+        self.assertIn("a command is missing", admin("--profile status", 2))
+        self.assertIn("a command is missing", admin("--profile", 2))
+
+
+class Spellings(unittest.TestCase):
+    def test_released_commands_and_options_work(self):
+        lines = re.findall(r"^(\w.*): (.*)", Path("tests/unit/admin/main/released_commands.txt").read_text(), re.M)
+        self.assertGreaterEqual(len(lines), 83)
+        for command, options in lines:
+            for hidden in set(options.replace("KEYS", KEYS).split()) - options_of(command):
+                self.assertIn(EARLIER_NAMES[hidden.rstrip("=")] + "=", options_of(command))
+                admin(f"{command} {hidden}5 {hidden[:-1]} 5 --help")
+
+    def test_no_help_has_an_earlier_name(self):
+        for command in ALL:
+            self.assertNotRegex(admin(f"help {command}"), "|".join(EARLIER_NAMES))
+
+    def test_short_forms(self):
+        self.assertEqual(admin("version"), admin("--version"))
+        admin("shrink -y --help")
+        admin("status -y --help")
+
+    def test_common_options_may_precede_the_command(self):
+        self.assertIn("absent", admin("shard list --profile absent", 2))
+        for line in "--profile absent shard list", "-y --profile=absent --json shard list":
+            self.assertEqual(admin(line, 2), admin("shard list --profile absent", 2))
+        self.assertEqual(admin("--profile absent help"), admin("--help"))
+        self.assertIn("no option --dry-run", admin("--dry-run user delete bob", 2))
+
+
+class DryRuns(unittest.TestCase):
+    def test_each_command_that_moves_or_deletes_data_has_one(self):
+        self.assertEqual({command for command in ALL if "--dry-run" not in options_of(command)}, LEAVES_DATA)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -94,7 +94,7 @@ void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffi
 
 uint32_t admin_dev_replica_count(const struct admin_dev *dev)
 {
-    return dev->node_count >= 3 ? 3 : 1;
+    return dev->node_count - dev->added_count >= 3 ? 3 : 1;
 }
 
 /* ---- Files ---- */
@@ -129,6 +129,10 @@ int admin_dev_store(const struct admin_dev *dev)
                   admin_commit_name(dev->protocols.commit), "nodes", nodes);
     if (dev->zone_count > 0)
         json_object_set_new(json, "zones", json_integer(dev->zone_count));
+    if (dev->added_count > 0) {
+        json_object_set_new(json, "added", json_integer(dev->added_count));
+        json_object_set_new(json, "joining", json_integer(dev->joining_count));
+    }
     if (dev->history)
         json_object_set_new(json, "history", json_true());
     if (dev->secure) {
@@ -150,13 +154,13 @@ static bool is_id(const char *text)
 static const char *dev_read(json_t *json, struct admin_dev *dev)
 {
     int version, port, shards, lease_ms = 0; /* Older files lack lease_ms and the protocols. */
-    int zones = 0;
+    int zones = 0, added = 0, joining = 0;
     const char *phase, *cluster, *consensus = "paxos", *commit = "2pc";
     json_t *nodes;
-    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o, s?i}", "version", &version,
-                    "phase", &phase, "cluster", &cluster, "port", &port, "shards", &shards,
-                    "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit, "nodes",
-                    &nodes, "zones", &zones) != 0)
+    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o, s?i, s?i, s?i}", "version",
+                    &version, "phase", &phase, "cluster", &cluster, "port", &port, "shards",
+                    &shards, "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit,
+                    "nodes", &nodes, "zones", &zones, "added", &added, "joining", &joining) != 0)
         return "a field is missing or of another type";
     dev->secure = json_is_true(json_object_get(json, "secure"));
     dev->history = json_is_true(json_object_get(json, "history"));
@@ -165,7 +169,8 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
     size_t node_count = json_array_size(nodes);
     if (node_count < 1 || node_count > ADMIN_DEV_NODES_MAX || shards < 1 ||
         shards > ADMIN_DEV_SHARDS_MAX || port < 1 || port > 65535 - ADMIN_DEV_NODES_MAX ||
-        lease_ms < 0 || lease_ms > CLUSTER_LEASE_MS_MAX || zones < 0 || zones > (int)node_count)
+        lease_ms < 0 || lease_ms > CLUSTER_LEASE_MS_MAX || zones < 0 || zones > (int)node_count ||
+        joining < 0 || joining > added || added >= (int)node_count)
         return "a field is out of range";
     if (!admin_consensus_find(consensus, &dev->protocols.consensus) ||
         !admin_commit_find(commit, &dev->protocols.commit))
@@ -182,6 +187,8 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
     dev->port = (uint16_t)port;
     dev->shard_count = (uint32_t)shards;
     dev->zone_count = (uint32_t)zones;
+    dev->added_count = (uint32_t)added;
+    dev->joining_count = (uint32_t)joining;
     dev->lease_ms = (uint32_t)lease_ms;
     dev->node_count = (uint32_t)node_count;
     for (size_t i = 0; i < node_count; i++) {

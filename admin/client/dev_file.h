@@ -40,6 +40,8 @@ struct admin_dev {
     enum admin_dev_phase phase;
     char cluster[ADMIN_ID_TEXT_SIZE];
     uint32_t node_count, shard_count;
+    /* `dev grow` has added so many of the last nodes, and has not finished with so many of those. */
+    uint32_t added_count, joining_count;
     uint32_t zone_count; /* 0: the nodes have no zones. */
     uint16_t port;       /* The router's RESP port. Node i has port + i. */
     uint32_t lease_ms;   /* Duration of leader leases. 0: no leases. */
@@ -77,7 +79,7 @@ const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
 void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
                     char buffer[PATH_MAX]);
 void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buffer[PATH_MAX]);
-/* Returns the number of replicas of each group: 3, or 1 if there are fewer than 3 nodes. */
+/* Returns the number of replicas of each group: 3, or 1 if the cluster was made with fewer than 3 nodes. */
 uint32_t admin_dev_replica_count(const struct admin_dev *dev);
 
 enum admin_dev_found {

@@ -10,7 +10,9 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//admin/change/grow",
         "//admin/change/nodes",
+        "//admin/change/rebalance",
         "//admin/cli",
         "//admin/client",
         "//admin/configure/access:admission",

@@ -158,7 +158,13 @@ static int port_check(const struct admin_dev *dev, size_t index, uint16_t port)
 int admin_dev_check_ports(const struct admin_dev *dev)
 {
     int code = port_check(dev, dev->node_count, dev->port);
-    for (uint32_t i = 0; i < dev->node_count && code == 0; i++)
+    return code != 0 ? code : admin_dev_check_node_ports(dev, 0 /* first */);
+}
+
+int admin_dev_check_node_ports(const struct admin_dev *dev, uint32_t first)
+{
+    int code = 0;
+    for (uint32_t i = first; i < dev->node_count && code == 0; i++)
         code = port_check(dev, i, (uint16_t)(dev->port + 1 + i));
     return code;
 }

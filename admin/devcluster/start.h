@@ -22,6 +22,8 @@ int admin_dev_sort_sets(const struct admin_dev *dev, const struct admin_binaries
 /* Checks that every port of the cluster can be bound. Returns 0, or 1 after it has printed the
  * first port that cannot be. */
 int admin_dev_check_ports(const struct admin_dev *dev);
+/* Does the same only for the nodes from the index `first` on. */
+int admin_dev_check_node_ports(const struct admin_dev *dev, uint32_t first);
 
 /* Prepares a first start: writes cluster.json, then makes each data directory with `torc-shard
  * format`. */

@@ -25,7 +25,7 @@ enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000, HELP_MS_M
 
 struct supervisor {
     const struct admin_supervisor_plan *plan;
-    const struct admin_dev *dev;
+    struct admin_dev *dev; /* A copy of the plan's, since "reload" adds nodes. */
     struct admin_run run;
     /* Time of the next start. BASE_NEVER: none is planned. */
     uint64_t respawn_at_ms[ADMIN_DEV_PROCESSES_MAX];
@@ -253,6 +253,37 @@ static void restart(struct supervisor *supervisor, const char *name, char *answe
     }
 }
 
+/* The router and the recorder have the indexes behind the nodes, so a new node moves them up. */
+static void node_insert(struct supervisor *supervisor)
+{
+    struct admin_run *run = &supervisor->run;
+    size_t index = supervisor->dev->node_count++;
+    TORC_ASSERT(index < ADMIN_DEV_NODES_MAX);
+    for (size_t i = ADMIN_DEV_PROCESSES_MAX - 1; i > index; i--) {
+        run->processes[i] = run->processes[i - 1];
+        run->http_ports[i] = run->http_ports[i - 1];
+        supervisor->respawn_at_ms[i] = supervisor->respawn_at_ms[i - 1];
+        supervisor->has_run[i] = supervisor->has_run[i - 1];
+        supervisor->http_ports[i] = supervisor->http_ports[i - 1];
+    }
+    run->processes[index] = (struct admin_process){0, 0};
+    run->http_ports[index] = 0;
+    supervisor->respawn_at_ms[index] = BASE_NEVER;
+    supervisor->has_run[index] = false;
+    supervisor->http_ports[index] = supervisor->plan->http ? admin_http_port_reserve() : 0;
+}
+
+/* Handles "reload", and returns the answer. */
+static const char *reload(struct supervisor *supervisor)
+{
+    struct admin_dev stored;
+    if (admin_dev_load(supervisor->dev->dir, &stored) != ADMIN_DEV_FOUND)
+        return "cluster.json cannot be read";
+    while (supervisor->dev->node_count < stored.node_count)
+        node_insert(supervisor);
+    return "ok";
+}
+
 /* Answers one request on DIR/control. Returns true if the supervisor should end. */
 static bool control_serve(struct supervisor *supervisor)
 {
@@ -272,11 +303,13 @@ static bool control_serve(struct supervisor *supervisor)
         snprintf(answer, sizeof(answer), "ok");
     } else if (strncmp(request, "restart ", 8) == 0) {
         restart(supervisor, request + 8, answer, sizeof(answer));
+    } else if (strcmp(request, "reload") == 0) {
+        snprintf(answer, sizeof(answer), "%s", reload(supervisor));
     } else if (strncmp(request, "stop ", 5) == 0) {
         stop(supervisor, request + 5, answer, sizeof(answer));
     } else {
         snprintf(answer, sizeof(answer),
-                 "the supervisor knows only 'stop ID', 'restart ID' and 'down'");
+                 "the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
     }
     admin_run_store(supervisor->dev, &supervisor->run);
     send(fd, answer, strlen(answer), MSG_NOSIGNAL);
@@ -334,6 +367,7 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
                                       int report_fd)
 {
     static struct supervisor supervisor;
+    static struct admin_dev dev;
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
@@ -344,7 +378,8 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
     signal(SIGPIPE, SIG_IGN);
     setsid(); /* Ctrl-C reaches only the caller, which then ends everything in order. */
     supervisor.plan = plan;
-    supervisor.dev = plan->dev;
+    dev = *plan->dev;
+    supervisor.dev = &dev;
     for (size_t i = 0; i < ADMIN_DEV_PROCESSES_MAX; i++)
         supervisor.respawn_at_ms[i] = BASE_NEVER;
     for (size_t i = 0; plan->http && i <= plan->dev->node_count; i++)
@@ -357,10 +392,10 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
         if (plan->detached)
             close(report_fd);
         supervise(&supervisor);
-        admin_supervisor_stop(plan->dev, &supervisor.run, SIZE_MAX, stderr);
+        admin_supervisor_stop(&dev, &supervisor.run, SIZE_MAX, stderr);
     }
     memset(&supervisor.run.supervisor, 0, sizeof(supervisor.run.supervisor));
-    admin_run_store(plan->dev, &supervisor.run);
+    admin_run_store(&dev, &supervisor.run);
     _exit(0);
 }
 

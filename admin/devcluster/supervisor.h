@@ -4,7 +4,8 @@
  *
  * The supervisor holds DIR/lock while it runs. So a directory has at most one supervisor, and a
  * free lock means that there is none. Other commands reach it over the Unix socket DIR/control:
- * they send one line ("stop s1", "restart s1", "down") and get one line ("ok", or the reason).
+ * they send one line ("stop s1", "restart s1", "reload", "down") and get one line ("ok", or the reason).
+ * After "reload", the supervisor knows the nodes that were added to cluster.json, and can start them.
  */
 #ifndef TORC_ADMIN_DEVCLUSTER_SUPERVISOR_H
 #define TORC_ADMIN_DEVCLUSTER_SUPERVISOR_H

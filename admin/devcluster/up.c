@@ -111,8 +111,8 @@ static int dev_choose(struct up *up)
     if (up->zones != 0 && up->dev.zone_count == 0)
         return addition_refuse(&up->dev, "--zones");
     int code = option_keep("--port", up->port, up->dev.port);
-    if (code == 0)
-        code = option_keep("--nodes", up->nodes, up->dev.node_count);
+    if (code == 0 && up->nodes != up->dev.node_count)
+        code = option_keep("--nodes", up->nodes, up->dev.node_count - up->dev.added_count);
     if (code == 0)
         code = option_keep("--shards", up->shards, up->dev.shard_count);
     if (code == 0)
@@ -387,14 +387,27 @@ static void client_hint_print(const struct admin_dev *dev, const char *command,
     printf(" %s %s\n", command, argument);
 }
 
+/* Shards may have been added or removed since the cluster was made. */
+static uint32_t shards_count(const struct admin_dev *dev)
+{
+    static struct admin_target target;
+    const struct admin_target_options where = {NULL, dev->dir};
+    Torc__Wire__Map *map;
+    if (admin_target_find(&where, &target) != 0 || admin_target_map(&target, &map) != 0)
+        return dev->shard_count;
+    uint32_t count = (uint32_t)map->n_groups - 1;
+    torc__wire__map__free_unpacked(map, NULL);
+    return count;
+}
+
 static void hints_print(const struct up *up)
 {
     unsigned port = up->dev.port;
     printf(
         "\ntorc runs: %u nodes, %u shards of %u replicas, Redis clients at 127.0.0.1:%u, data in "
         "%s\n",
-        up->dev.node_count, up->dev.shard_count, admin_dev_replica_count(&up->dev), port,
-        up->dev.dir);
+        up->dev.node_count, up->fresh ? up->dev.shard_count : shards_count(&up->dev),
+        admin_dev_replica_count(&up->dev), port, up->dev.dir);
     if (up->cluster_port != 0)
         printf("cluster and Sentinel clients connect to 127.0.0.1:%u\n",
                (unsigned)up->cluster_port);
@@ -427,6 +440,8 @@ static void hints_print(const struct up *up)
            dir, dev, separator, dir);
     printf("  %s console%s%s      prints the address of a web page about the cluster\n", dev,
            separator, dir);
+    printf("  %s grow%s%s      adds a node, while that page shows the data move\n", dev, separator,
+           dir);
     if (up->detach)
         printf("\n%s down%s%s stops it\n", dev, separator, dir);
     else

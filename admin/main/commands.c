@@ -56,6 +56,7 @@ const struct admin_main_command admin_main_commands[] = {
     {&dev, "dev restart", "stop and start one of its processes", admin_dev_restart_main, false},
     {&dev, "dev replace", "replace one of its nodes by an empty one", admin_dev_replace_main,
      false},
+    {&dev, "dev grow", "add nodes to it, and give them their share", admin_dev_grow_main, false},
     {&dev, "dev down", "stop all of it", admin_dev_down_main, false},
     {&dev, "dev admin", "-- COMMAND: another command about it", NULL, false},
 

@@ -8,6 +8,7 @@ cc_library(
     visibility = [
         "//admin/change/balance:__pkg__",
         "//admin/change/grow:__pkg__",
+        "//admin/devcluster:__pkg__",
         "//admin/main:__pkg__",
         "//admin/services/console:__pkg__",
         "//tests:__subpackages__",

@@ -126,6 +126,23 @@ TEST_BODY(supervisor, starts_all_and_ends_all, set_up, tear_down)
     close(lock_fd);
 }
 
+/* The router keeps its process when a node takes its index, and SIGTERM ends the new node too. */
+TEST_BODY(supervisor, reload_adds_nodes, set_up, tear_down)
+{
+    pid_t pid = start(), router = pid_of(2);
+    dev.node_count = 3;
+    cr_assert_eq(admin_dev_store(&dev), 0);
+    expect_ask("reload", "ok");
+    expect_ask("reload", "ok");
+    cr_assert_eq(pid_of(2), 0);
+    expect_ask("restart s3", "ok");
+    WAIT_FOR(file_says("s3.log", "starts") && file_says("r1.log", "starts"));
+    cr_assert_eq(pid_of(3), router);
+    cr_assert_eq(kill(pid, SIGTERM), 0);
+    cr_assert_eq(waitpid(pid, NULL, 0), pid);
+    cr_assert(file_says("s3.log", "ends") && file_says("r1.log", "ends"));
+}
+
 /* SIGHUP ends neither the supervisor nor its processes, and the log says so. */
 TEST_BODY(supervisor, sighup_ends_nothing, set_up, tear_down)
 {
@@ -159,7 +176,7 @@ TEST_BODY(supervisor, says_what_ended_and_restarts_on_demand, set_up, tear_down)
     cr_assert(alive(0));
     cr_assert_neq(pid_of(0), before);
     expect_ask("restart s9", "there is no process s9; `torc-admin dev ps` lists them");
-    expect_ask("explode", "the supervisor knows only 'stop ID', 'restart ID' and 'down'");
+    expect_ask("explode", "the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
     expect_ask("down", "ok");
     waitpid(pid, NULL, 0);
 }

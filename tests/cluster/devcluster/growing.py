@@ -14,7 +14,8 @@ from tests.cluster.lib.processes import ADMIN, free_ports
 from tests.cluster.lib.waiting import wait_until
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
-PORT = free_ports(8)
+os.environ["TMPDIR"] = str(SCRATCH)  # For the spool of the standby.
+PORT = free_ports(10)
 KEYS = {f"key:{i}": b"%d" % i * 100 for i in range(2000)}
 client = redis.Redis("127.0.0.1", PORT, socket_timeout=60)
 
@@ -86,12 +87,31 @@ def the_new_nodes_survive_a_restart():
     assert "at most 16" in admin("dev grow --count 11", expect=2).stderr
 
 
+def dry_runs_leave_a_standby_alone():
+    follow = "standby follow .torc/history --dir second"
+    admin(f"dev up --detach --no-load --dir second --nodes 1 --port {PORT + 8}")
+    try:
+        assert "gets the keys" in admin(f"{follow} --dry-run").stderr
+        assert "no standby" in admin("standby promote --dir second --dry-run").stdout
+        with subprocess.Popen([ADMIN, *follow.split(), "--json"], cwd=SCRATCH, stdout=subprocess.PIPE) as follower:
+            assert any(json.loads(line)["time_ms"] for line in follower.stdout)
+            follower.terminate()
+        run_dry(
+            ("standby switch --from .torc --to second --new-archive new", "closes"),
+            ("standby promote --dir second --empty", "are deleted"), ("standby promote --dir second", "are lost"),
+            (follow, "a standby already"),
+        )
+    finally:
+        admin("dev down --dir second")
+
+
 try:
     admin(f"dev up --detach --no-load --port {PORT}")
     client.mset(KEYS)
     a_repeated_grow_finishes_the_first()
     dry_runs_change_nothing()
     the_new_nodes_survive_a_restart()
+    dry_runs_leave_a_standby_alone()
 finally:
     admin("dev down")
     shutil.rmtree(SCRATCH)

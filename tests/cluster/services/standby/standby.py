@@ -163,10 +163,6 @@ def switches_there_and_back(first):
             load.wait_for(10)
             blocked = redis.Connection(host=f"{source.net}.200", port=source.port, socket_timeout=60)
             blocked.send_command("BLPOP", "never", 0)
-            if IS_LONG:
-                assert run_json(target, *switch_words(source, target), "--dry-run") == {"dry_run": True}
-                assert target.standby("promote", "--empty", "--yes", "--dry-run") == {"dry_run": True}
-                assert not target.is_open()
             if turn % 2 == 0:
                 print(run_json(target, *switch_words(source, target)))
             else:
@@ -234,8 +230,6 @@ def loses_only_what_promote_says(first):
 
         # A service that starts again must not empty the promoted cluster.
         (first.dir / "lost").rename(first.archive)
-        if IS_LONG:
-            assert second.standby("follow", first.archive, "--yes", "--dry-run") == {"dry_run": True}
         second.follow(first)
         assert second.wait_exit("follower") == 2
         load.judge(second.client(), at=result["time_ms"] / 1000, slack_s=math.inf)

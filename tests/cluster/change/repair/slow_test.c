@@ -49,6 +49,9 @@ int main(int argc, char **argv)
     char library[PATH_MAX];
     CLUSTER_CHECK(argc == 2 && realpath(argv[1], library) != NULL &&
                   setenv("LD_PRELOAD", library, 1) == 0);
+    /* The test says which disk is slow. A real disk that other programs share stalls further nodes, and a leader then
+     * rightly stays or leaves. So the data is in the tmpfs that hosts_begin mounts for this test alone. */
+    CLUSTER_CHECK(setenv("TEST_TMPDIR", "/run", 1) == 0);
     hosts_begin("election_timeout_ms: 1500ms\n");
     struct workload *workload = workload_start(&(struct workload_options){.port = HOSTS_RESP_PORT,
                                                                           .threads = 8,

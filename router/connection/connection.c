@@ -30,6 +30,8 @@ void router_blocking_set(struct router *router, struct router_connection *connec
     if (!router_is_closed(connection))
         router->blocked_count = router->blocked_count - (connection->blocking >= ROUTER_BLOCKED) +
                                 (blocking >= ROUTER_BLOCKED);
+    /* A departure during a blocking command also holds for the later commands. */
+    connection->has_departed = router_has_departed(router, connection);
     connection->blocking = blocking;
 }
 
@@ -198,6 +200,7 @@ void router_connection_ended(struct router *router, uint32_t slot)
 {
     struct router_connection *connection = router_connection_at(router, slot);
     connection->input_ended = true;
+    router_departure_note_end(router, connection);
     if (connection->first_call != NULL)
         router_call_note_departure(router, connection->first_call);
     router_connection_touch(router, connection);
@@ -326,6 +329,7 @@ static void actions_make(struct router *router, struct router_connection *connec
     bool reading = may_read(router, connection);
     if (reading != connection->reading) {
         connection->reading = reading;
+        connection->toggled_us = router->now_us;
         add_action(router, connection, reading ? ROUTER_RESUME : ROUTER_PAUSE);
     }
     router_departure_watch(router, connection);

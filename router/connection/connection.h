@@ -94,9 +94,10 @@ struct router_tracker {
 
 /* A connection's state in throttle.h. */
 struct router_throttled {
-    /* With ROUTER_WAIT_THROTTLE: its place, and the work of its command. `queue` NULL: it waits for the loop. */
+    /* With ROUTER_WAIT_THROTTLE: its place, and the size and work of its command. `queue` NULL: it waits for the loop. */
     struct router_lane_queue *queue;
     struct router_link link;
+    size_t command_size;
     uint32_t work;
     uint32_t turn_work; /* The rest of a turn that it continues in this queue. */
     uint64_t rank_us;   /* Its place is that of a connection that has waited since then. */
@@ -136,6 +137,7 @@ struct router_throttle {
     uint64_t turn_commands_max; /* 0: there is no limit. */
     uint64_t commands_before_turn;
     bool has_served;
+    uint64_t last_turn_us; /* The length of the turn before. */
 };
 
 struct router_connection {
@@ -162,10 +164,13 @@ struct router_connection {
     /* For departure.c: the answer of router_has_departed at advanced_us, when the client's oldest command last
      * ended or stopped waiting. */
     bool has_departed;
+    bool has_lingered; /* The end of the input did not follow the last bytes at once. */
     uint64_t advanced_us;
     /* When a look found the socket read and open, and when a later one found the client held up too. Both
      * count only if they are after heard_us. */
     uint64_t listened_us, seen_waiting_us;
+    uint64_t delayed_us; /* When a long wait for a turn ended. It too counts only after heard_us. */
+    uint64_t toggled_us; /* When `reading` last changed. */
     struct router_resp resp;
     struct base_builder input;     /* Begins with the next command. */
     struct router_backlog backlog; /* Later input, while commands wait. */
@@ -398,10 +403,14 @@ enum { ROUTER_THROTTLED_INPUT_SIZE = 16 << 10 };
 
 /* Whether the next command of the connection may be run now. */
 bool router_input_may_run(const struct router *router, const struct router_connection *connection);
-/* Whether a connection that is held back may be read. A client with little input is, so that its end shows. */
+/* Whether a connection that is held back may be read. A client with little input behind its waiting
+ * command is, so that its end shows. */
 static inline bool router_input_has_room(const struct router_connection *connection)
 {
-    return connection->input.size + connection->backlog.size < ROUTER_THROTTLED_INPUT_SIZE;
+    size_t size = connection->input.size + connection->backlog.size;
+    return size < ROUTER_THROTTLED_INPUT_SIZE ||
+           (connection->wait == ROUTER_WAIT_THROTTLE &&
+            size < connection->throttled.command_size + ROUTER_THROTTLED_INPUT_SIZE / 2);
 }
 /* Runs the commands in the connection's input until one has to wait. */
 void router_input_run(struct router *router, struct router_connection *connection);
@@ -421,6 +430,8 @@ bool router_has_given_up(const struct router *router, const struct router_connec
 /* Call it before the connection's oldest call ends, and before a command stops waiting to begin. */
 void router_departure_note_progress(const struct router *router,
                                     struct router_connection *connection);
+/* Call it when the input ends. */
+void router_departure_note_end(const struct router *router, struct router_connection *connection);
 /* Call it before ROUTER_WAIT_THROTTLE ends. */
 void router_departure_note_turn(const struct router *router, struct router_connection *connection);
 /* A socket that is not read does not show its end. Has the connection touched once it is held up. */

@@ -8,8 +8,8 @@
  * A client has *given up* if it was still connected while it was held up. The time at which the router sees the
  * end does not show that, since the end may have waited in the socket. So two looks must find the socket open.
  *
- * Under overload every client is held up while it waits for its turn. That wait is no stall, so a client that
- * ends its input there has departed only if it has given up.
+ * Under overload every client is held up while it waits for its turn. That wait is no stall for a client that ends
+ * its input right behind its commands, as `nc -N` does. A client that *lingers* first has probably timed out.
  */
 #include "router/connection/connection.h"
 
@@ -17,7 +17,12 @@
 #include "router/connection/call.h"
 #include "router/courier/lane.h"
 
-enum { HELD_UP_US = 200000, LOOK_INTERVAL_US = 100000 };
+enum {
+    HELD_UP_US = 200000,
+    LOOK_INTERVAL_US = 100000,
+    LINGER_US = 20000,
+    DELAY_US = 50000, /* A burst has shorter waits for a turn without any overload. */
+};
 
 /* Since when the client has waited for the router without getting a reply. BASE_NEVER: it does not wait. */
 static uint64_t waits_since_us(const struct router_connection *connection)
@@ -44,15 +49,24 @@ static bool only_waits_for_turn(const struct router_connection *connection)
 {
     const struct router_throttled *own = &connection->throttled;
     return connection->wait == ROUTER_WAIT_THROTTLE && !was_seen_waiting(connection) &&
+           !connection->has_lingered &&
            (own->queue == NULL || router_lane_has_leader_since(own->queue->lane, own->since_us));
+}
+
+/* A blocking command that begins late could take an element that came only after its client had left. */
+static bool has_left_during_delay(const struct router_connection *connection)
+{
+    return connection->delayed_us > connection->heard_us &&
+           (connection->has_lingered || connection->blocking != ROUTER_UNBLOCKED);
 }
 
 bool router_has_departed(const struct router *router, const struct router_connection *connection)
 {
     return connection->is_gone || connection->has_departed ||
            connection->state >= ROUTER_CONNECTION_KILLED ||
-           (connection->input_ended && router_is_held_up(router, connection) &&
-            !only_waits_for_turn(connection));
+           (connection->input_ended &&
+            (has_left_during_delay(connection) ||
+             (router_is_held_up(router, connection) && !only_waits_for_turn(connection))));
 }
 
 bool router_has_given_up(const struct router *router, const struct router_connection *connection)
@@ -67,8 +81,20 @@ void router_departure_note_progress(const struct router *router,
     connection->advanced_us = router->now_us;
 }
 
+/* The end may have waited in the socket while the router did not read, or was busy with its last turn. */
+void router_departure_note_end(const struct router *router, struct router_connection *connection)
+{
+    uint64_t since_us = connection->heard_us > connection->toggled_us ? connection->heard_us
+                                                                      : connection->toggled_us;
+    connection->has_lingered =
+        router->now_us >= since_us + router->throttle.last_turn_us + LINGER_US;
+}
+
 void router_departure_note_turn(const struct router *router, struct router_connection *connection)
 {
+    uint64_t since_us = waits_since_us(connection);
+    if (since_us != BASE_NEVER && router->now_us >= since_us + DELAY_US)
+        connection->delayed_us = router->now_us;
     if (only_waits_for_turn(connection))
         router_departure_note_progress(router, connection);
 }

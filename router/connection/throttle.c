@@ -97,6 +97,7 @@ static void join(struct router *router, struct router_connection *connection,
     connection->has_departed = router_has_departed(router, connection);
     connection->wait = ROUTER_WAIT_THROTTLE;
     connection->throttled.queue = queue;
+    connection->throttled.command_size = router->throttle.command_size;
     connection->throttled.cause = queue != NULL ? WIRE_CAUSE_OVERLOAD : WIRE_CAUSE_ROUTER_LOOP;
     if (queue != NULL)
         queue_insert(queue, connection);
@@ -284,6 +285,7 @@ void router_throttle_note_turn(struct router *router, uint64_t took_us)
     struct router_throttle *throttle = &router->throttle;
     uint64_t count = turn_commands(router), most = throttle->turn_commands_max;
     throttle->has_served = false;
+    throttle->last_turn_us = took_us;
     throttle->commands_before_turn = router->stats.commands;
     if (took_us > 2 * (uint64_t)TURN_US && count > TURN_COMMANDS_MIN)
         most = TURN_COMMANDS_MIN + count * TURN_US / took_us;

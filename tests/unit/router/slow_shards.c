@@ -274,7 +274,7 @@ void slow_begin(struct slow_shard both)
     config.courier.request_timeout_ms = SLOW_TIMEOUT_MS;
     config.courier.resend_ms = 500;
     simple_map_init(&map, 1 /* node */, 2 /* shards */, 8 /* vnode bits */);
-    map.feature_level = CLUSTER_LEVEL_DATABASES;
+    map.feature_level = CLUSTER_LEVEL_COLLECTIONS;
     map.limits.value_size_max = 1 << 20;
     map.limits.request_size_max = 2 << 20;
     reply.map = simple_map_message(&map);

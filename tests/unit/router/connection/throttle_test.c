@@ -249,13 +249,18 @@ Test(throttle, nothing_fails_in_a_failover)
 enum { TAKES = 4 };
 
 /* The client waits for about a second for each of its turns. */
-static const struct slow_load *add_taker(uint32_t ends_after_ms)
+static const struct slow_load *add_leaver(const char *pair, uint32_t depth, uint32_t ends_after_ms)
 {
     slow_begin(slow);
     add("set K V", 1000, 20);
     slow_run(2000);
-    return slow_add((struct slow_load){"set K V\ngetdel K", .shard = 1, .clients = 1,
-                                       .depth = TAKES, .lines = 2, .ends_after_ms = ends_after_ms});
+    return slow_add((struct slow_load){pair, .shard = 1, .clients = 1, .depth = depth, .lines = 2,
+                                       .ends_after_ms = ends_after_ms});
+}
+
+static const struct slow_load *add_taker(uint32_t ends_after_ms)
+{
+    return add_leaver("set K V\ngetdel K", TAKES, ends_after_ms);
 }
 
 Test(throttle, a_client_that_has_closed_only_its_sending_side_gets_its_takes)
@@ -268,9 +273,32 @@ Test(throttle, a_client_that_has_closed_only_its_sending_side_gets_its_takes)
 
 Test(throttle, a_client_that_gives_up_in_the_queue_takes_nothing)
 {
-    const struct slow_load *taker = add_taker(500 /* ms */);
+    const struct slow_load *taker = add_taker(30 /* ms */);
     slow_run(7000);
     cr_expect_eq(taker->errors, TAKES, "%u", taker->errors);
+    slow_end();
+}
+
+/* The value alone is more than the router reads ahead. */
+Test(throttle, the_end_of_a_client_shows_behind_a_large_command)
+{
+    const struct slow_load *taker =
+        add_leaver("set K VVVVVVVVVVVVVVVVVVVV\ngetdel K\nset K VVV\ngetdel K", 1, 100 /* ms */);
+    slow_run(3000);
+    cr_expect_eq(taker->errors, 2, "%u", taker->errors);
+    slow_end();
+}
+
+/* The list may get its element only after the client has left. */
+Test(throttle, a_delayed_blocking_pop_does_not_outlast_its_client)
+{
+    (void)add_leaver("set K VVV\nset K VVV\nblpop K 0", 2, 1 /* ms */);
+    const struct router_connection *client = router_connection_at(slow_routers[0], 1000 /* slot */);
+    for (int ms = 0; client->blocking == ROUTER_UNBLOCKED; ms++) {
+        cr_assert(ms < 4000 && !router_has_departed(slow_routers[0], client));
+        slow_run(1);
+    }
+    cr_expect(router_has_departed(slow_routers[0], client));
     slow_end();
 }
 

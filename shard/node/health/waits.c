@@ -116,6 +116,15 @@ static struct node_wait measure_syncs(struct node_health *health)
     return (struct node_wait){.cause = SHARD_SLOW_SYNC, .ms = beyond_ms(ms, 0)};
 }
 
+/* While bulk fills all logs, even an equal disk never works off a backlog that it once had. And a handover would stop
+ * the shard's reads until a vote and an entry have passed the peer's queue. */
+static bool shares_overload(const struct node_health *health, const struct node_peer_progress *peer)
+{
+    enum { QUEUED_MS = 50 };
+    return health->node->now_ms < health->waits.bulk_until_ms && peer->disk_ms >= QUEUED_MS &&
+           health->waits.disk_ms < SHARD_STALLED_MARGIN_MS;
+}
+
 /* Syncs behind the store's own work count as no longer than the peer's. That ends when they endanger the deadlines
  * of writes, or when they stay long: an equal peer would have had the same work by then. */
 uint32_t node_waits_compared_disk_ms(const struct node_health *health,
@@ -124,7 +133,7 @@ uint32_t node_waits_compared_disk_ms(const struct node_health *health,
     enum { BRIEF_MS = 15000, LASTING_SYNC_MS_MAX = 100 };
     const struct node_core *node = health->node;
     uint32_t own_ms = health->waits.disk_ms;
-    if (own_ms > peer->disk_ms && may_catch_up(health))
+    if (own_ms > peer->disk_ms && (may_catch_up(health) || shares_overload(health, peer)))
         return peer->disk_ms;
     if (own_ms <= peer->disk_ms || node->now_ms >= node->limits.contended_until_ms) {
         peer->contended_from_ms = node->now_ms;

@@ -190,3 +190,29 @@ Test(node_progress, links_that_stall_mark_only_their_common_node)
     run(8000);
     expect_handover(0, "link");
 }
+
+/* Node 1 syncs every `own_ms`, and its peers every 150 ms. */
+static void run_queued_logs(uint32_t own_ms, uint64_t ms)
+{
+    static const uint8_t value[40 << 10];
+    for (uint64_t at_ms = 0; at_ms < ms; at_ms += STEP_MS) {
+        for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+            if (at_ms % (id == 1 ? own_ms : 150) == 0)
+                trio_disk_hold(trio, id, true); /* This also stores the batches that wait. */
+        }
+        const struct wire_op op = {.type = WIRE_OP_PUT,
+                                   .key = base_bytes_text(keys.names[0]),
+                                   .value = {value, at_ms < 200 ? sizeof(value) : 1}};
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+        run(STEP_MS);
+    }
+}
+
+/* The first part ends before the rule for repeated stalls applies, so only the usual wait counts. */
+Test(node_progress, under_bulk_only_a_stalled_node_hands_over_to_a_queued_log)
+{
+    run_queued_logs(900, 4500);
+    cr_assert(!was_any_slow && trio_leader(trio, 1) == 1);
+    run_queued_logs(4000, 8000);
+    cr_assert(speed(1).is_slow);
+}

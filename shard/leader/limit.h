@@ -54,6 +54,10 @@ struct shard_shared_log {
     const void *holder, *next;
     uint64_t holder_until_ms, next_until_ms;
     uint64_t next_served_ms; /* When `next` had its last turn. */
+    /* A transaction passes the logs several times, and would time out if it met new huge writes each time.
+     * So the next turn waits for slow transactions, but only until this time. */
+    uint64_t yields_until_ms;
+    bool has_slow_transaction; /* The node clears it before it shares the log anew. */
 };
 
 /* The waits of the writes of one shard, or of all shards that a node leads. */

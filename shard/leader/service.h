@@ -98,8 +98,10 @@ const struct shard_shortage *shard_service_shortage(const struct shard_service *
  * counts bytes of entries per second, and is 0 for none. */
 void shard_service_limit(struct shard_service *service, struct shard_limit limit,
                          uint64_t rebuild_cap);
-/* Borrows `log` for the life of the service. All services of a node get the same. */
-void shard_service_share_log(struct shard_service *service, struct shard_shared_log *log);
+/* Borrows `log` for the life of the service. All services of a node get the same. Notes there
+ * whether the shard has a slow transaction now. */
+void shard_service_share_log(struct shard_service *service, struct shard_shared_log *log,
+                             uint64_t now_ms);
 struct shard_pacing shard_service_pacing(const struct shard_service *service);
 
 /* Has the leader drop the whole rows of its key journal before `position`. TORC_OK: there are none, and the group

@@ -28,9 +28,12 @@ void shard_service_limit(struct shard_service *service, struct shard_limit limit
         shard_limit_lower(limit, shard_limit_of(SHARD_LIMIT_REBUILD, 0 /* node */, cap)));
 }
 
-void shard_service_share_log(struct shard_service *service, struct shard_shared_log *log)
+void shard_service_share_log(struct shard_service *service, struct shard_shared_log *log,
+                             uint64_t now_ms)
 {
     service->throttle.log = log;
+    if (now_ms < log->yields_until_ms && shard_transactions_are_slow(service->txns, now_ms))
+        log->has_slow_transaction = true;
 }
 
 struct shard_pacing shard_service_pacing(const struct shard_service *service)

@@ -73,7 +73,8 @@ static bool take_turn(struct shard_throttle *throttle)
     if (log->next != throttle && throttle->now_ms < log->next_until_ms &&
         log->next_served_ms <= throttle->served_ms)
         return false;
-    if (throttle->now_ms < log->holder_until_ms) {
+    if (throttle->now_ms < log->holder_until_ms ||
+        (log->has_slow_transaction && throttle->now_ms < log->yields_until_ms)) {
         log->next = throttle;
         log->next_served_ms = throttle->served_ms;
         log->next_until_ms = throttle->now_ms + HELD_STEP_MS_MAX;
@@ -81,6 +82,7 @@ static bool take_turn(struct shard_throttle *throttle)
     }
     log->holder = throttle;
     log->holder_until_ms = throttle->now_ms + TURN_MS_MAX;
+    log->yields_until_ms = log->holder_until_ms + TURN_MS_MAX;
     log->next_until_ms = 0;
     throttle->served_ms = throttle->now_ms;
     return true;
@@ -93,6 +95,9 @@ static void end_turn_if_done(const struct shard_throttle *throttle)
         !exceeds_window(throttle, size_under_way(throttle))) {
         log->holder = NULL;
         log->holder_until_ms = 0;
+        /* The log may still hold the huge writes of two other leaders. */
+        log->yields_until_ms =
+            throttle->now_ms + lower(2 * (throttle->now_ms - throttle->served_ms), TURN_MS_MAX);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "shard/leader/stuck_locks.h"
 #include "shard/leader/transactions_int.h"
 #include "shard/machine/vnodes/vnodes.h"
+#include "shard/txn/view.h"
 
 enum {
     TXNS_MAX = 1024,           /* Transactions that the group coordinates, or takes part in. */
@@ -661,6 +662,28 @@ struct shard_transactions_ends shard_transactions_ends(const struct shard_transa
 uint64_t shard_transactions_splits(const struct shard_transactions *txns)
 {
     return txns->splits;
+}
+
+static bool is_slow(uint64_t since_ms, uint64_t now_ms)
+{
+    enum { SLOW_MS = 500, STUCK_MS = 5000 };
+    return since_ms != 0 && now_ms >= since_ms + SLOW_MS && now_ms < since_ms + STUCK_MS;
+}
+
+bool shard_transactions_are_slow(const struct shard_transactions *txns, uint64_t now_ms)
+{
+    if (!acts(txns))
+        return false;
+    for (size_t i = 0; i < txn_coordinator_count(txns->coordinator); i++) {
+        if (is_slow(txn_coordinator_view(txns->coordinator, i).since_ms, now_ms))
+            return true;
+    }
+    for (size_t i = 0; i < txn_voter_count(txns->voter); i++) {
+        struct txn_part_view part;
+        if (txn_voter_view(txns->voter, i, &part) && is_slow(part.since_ms, now_ms))
+            return true;
+    }
+    return false;
 }
 
 bool shard_transactions_met_lock(const struct shard_transactions *txns)

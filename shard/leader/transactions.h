@@ -120,6 +120,8 @@ struct shard_transactions_ends {
 };
 struct shard_transactions_ends shard_transactions_ends(const struct shard_transactions *txns);
 
+/* Whether a transaction has been open here for long, but not so long that it is stuck. Linear cost. */
+bool shard_transactions_are_slow(const struct shard_transactions *txns, uint64_t now_ms);
 /* Whether an attempt waited for a lock, or gave way, in the last turn. */
 bool shard_transactions_met_lock(const struct shard_transactions *txns);
 /* The parts that come are noted there. It lives as long as `txns`. */

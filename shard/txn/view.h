@@ -1,5 +1,5 @@
 /*
- * shard/txn/view -- how the transactions of a leader stand, for operators. Views change nothing. Their
+ * shard/txn/view -- how the transactions of a leader stand, for operators and for pacing. Views change nothing. Their
  * pointers are valid until the next event or turn; the names of states are static.
  */
 #ifndef TORC_SHARD_TXN_VIEW_H
@@ -28,6 +28,7 @@ struct txn_part_view {
     struct txn_attempt attempt;
     /* "waiting", "preparing", "prepared", "precommitted", "committing" or "aborting". */
     const char *state;
+    uint64_t since_ms; /* Its first turn in this voter. 0: it has had none. */
     const struct txn_hold *hold;
     bool holds; /* False: the part only wants the locks of `hold`. */
     /* A transaction that has the lock `blocked`, or is ahead in its queue. NULL: there is none. */

@@ -21,6 +21,7 @@ struct item {
     uint8_t *request, *answer;
     size_t request_size, answer_size;
     uint64_t ask_at_ms; /* In PREPARED: when to ask the coordinator. */
+    uint64_t since_ms;  /* Its first turn. Only for shard/txn/view.h. */
     enum txn_vote vote; /* The vote to send. 0: none. */
     bool acknowledge;   /* An acknowledgement must be sent. */
     /* How the attempt ended, if that is known. The END entry may have been proposed already. */
@@ -460,6 +461,8 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
             item_remove(voter, item);
             continue;
         }
+        if (item->since_ms == 0)
+            item->since_ms = now_ms;
         if (item->state == ITEM_PREPARED && item->end == 0 && item->ask_at_ms < wake_at_ms)
             wake_at_ms = item->ask_at_ms;
         i++;
@@ -502,6 +505,7 @@ bool txn_voter_view(const struct txn_voter *voter, size_t index, struct txn_part
     if (held == NULL && item->state != ITEM_WAITING && item->state != ITEM_PROPOSED)
         return false;
     *ret_view = (struct txn_part_view){.attempt = item->attempt,
+                                       .since_ms = item->since_ms,
                                        .hold = held != NULL ? held : &item->claim,
                                        .holds = held != NULL};
     if (item->end != 0) {

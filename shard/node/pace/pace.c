@@ -235,10 +235,11 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     struct usage usage = {.passed_ms = node->now_ms - pace->turned_ms};
     pace->turned_ms = node->now_ms;
     pace->at_ms = node_next_tick(node, STORE_INTAKE_INTERVAL_MS);
+    pace->log.has_slow_transaction = false;
     for (size_t i = 0; i < node->replica_count; i++) {
         if (node->replicas[i]->service == NULL)
             continue;
-        shard_service_share_log(node->replicas[i]->service, &pace->log);
+        shard_service_share_log(node->replicas[i]->service, &pace->log, node->now_ms);
         measure(node, node->replicas[i], &usage);
     }
     struct shard_limit share =

@@ -218,6 +218,19 @@ Test(throttle, shards_take_turns_with_writes_beyond_their_windows)
     cr_assert_str_eq(order, "abcabab");
 }
 
+/* One value takes half a second. Transactions that stay slow have another cause, and must not starve the values. */
+Test(throttle, huge_writes_yield_to_slow_transactions_for_a_while)
+{
+    struct shard_shared_log log = {.has_slow_transaction = true};
+    model.throttle.log = &log;
+    begin(2 * MB, 2, 0);
+    show_short_distance(&model.throttle);
+    assert_near(flood(MB, 16), 2 * MB / 3);
+    cr_assert(!offer(MB) && offer(100));
+    log.has_slow_transaction = false;
+    cr_assert(offer(MB));
+}
+
 /* The shard gets a quarter of a disk. */
 Test(throttle, busy_shards_share_the_smallest_window)
 {

@@ -659,3 +659,21 @@ Test(txns, malformed_messages_are_refused)
     cr_assert_eq(shard_transactions_wake_at(group->txns), BASE_NEVER);
     world_end(&world);
 }
+
+Test(txns, both_groups_notice_a_slow_transaction)
+{
+    static struct world world;
+    world_begin(&world);
+    struct wire_op ops[] = {put(A, 1, "1"), put(B, 1, "2")};
+    ask(&world, ops, 2);
+    run(&world, 1);
+    for (uint32_t id = A; id <= B; id++) {
+        const struct shard_transactions *txns = group_of(&world, id)->txns;
+        cr_assert_not(shard_transactions_are_slow(txns, world.now_ms + 400));
+        cr_assert(shard_transactions_are_slow(txns, world.now_ms + 500));
+        cr_assert_not(shard_transactions_are_slow(txns, world.now_ms + 5000));
+    }
+    run(&world, 20);
+    cr_assert_not(shard_transactions_are_slow(group_of(&world, A)->txns, world.now_ms + 500));
+    world_end(&world);
+}

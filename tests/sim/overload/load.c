@@ -184,6 +184,22 @@ static void deliver(struct sim *sim, struct sender *sender)
         library_call(sim, sender);
 }
 
+static bool is_swapping(const struct sim *sim)
+{
+    static const uint8_t type = WIRE_OP_GET;
+    const struct wire_request read = {.ops = {&type, sizeof(type)}};
+    for (uint32_t group = 1; group <= sim->group_last; group++) {
+        const struct shard_node *node =
+            sim->leaders[group] != 0 ? sim->hosts[sim->leaders[group] - 1].node : NULL;
+        const struct shard_machine *machine = node != NULL ? shard_node_machine(node, group) : NULL;
+        if (machine != NULL && shard_swap_holds_back(machine, &read))
+            return true;
+    }
+    return false;
+}
+
+/* A SWAPDB of the usual clients locks every key until two more entries have passed the log. Reads pass writes, but
+ * must not pass a lock. So that time counts only for the deleter, whose bound thereby limits the lock too. */
 static void light_step(struct sim *sim, struct sender *light)
 {
     uint64_t *longest_us = &sim->load->counts.longest_us[light->role];
@@ -191,6 +207,8 @@ static void light_step(struct sim *sim, struct sender *light)
         light->asked_us = sim->now_us;
         light->next_us = BASE_NEVER;
         light->unread++;
+    } else if (light->next_us == BASE_NEVER && light->role == LOAD_READER && is_swapping(sim)) {
+        light->asked_us += LOAD_STEP_US;
     }
     if (light->next_us == BASE_NEVER && sim->now_us - light->asked_us > *longest_us)
         *longest_us = sim->now_us - light->asked_us;

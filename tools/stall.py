@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""stall.py COMMAND... -- runs a test, and now and then pauses one of the test's nodes for longer than an election takes.
+"""stall.py COMMAND... -- runs a test, and now and then pauses one of its nodes for longer than an election takes.
 
 A shared disk or a busy host stalls a node only rarely, so a test that cannot bear a stall fails by chance, weeks after
 it was written. Under this script such a test fails within a few runs. `./dev test --stalls` uses it.

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 HEADER = "lib/base/version.h"
 CHANGELOG = "CHANGELOG.md"
 TABLE = "docs/run/upgrading.md"
-MEASURED = ("benchmarks/", "README.md")  # These pages name the commits of their figures.
+MEASURED = ("benchmarks/", "README.md", "docs/reference/pauses.md")  # These pages name the commits of their figures.
 NUMBER = r"0\.\d+\.\d+"
 ROW = re.compile(rf"^\| ({NUMBER}) \| (?:`(\w+)`)?", flags=re.M)
 # Longer runs of hexadecimal digits are ids of clusters and keys, unless they have the length of a whole hash.

@@ -11,7 +11,7 @@ WORDS_MAX = {
     "docs/understand/": 22000,
     "docs/change/": 11000,
 }
-GENERATED = re.compile("<!-- Made from the lists in the code|This page is made from the table")
+GENERATED = re.compile("<!-- Made from the lists in the code|This page is made from the table|<!-- figures faults")
 PAGES = ("docs/run/", "docs/reference/", "docs/use/", "docs/README.md", "README.md")
 NO_MESSAGES = ("tests/", "benchmarks/", "tools/demo/")
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Runs ./dev figures, which measures the tables of benchmarks/README.md and README.md again, and writes them there.
+"""Runs ./dev figures, which measures the tables of both READMEs and the manual again, and writes them there.
 
-The page itself lists the runs. Each stands between two comments:
+Each page itself lists the runs. Each stands between two comments:
 
     <!-- figures NAME: OPTIONS of ./dev bench -->
     <!-- end -->
@@ -34,6 +34,8 @@ from filled import Found, say  # noqa: E402
 from processes import Failure, Refusal, machine_ticks, run  # noqa: E402
 
 PAGE, FRONT_PAGE = "benchmarks/README.md", "README.md"
+MANUAL_PAGE = "docs/reference/pauses.md"
+PAGES = PAGE, MANUAL_PAGE
 PICTURE = "docs/pictures/scaling.svg"
 PICTURES = {"capacity": PICTURE, "overload": "docs/pictures/overload.svg"}
 BLOCK = re.compile(r"^(<!-- figures (\w+)(?:: (.*?))? -->\n)((?:.*\n)*?)(?=<!-- end -->$)", re.M)
@@ -49,6 +51,10 @@ class Block(NamedTuple):
 
 def blocks_of(page: str) -> list[Block]:
     return [Block(match[2], match[3] or "", match[4]) for match in BLOCK.finditer(page)]
+
+
+def all_blocks() -> list[Block]:
+    return [block for page in PAGES for block in blocks_of(Path(page).read_text(encoding="utf-8"))]
 
 
 def with_block(page: str, name: str, text: str) -> str:
@@ -107,7 +113,7 @@ SUMMARIES: dict[str, Callable[[Found], str]] = {"comparison": comparison_summary
 
 def clean_commit() -> str:
     """Returns the commit. Only the files that this command writes may differ from it."""
-    changed = set(run(["git", "diff", "--name-only", "HEAD"]).splitlines()) - {PAGE, FRONT_PAGE, *PICTURES.values()}
+    changed = set(run(["git", "diff", "--name-only", "HEAD"]).splitlines()) - {*PAGES, FRONT_PAGE, *PICTURES.values()}
     if changed:
         raise Refusal(f"{min(changed)} has changes, so the figures would belong to no commit; commit them first")
     return run(["git", "rev-parse", "--short=8", "HEAD"]).strip()
@@ -161,7 +167,8 @@ def renew(block: Block, commit: str, options: argparse.Namespace) -> None:
         write_block(FRONT_PAGE, block.name, f"{summary}\n\nMeasured at {where}")
     if block.name in PICTURES:
         outputs.replace(PICTURES[block.name], result.with_suffix(".svg").read_text(encoding="utf-8"))
-    write_block(PAGE, block.name, section(block.options, seconds, where, machine, tables))
+    for page in PAGES:
+        write_block(page, block.name, section(block.options, seconds, where, machine, tables))
 
 
 def due(blocks: list[Block], names: list[str], commit: str) -> list[Block]:
@@ -174,7 +181,7 @@ def due(blocks: list[Block], names: list[str], commit: str) -> list[Block]:
 def renew_all(options: argparse.Namespace) -> bool:
     """A run that fails keeps its old tables, and does not hold up the others."""
     commit, failures = clean_commit(), []
-    for block in due(blocks_of(Path(PAGE).read_text(encoding="utf-8")), options.names, commit):
+    for block in due(all_blocks(), options.names, commit):
         try:
             renew(block, commit, options)
         except Refusal:
@@ -183,7 +190,7 @@ def renew_all(options: argparse.Namespace) -> bool:
             failures.append(f"figures: {block.name} keeps its old tables: {failure}")
     for line in failures:
         print(line, file=sys.stderr)
-    left = [block.name for block in due(blocks_of(Path(PAGE).read_text(encoding="utf-8")), [], commit)]
+    left = [block.name for block in due(all_blocks(), [], commit)]
     say(f"not from commit {commit}: {', '.join(left)}" if left else f"all tables are from commit {commit}")
     return not failures
 
@@ -191,10 +198,10 @@ def renew_all(options: argparse.Namespace) -> bool:
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(
         prog="./dev figures", allow_abbrev=False,
-        description=f"Runs the benchmarks behind the tables of {PAGE} and {FRONT_PAGE}, and writes the results there"
+        description="Runs the benchmarks behind the tables of both READMEs and the manual, and writes the results there"
         " with their commit and machine. All of them take about two hours, on a machine that should do nothing else."
         " Tables that already are from this commit stay, so an interrupted run can be continued.")
-    parser.add_argument("names", nargs="*", metavar="NAME", help=f"run only these; the comments in {PAGE} name them")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="run only these; the comments in the pages name them")
     parser.add_argument("--dir", default=".bench", help="as for ./dev bench")
     parser.add_argument("--port", type=bench.port, default=bench.PORT_DEFAULT, help="as for ./dev bench")
     options = parser.parse_args(arguments)

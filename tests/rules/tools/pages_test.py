@@ -36,6 +36,8 @@ class RenewalTest(unittest.TestCase):
         self.enterContext(contextlib.chdir(folder))
         os.mkdir("benchmarks")
         Path(pages.PAGE).write_text(PAGE)
+        Path(pages.MANUAL_PAGE).parent.mkdir(parents=True)
+        Path(pages.MANUAL_PAGE).write_text("no figures\n")
         Path("script.py").write_text(SCRIPT)
         self.enterContext(mock.patch.dict(os.environ, {"PATH": os.environ["PATH"]}, clear=True))
         for words in "init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm a":
@@ -112,7 +114,7 @@ class PagesTest(unittest.TestCase):
         self.assertRegex(summary, r"by 3.5 for SET and 2.0 for GET\. .* limited GET on 12 nodes \(the router\)\. !")
 
     def test_the_real_pages_have_only_blocks_that_can_be_renewed(self):
-        text = (ROOT / pages.PAGE).read_text()
+        text = "".join((ROOT / page).read_text() for page in pages.PAGES)
         blocks = pages.blocks_of(text)
         self.assertEqual(len({block.name for block in blocks}), text.count("<!-- figures"))
         for block in blocks:

@@ -7,6 +7,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "lib/base/alloc.h"
 #include "lib/base/descriptors.h"
 #include "lib/net/call.h"
 #include "lib/wire/paths.h"
@@ -103,6 +104,32 @@ void admin_proxies_heard(const char *address, const struct wire_id *cluster)
 
 /* ---- A search's thread ---- */
 
+struct searcher {
+    struct link *link;
+    struct net_client *client; /* The last probe's client, or NULL. */
+    /* A copy, since the command may load its keys again, or those of another cluster, while the search runs. */
+    bool has_keys;
+    struct net_keys keys;
+};
+
+static struct searcher *searcher_new(struct link *link)
+{
+    const struct net_keys *keys = admin_keys();
+    struct searcher *searcher = base_alloc_zero(base_allocator_system(), sizeof(*searcher));
+    searcher->link = link;
+    searcher->has_keys = keys != NULL;
+    if (keys != NULL)
+        searcher->keys = *keys;
+    return searcher;
+}
+
+static void searcher_free(struct searcher *searcher)
+{
+    net_client_close(searcher->client);
+    explicit_bzero(&searcher->keys.own, sizeof(searcher->keys.own));
+    base_free(base_allocator_system(), searcher, sizeof(*searcher));
+}
+
 /* A link with a wrong MTU passes small messages. So the probe is padded, and asks for the whole map. */
 static struct admin_echo send_probe(void *context, const struct admin_probe *probe)
 {
@@ -110,14 +137,15 @@ static struct admin_echo send_probe(void *context, const struct admin_probe *pro
     const Torc__Wire__MapRequest map = TORC__WIRE__MAP_REQUEST__INIT;
     const Torc__Wire__StatusRequest state = TORC__WIRE__STATUS_REQUEST__INIT;
     const struct admin_path *path = &probe->path;
-    struct net_client **client = context;
+    struct searcher *searcher = context;
+    struct net_client **client = &searcher->client;
     uint64_t began_ms = admin_now_ms();
     net_client_close(*client);
     *client = NULL;
     if (net_client_open(path->proxy != 0 ? path->proxy_address : probe->address, &path->cluster,
                         client) != TORC_OK)
         return (struct admin_echo){.body = NULL};
-    net_client_use_keys(*client, admin_keys());
+    net_client_use_keys(*client, searcher->has_keys ? &searcher->keys : NULL);
     net_client_forward_to(*client, path->node);
     bool wants_map = probe->type == WIRE_TYPE_MAP_REQUEST;
     struct wire_envelope answer;
@@ -136,8 +164,8 @@ static struct admin_echo send_probe(void *context, const struct admin_probe *pro
 
 static void *search_main(void *context)
 {
-    struct link *link = context;
-    struct net_client *client = NULL;
+    struct searcher *searcher = context;
+    struct link *link = searcher->link;
     struct admin_path path;
     pthread_mutex_lock(&mutex);
     uint64_t answers = link->answers;
@@ -147,10 +175,10 @@ static void *search_main(void *context)
                                               .seed = admin_now_ms() + (uint64_t)(link - links),
                                               .probe = send_probe,
                                               .is_silent = is_silent,
-                                              .context = &client};
+                                              .context = searcher};
     pthread_mutex_unlock(&mutex);
     bool is_reached = run_search(&search, &path);
-    net_client_close(client);
+    searcher_free(searcher);
 
     pthread_mutex_lock(&mutex);
     /* A pause of this process fails probes too. So failed probes never end a path that still brings answers. */
@@ -194,10 +222,13 @@ static void start_search(struct link *link, const struct wire_id *cluster)
     pthread_t thread;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    if (pthread_create(&thread, NULL, search_main, link) == 0) {
+    struct searcher *searcher = searcher_new(link);
+    if (pthread_create(&thread, NULL, search_main, searcher) == 0) {
         pthread_detach(thread);
         link->is_searched = true;
         search_count++;
+    } else {
+        searcher_free(searcher);
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
 }

@@ -128,6 +128,8 @@ torc_unit_test(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//tests/lib:scratch",
+        "//tests/unit/admin:mock",
     ],
 )
 

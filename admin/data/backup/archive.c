@@ -128,6 +128,12 @@ static bool is_unused(const char *dir)
     return unused;
 }
 
+bool admin_archive_is_occupied(const char *dir)
+{
+    return admin_objects_is_remote(dir) ? admin_archive_exists(dir)
+                                        : access(dir, F_OK) == 0 && !is_unused(dir);
+}
+
 bool admin_archive_create(struct admin_archive *archive, const char *dir)
 {
     *archive = (struct admin_archive){

@@ -57,6 +57,8 @@ struct admin_archive {
 
 /* The directory must be missing, empty, or left by a backup that did not finish. Close the archive in any case. */
 bool admin_archive_create(struct admin_archive *archive, const char *dir);
+/* Whether admin_archive_create would refuse what is in `dir`. In a bucket, it sees only a finished backup. */
+bool admin_archive_is_occupied(const char *dir);
 /* While the archive waits for a bucket, it calls the function as admin/data/objects/objects.h says. */
 void admin_archive_set_cancel(struct admin_archive *archive, bool (*is_cancelled)(void *context),
                               void *context);

@@ -272,12 +272,14 @@ static int take(struct backup *backup, const struct admin_target_options *where)
 
 static int preview(struct backup *backup, const struct admin_target_options *where, FILE *out)
 {
-    char cluster[33];
+    char cluster[33], failure[ADMIN_OBJECTS_FAILURE_SIZE];
     const struct cluster_map *map = &backup->view.map;
     if (!check_places(backup))
         return 2;
-    if (backup->keep == 0 && admin_archive_exists(backup->dir))
-        return admin_refuse("%s has a backup already; name a new directory", backup->dir);
+    if (!admin_objects_could_write(backup->dir, failure))
+        return admin_refuse("%s", failure);
+    if (backup->keep == 0 && admin_archive_is_occupied(backup->dir))
+        return admin_refuse("%s is not empty; give each backup a new directory", backup->dir);
     int code = admin_view_open(&backup->view, where);
     if (code == 0 && cluster_map_is_loading(map))
         code = admin_fail("no backup can be made: %s", cluster_loading_text(map));

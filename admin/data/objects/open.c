@@ -1,6 +1,11 @@
 #include "admin/data/objects/open.h"
 
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "admin/data/objects/s3.h"
 
@@ -16,4 +21,16 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
     if (!admin_objects_is_remote(location))
         return admin_objects_directory(location, may_create, failure);
     return admin_objects_s3(location, ADMIN_S3_TIMES, failure);
+}
+
+bool admin_objects_could_write(const char *location, char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/", location); /* With the slash, a plain file fails. */
+    if (admin_objects_is_remote(location) || access(path, W_OK | X_OK) == 0 ||
+        (errno == ENOENT && access(dirname(path), W_OK | X_OK) == 0))
+        return true;
+    snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%.512s cannot be written: %s", location,
+             strerror(errno));
+    return false;
 }

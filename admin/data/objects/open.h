@@ -13,4 +13,7 @@ bool admin_objects_is_remote(const char *location);
 struct admin_objects *admin_objects_open(const char *location, bool may_create,
                                          char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
 
+/* For a dry run: whether the directory takes files, or could be made. A URL always passes. False: `failure` says why. */
+bool admin_objects_could_write(const char *location, char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+
 #endif /* TORC_ADMIN_DATA_OBJECTS_OPEN_H */

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
@@ -390,7 +391,7 @@ int admin_site_equip(struct admin_site *site, const char *archive,
     if (position->spool[0] != '\0')
         site->input.earlier_spool =
             admin_objects_directory(position->spool, false /* may_create */, failure);
-    return admin_site_open_spool(site, NULL);
+    return admin_is_dry_run ? admin_site_check_spool(NULL) : admin_site_open_spool(site, NULL);
 }
 
 /* ---- Taking the standby ---- */

@@ -72,6 +72,8 @@ def dry_runs_change_nothing():
     )
     for refused in f"restore {first}", "import dump.rdb", "shard remove 1", "node remove 4 --dead":
         admin(f"{refused} --dry-run", expect=1)
+    for place in "backups", first, "dump.rdb", "absent/new", "absent/new --keep 1":
+        assert admin(f"backup {place} --dry-run", expect=2).stderr == admin(f"backup {place}", expect=2).stderr
     assert "delete the points before" in admin("history record archive --dry-run").stdout
     assert not (SCRATCH / "archive").exists()
     client.set("key:0", KEYS["key:0"])
@@ -88,7 +90,7 @@ def the_new_nodes_survive_a_restart():
 
 
 def dry_runs_leave_a_standby_alone():
-    follow = "standby follow .torc/history --dir second"
+    follow = "standby follow .torc/history --dir second --spool second"
     admin(f"dev up --detach --no-load --dir second --nodes 1 --port {PORT + 8}")
     try:
         assert "gets the keys" in admin(f"{follow} --dry-run").stderr
@@ -101,6 +103,7 @@ def dry_runs_leave_a_standby_alone():
             ("standby promote --dir second --empty", "are deleted"), ("standby promote --dir second", "are lost"),
             (follow, "a standby already"),
         )
+        admin("standby switch --from .torc --to second --new-archive absent/new --dry-run", expect=2)
     finally:
         admin("dev down --dir second")
 

@@ -27,3 +27,17 @@ Test(open, only_a_writer_makes_a_directory)
     admin_objects_close(store);
     scratch_remove(dir);
 }
+
+Test(open, a_dry_run_foresees_whether_a_directory_can_be_made)
+{
+    char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    cr_assert(chdir(scratch_make(dir)) == 0);
+    scratch_write(dir, "file", "text");
+    cr_assert(admin_objects_could_write(".", failure) &&
+              admin_objects_could_write("new/", failure) &&
+              admin_objects_could_write("s3://bucket/new", failure));
+    cr_assert_not(admin_objects_could_write("new/deeper", failure));
+    cr_assert_not(admin_objects_could_write("file", failure));
+    cr_assert_str_eq(failure, "file cannot be written: Not a directory");
+    scratch_remove(dir);
+}

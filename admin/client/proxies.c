@@ -25,7 +25,7 @@ enum {
 
 struct link {
     char address[CLUSTER_ADDRESS_SIZE];
-    struct wire_id cluster; /* Of the last direct answer. */
+    struct wire_id cluster; /* The cluster in the last direct answer. */
     uint64_t answers;       /* Direct ones. */
     bool is_silent;
     struct admin_path path;

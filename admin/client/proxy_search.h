@@ -33,8 +33,8 @@ struct admin_echo {
 };
 
 struct admin_proxy_search {
-    const char *address;     /* Of the silent node. */
-    const char *map_address; /* Of a node that has answered lately. */
+    const char *address;     /* The silent node. */
+    const char *map_address; /* A node that has answered lately. */
     uint32_t present_proxy;  /* It is tried first. */
     uint64_t seed;           /* Orders the other nodes. */
     struct admin_echo (*probe)(void *context, const struct admin_probe *probe);

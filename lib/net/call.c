@@ -39,7 +39,7 @@ struct net_client {
     zmq_msg_t answer; /* The answer to the last call. */
     struct wire_arena *arena;
     uint32_t node;                    /* 0: any. */
-    uint32_t target;                  /* Of a proxy. 0: the calls are direct. */
+    uint32_t target;                  /* The node behind a proxy. 0: the calls are direct. */
     struct wire_arena *forward_arena; /* NULL until there is a target. */
     bool (*goes_on)(void *context);   /* May be NULL. */
     void *watcher;

@@ -178,6 +178,9 @@ static double check_replicas(struct checks *checks, const struct world *world,
         }
     }
     require(checks, world, CHECK_THROTTLE, world->now_ms + STEP_MS >= checks->replicas_until_ms);
+    /* Nothing slows an order once it is made. It is planned for an hour, by mean sizes that may lag. */
+    require(checks, world, CHECK_THROTTLE,
+            rate == 0 || order->n_replicas == 1 || 1000 * sum / (double)rate <= 2 * HOUR_MS);
     if (rate != 0)
         checks->replicas_until_ms = world->now_ms + (uint64_t)(1000 * sum / (double)rate);
     return sum;

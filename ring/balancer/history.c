@@ -6,7 +6,7 @@
 #include "lib/base/assert.h"
 
 /* Time is counted in ticks, so that a weighted sum fits into 64 bits whatever the horizon. */
-enum { PARTS = 12, TICKS_PER_PART = 256, ROWS = PARTS + 3 };
+enum { PARTS = 12, TICKS_PER_PART = 256, ROWS = PARTS + 4 };
 
 struct balancer_history {
     const struct base_allocator *allocator;
@@ -15,12 +15,14 @@ struct balancer_history {
     /* Parts are numbered from 1, by the clock. Part N lies in row N % PARTS. */
     uint64_t open_part, open_ticks;
     uint64_t numbers[PARTS]; /* The part in each row. 0: none yet. */
+    uint64_t last_part;      /* The newest of these. */
     uint32_t filled_count;
-    /* `count` numbers for each part, then the three rows below. */
+    /* `count` numbers for each part, then the four rows below. */
     uint64_t *rows;
     uint64_t *open; /* The samples of the open part, times their ticks. */
     uint64_t *sums; /* The sums of the parts. */
     uint64_t *means;
+    uint64_t *replaced; /* What the row of `last_part` held one horizon earlier. */
 };
 
 struct balancer_history *balancer_history_new(const struct base_allocator *allocator, size_t count,
@@ -36,7 +38,8 @@ struct balancer_history *balancer_history_new(const struct base_allocator *alloc
                                          .rows = rows,
                                          .open = rows + PARTS * count,
                                          .sums = rows + (PARTS + 1) * count,
-                                         .means = rows + (PARTS + 2) * count};
+                                         .means = rows + (PARTS + 2) * count,
+                                         .replaced = rows + (PARTS + 3) * count};
     return history;
 }
 
@@ -55,6 +58,63 @@ static uint64_t tick_of(const struct balancer_history *history, uint64_t time_ms
            time_ms % horizon_ms * ticks / horizon_ms;
 }
 
+static uint64_t *row_of(const struct balancer_history *history, uint64_t part)
+{
+    return history->rows + part % PARTS * history->count;
+}
+
+struct edge {              /* One number in the part before a gap, or in the part after it. */
+    uint64_t now, earlier; /* `earlier` is one horizon older. */
+};
+
+static uint64_t smaller(uint64_t one, uint64_t other)
+{
+    return one < other ? one : other;
+}
+
+static uint64_t larger(uint64_t one, uint64_t other)
+{
+    return one > other ? one : other;
+}
+
+static uint64_t excess(uint64_t number, uint64_t bound)
+{
+    return number > bound ? number - bound : 0;
+}
+
+/* Estimates a number in a gap from its value one horizon earlier. The value moves only as far as the nearer edge, so
+ * a burst at one edge does not fill the gap. And it moves no further than an edge has, so a cycle keeps its peaks. */
+static uint64_t estimate(uint64_t earlier, const struct edge edges[2])
+{
+    uint64_t below = UINT64_MAX, above = UINT64_MAX, rise = 0, fall = 0;
+    for (const struct edge *edge = edges; edge < edges + 2; edge++) {
+        below = smaller(below, excess(edge->now, earlier));
+        above = smaller(above, excess(earlier, edge->now));
+        rise = larger(rise, excess(edge->now, edge->earlier));
+        fall = larger(fall, excess(edge->earlier, edge->now));
+    }
+    return earlier + smaller(below, rise) - smaller(above, fall);
+}
+
+/* Updates the parts that were missed before the open one. Their old samples would otherwise hide some of a lasting
+ * change for a second horizon. */
+static void bridge_gap(struct balancer_history *history)
+{
+    uint64_t last = history->last_part, next = history->open_part;
+    if (history->filled_count < PARTS || next - last == 1 || next - last >= PARTS)
+        return;
+    for (size_t i = 0; i < history->count; i++) {
+        const struct edge edges[] = {
+            {row_of(history, last)[i], history->replaced[i]},
+            {history->open[i] / history->open_ticks, row_of(history, next)[i]}};
+        for (uint64_t part = last + 1; part < next; part++) {
+            uint64_t *row = row_of(history, part), value = estimate(row[i], edges);
+            history->sums[i] += value - row[i];
+            row[i] = value;
+        }
+    }
+}
+
 /* Closes the open part, unless it is this one. Returns whether the means have changed. A few samples would not
  * stand for a whole part, and are dropped. */
 static bool open_part(struct balancer_history *history, uint64_t part)
@@ -62,17 +122,20 @@ static bool open_part(struct balancer_history *history, uint64_t part)
     if (part == history->open_part)
         return false;
     size_t at = history->open_part % PARTS;
-    uint64_t *row = history->rows + at * history->count, ticks = history->open_ticks;
+    uint64_t *row = row_of(history, history->open_part), ticks = history->open_ticks;
     bool counts = ticks >= TICKS_PER_PART / 2;
+    if (counts)
+        bridge_gap(history);
     for (size_t i = 0; counts && i < history->count; i++) {
         uint64_t mean =
             ticks == TICKS_PER_PART ? history->open[i] / TICKS_PER_PART : history->open[i] / ticks;
         history->sums[i] += mean - row[i];
+        history->replaced[i] = history->numbers[at] == 0 ? mean : row[i];
         row[i] = mean;
     }
     if (counts) {
         history->filled_count += history->numbers[at] == 0;
-        history->numbers[at] = history->open_part;
+        history->numbers[at] = history->last_part = history->open_part;
     }
     memset(history->open, 0, history->count * sizeof(*history->open));
     history->open_part = part;

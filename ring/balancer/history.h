@@ -3,7 +3,8 @@
  *
  * All parts of the horizon weigh the same. So a number whose period divides the horizon has a constant mean,
  * which a decaying mean would not give. A part without samples keeps those from one horizon earlier: leaving
- * the night out of a day would make the mean that of the daytime.
+ * the night out of a day would make the mean that of the daytime. But if the parts on both sides of the gap
+ * show that a number has changed since then, the old samples follow that change.
  */
 #ifndef TORC_RING_BALANCER_HISTORY_H
 #define TORC_RING_BALANCER_HISTORY_H
@@ -15,7 +16,7 @@
 /* No sample may be larger. */
 #define BALANCER_SAMPLE_MAX (UINT64_C(1) << 40)
 
-struct balancer_history; /* Opaque. Takes 120 bytes for each number. */
+struct balancer_history; /* Opaque. Takes 128 bytes for each number. */
 
 struct balancer_history *balancer_history_new(const struct base_allocator *allocator, size_t count,
                                               uint64_t horizon_ms);

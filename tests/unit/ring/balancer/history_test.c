@@ -56,6 +56,32 @@ Test(balancer, a_gap_keeps_the_last_cycle, .init = start, .fini = stop)
     cr_assert_eq(balancer_history_lack_ms(history), HORIZON_MS - STEP_MS);
 }
 
+static void add_parts(uint64_t from, uint64_t to, uint64_t first, uint64_t second)
+{
+    balancer_history_add(history, (const uint64_t[]){first, second}, from * HORIZON_MS / 12,
+                         to * HORIZON_MS / 12);
+}
+
+/* One number rises for good, and the other falls. The samples from before that do not live on in a gap. */
+Test(balancer, a_gap_hides_no_lasting_change, .init = start, .fini = stop)
+{
+    add_parts(0, 12, 0, 1200);
+    add_parts(12, 22, 1200, 0);
+    add_parts(24, 25, 1200, 0);
+    cr_assert_eq(balancer_history_means(history)[0], 1200);
+    cr_assert_eq(balancer_history_means(history)[1], 0);
+}
+
+/* One number has a burst just before the gap, and the other just after it. */
+Test(balancer, a_burst_does_not_fill_a_gap, .init = start, .fini = stop)
+{
+    add_parts(0, 14, 0, 0);
+    add_parts(14, 15, 1200, 0);
+    add_parts(19, 20, 0, 1200);
+    cr_assert_eq(balancer_history_means(history)[0], 100);
+    cr_assert_eq(balancer_history_means(history)[1], 100);
+}
+
 /* One sample may be longer than the horizon. Older ones then have no part in the mean. */
 Test(balancer, a_long_sample_replaces_all, .init = start, .fini = stop)
 {

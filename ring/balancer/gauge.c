@@ -138,15 +138,26 @@ static uint64_t gain_at(const struct balancer_gauge *gauge, uint32_t per_mille)
     return per_mille <= 1000 ? gain : gain * per_mille / 1000;
 }
 
+static uint64_t with_doubt(const struct balancer_gauge *gauge, uint32_t before, uint64_t after)
+{
+    bool is_made_heavy = after > before && after > 1000 + gauge->limits.tolerance_per_mille;
+    return after + (is_made_heavy ? (after - before) / DOUBT_OF_TAKEN : 0);
+}
+
+bool balancer_gauge_may_raise(const struct balancer_gauge *gauge, uint32_t giver, uint32_t before,
+                              uint32_t after)
+{
+    return with_doubt(gauge, before, after) + gain_at(gauge, giver) <= giver;
+}
+
 bool balancer_gauge_approves(const struct balancer_gauge *gauge,
                              const struct cluster_node_figures *figures)
 {
     uint64_t fullest_taker = 0, emptiest_giver = UINT32_MAX;
     for (uint32_t i = 0; i < gauge->count; i++) {
         uint32_t before = balancer_per_mille(figures[i].before, figures[i].share);
-        uint64_t after = balancer_per_mille(figures[i].after, figures[i].share);
-        if (after > before && after > 1000 + gauge->limits.tolerance_per_mille)
-            after += (after - before) / DOUBT_OF_TAKEN;
+        uint64_t after =
+            with_doubt(gauge, before, balancer_per_mille(figures[i].after, figures[i].share));
         if (figures[i].after > figures[i].before && after > fullest_taker)
             fullest_taker = after;
         if (figures[i].after < figures[i].before && after < emptiest_giver)

@@ -60,6 +60,10 @@ struct balancer_reading balancer_gauge_look(struct balancer_gauge *gauge,
  * another one. `figures` has a row for each holder. */
 bool balancer_gauge_approves(const struct balancer_gauge *gauge,
                              const struct cluster_node_figures *figures);
+/* Whether a holder that rises from `before` to `after` stays as far below a `giver` as that approval needs. All
+ * three are in thousandths of the shares. */
+bool balancer_gauge_may_raise(const struct balancer_gauge *gauge, uint32_t giver, uint32_t before,
+                              uint32_t after);
 
 /* Returns the amount in thousandths of the share, below UINT32_MAX. */
 uint32_t balancer_per_mille(uint64_t amount, uint64_t share);

@@ -11,6 +11,14 @@
 
 enum { THROTTLED_SPAN_MS = 60 * 60 * 1000, TOLERANCE_PERCENT_MAX = 50 };
 
+/* The gauge refuses a whole plan for one move that only passes an imbalance on. Each new plan would have that move
+ * again, and no other node would ever get help. So the planners must leave such moves out. */
+static bool may_raise(const void *gauge, uint32_t giver, uint32_t before, uint32_t after)
+{
+    enum { ROUNDING = 2 }; /* The planners and the gauge round differently. */
+    return balancer_gauge_may_raise(gauge, giver, before, after + ROUNDING);
+}
+
 static struct cluster_plan_options options_of(const struct balancer_survey *survey)
 {
     /* With a higher tolerance, the planners would give a starved node nothing. */
@@ -18,13 +26,13 @@ static struct cluster_plan_options options_of(const struct balancer_survey *surv
     return (struct cluster_plan_options){
         .by = survey->by,
         .tolerance_percent = percent < TOLERANCE_PERCENT_MAX ? percent : TOLERANCE_PERCENT_MAX,
-        .work_max = CLUSTER_WORK_IN_LOOP};
+        .work_max = CLUSTER_WORK_IN_LOOP,
+        .may_raise = may_raise,
+        .context = &survey->nodes};
 }
 
-static bool take_figures(struct balancer_plan *plan, const struct balancer_survey *survey,
-                         const struct cluster_plan_figures *figures, enum cluster_moved moves)
+static bool helps(const struct balancer_survey *survey, const struct cluster_plan_figures *figures)
 {
-    plan->decision = cluster_figures_decision(figures, moves, CLUSTER_CAUSE_AUTOMATIC);
     return figures->by == survey->by && figures->count > 0 &&
            balancer_gauge_approves(&survey->nodes, figures->nodes);
 }
@@ -46,7 +54,9 @@ bool balancer_plan_leaders(struct balancer_plan *plan, const struct base_allocat
         plan->things[plan->count] = map->groups[g].id;
         plan->places[plan->count++] = leaders->wanted[g];
     }
-    bool is_worth = take_figures(plan, survey, &leaders->figures, CLUSTER_MOVES_LEADERS) && differs;
+    plan->decision =
+        cluster_figures_decision(&leaders->figures, CLUSTER_MOVES_LEADERS, CLUSTER_CAUSE_AUTOMATIC);
+    bool is_worth = helps(survey, &leaders->figures) && differs;
     base_free(allocator, leaders, sizeof(*leaders));
     return is_worth;
 }
@@ -121,8 +131,16 @@ bool balancer_plan_replicas(struct balancer_plan *plan, const struct base_alloca
     options.bytes_max = bytes_max_of(survey->facts);
     read_mean_disks(survey, disks);
     cluster_replica_plan(&facts, &options, CLUSTER_DRAINED_STAY, replicas);
-    bool is_worth = take_figures(plan, survey, &replicas->figures, CLUSTER_MOVES_REPLICAS) &&
-                    list_steps(plan, survey, replicas);
+    const struct cluster_plan_figures *figures = &replicas->figures;
+    plan->decision =
+        cluster_figures_decision(figures, CLUSTER_MOVES_REPLICAS, CLUSTER_CAUSE_AUTOMATIC);
+    bool has_steps = figures->count > 0 && list_steps(plan, survey, replicas);
+    /* The few steps that fit into one order may gain little. They are still worth it if the whole plan is. */
+    if (has_steps && options.bytes_max != 0 && figures->is_cut && !helps(survey, figures)) {
+        options.bytes_max = 0;
+        cluster_replica_plan(&facts, &options, CLUSTER_DRAINED_STAY, replicas);
+    }
+    bool is_worth = has_steps && helps(survey, figures);
     base_free(allocator, replicas, sizeof(*replicas));
     return is_worth;
 }

@@ -18,6 +18,17 @@ struct work {
     struct cluster_node_figures *figures; /* In the order of the map's groups. */
 };
 
+/* A plan of vnodes evens out shards, and may well add to the fullest node. So it leaves a tenth of each disk free. */
+static int64_t room_of(const struct balancer_survey *survey, uint32_t first)
+{
+    enum { NEEDED_SHARE = 20 }; /* The ample reserve is twice the needed space. */
+    struct cluster_disk disk = survey->disks[first];
+    disk.needed = disk.size / NEEDED_SHARE;
+    int64_t room = survey->rooms.rooms[first][CLUSTER_RESERVE_AMPLE];
+    int64_t room_max = cluster_room_of(&disk, CLUSTER_RESERVE_AMPLE);
+    return room < room_max ? room : room_max;
+}
+
 /* Each node gets its own part of a disk that it shares, since a shard may have several replicas on that disk.
  * One order takes half of the room: the data grows while it waits. */
 static void read_rooms(struct work *work, const struct balancer_survey *survey)
@@ -27,8 +38,7 @@ static void read_rooms(struct work *work, const struct balancer_survey *survey)
         sharers[survey->rooms.firsts[at]]++;
     for (uint32_t at = 0; at < count; at++) {
         uint32_t first = survey->rooms.firsts[at];
-        uint64_t bytes = cluster_room_bytes(survey->rooms.rooms[first][CLUSTER_RESERVE_AMPLE],
-                                            CLUSTER_RESERVE_AMPLE);
+        uint64_t bytes = cluster_room_bytes(room_of(survey, first), CLUSTER_RESERVE_AMPLE);
         work->rooms[at] = survey->liveness[at] == CLUSTER_ALIVE ? bytes / sharers[first] / 2 : 0;
     }
 }

@@ -134,6 +134,19 @@ static bool is_allowed(struct search *search, const struct cluster_item *item, u
     return verdict == CLUSTER_MAY_MOVE;
 }
 
+static uint32_t per_mille_of(uint64_t fill)
+{
+    return (uint32_t)((fill < UINT32_MAX ? fill : UINT32_MAX) * 1000 / CLUSTER_FILL_ONE);
+}
+
+static bool may_raise(const struct search *search, uint32_t at, uint64_t fill)
+{
+    const struct cluster_plan_options *options = search->task->options;
+    return options->may_raise == NULL || fill <= search->fills[at] ||
+           options->may_raise(options->context, per_mille_of(search->fills[search->giver]),
+                              per_mille_of(search->fills[at]), per_mille_of(fill));
+}
+
 /* Whether the node, with this amount, stays below the giver by the margin for the `moved` weight. */
 static bool stays_below(struct search *search, uint32_t at, uint64_t amount, uint64_t moved)
 {
@@ -141,7 +154,8 @@ static bool stays_below(struct search *search, uint32_t at, uint64_t amount, uin
     if (margin < search->tolerance / MARGIN_OF_TOLERANCE)
         margin = search->tolerance / MARGIN_OF_TOLERANCE;
     search->work++;
-    return fill_of(search, at, amount) + margin < search->fills[search->giver];
+    uint64_t fill = fill_of(search, at, amount);
+    return fill + margin < search->fills[search->giver] && may_raise(search, at, fill);
 }
 
 static bool can_take(struct search *search, uint32_t at, const struct cluster_item *item)

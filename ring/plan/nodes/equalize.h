@@ -27,7 +27,7 @@ struct cluster_equalize {
     uint32_t item_count, node_count;
     const uint64_t *amounts;    /* The amount on each node at first, with its items. */
     const uint64_t *capacities; /* A node with 0 takes no part. */
-    const struct cluster_plan_options *options; /* For the tolerance and work_max. */
+    const struct cluster_plan_options *options; /* For the tolerance, work_max and may_raise. */
     void *context;
     enum cluster_verdict (*judge)(void *context, const struct cluster_item *item, uint32_t to);
     /* Tells that the item has left `from` for item->node. It may change the item's cost. */

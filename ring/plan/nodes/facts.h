@@ -53,6 +53,10 @@ struct cluster_plan_options { /* A limit of 0 is none. */
     uint64_t
         bytes_max; /* To copy. The first step may exceed it, or a large shard would never move. */
     uint64_t work_max; /* Moves that the search may consider. */
+    /* Whether a move may raise a node from `before` to `after` to relieve one that has `giver`, all in thousandths
+     * of their shares. NULL: the planner's own margin is enough. */
+    bool (*may_raise)(const void *context, uint32_t giver, uint32_t before, uint32_t after);
+    const void *context;
 };
 
 struct cluster_node_figures { /* In bytes, load or numbers, as the plan's `by` says. */

@@ -106,6 +106,51 @@ Test(balancer, moves_replicas_within_the_throttle)
     rig_fini(&rig);
 }
 
+/* Leaves each shard one replica. Shard 1 is on node 1, with `weight` times the data of each other shard. */
+static void place_single_replicas(uint32_t weight, uint32_t node_of_others)
+{
+    for (uint32_t g = 1; g <= RIG_SHARDS; g++) {
+        rig.map.groups[g].replica_count = 1;
+        rig.map.groups[g].replicas[0].node = rig.leaders[g] = g == 1 ? 1 : node_of_others;
+    }
+    rig.map.groups[1].has_weight = true;
+    rig.map.groups[1].weight = weight;
+    for (uint32_t v = 0; v < RIG_VNODES; v += RIG_SHARDS)
+        rig.vnodes[v].bytes *= weight;
+}
+
+/* The one replica of node 1 would make node 2 nearly as full, so it stays. Node 3 still gets help. */
+Test(balancer, a_useless_move_blocks_no_other)
+{
+    const uint64_t disk_mib[RIG_NODES] = {100000, 120000, 33000};
+    rig_init(&rig, CLUSTER_BY_SIZE);
+    place_single_replicas(10, 3);
+    for (uint32_t at = 0; at < RIG_NODES; at++)
+        rig.nodes[at].disk_size = rig.nodes[at].disk_free = disk_mib[at] * RIG_MIB;
+    order_and_settle(CLUSTER_MOVES_REPLICAS);
+    cr_assert_eq(rig.map.groups[1].replicas[0].node, 1);
+    cr_assert_geq(rig.verdict.decision.count, 2); /* One move would leave 1.18 shares. */
+    rig_fini(&rig);
+}
+
+/* The throttle allows one small replica in an order. Three of them are worth moving if each has 2 % of the node's
+ * data, and are not if each has 1 %. */
+Test(balancer, a_throttled_order_counts_as_its_whole_plan)
+{
+    for (int is_worth = 0; is_worth < 2; is_worth++) {
+        rig_init(&rig, CLUSTER_BY_SIZE);
+        rig.map.balancing.automatic.bytes_max = 64 << 10;
+        place_single_replicas(is_worth ? 47 : 97, 1);
+        cr_assert_eq(rig_run(&rig, 5 * RIG_AFTER_S),
+                     is_worth ? BALANCER_ORDERS : BALANCER_NO_BETTER);
+        if (is_worth) {
+            cr_assert_eq(rig.order->replace_replicas->n_replicas, 1);
+            cr_assert_eq(rig.verdict.decision.bytes, 160 * RIG_MIB);
+        }
+        rig_fini(&rig);
+    }
+}
+
 /* A disk that is 80 % full takes vnodes for the sake of size, and none for the sake of load. */
 Test(balancer, fills_no_disk_for_load)
 {
@@ -119,6 +164,16 @@ Test(balancer, fills_no_disk_for_load)
                      !by_load);
         rig_fini(&rig);
     }
+}
+
+/* Even shards are not worth the last tenth of a disk. */
+Test(balancer, fills_no_disk_with_vnodes)
+{
+    rig_init(&rig, CLUSTER_BY_SIZE);
+    rig.nodes[0].disk_free = rig.nodes[0].disk_size / 10;
+    rig_skew(&rig, 2);
+    cr_assert_eq(rig_run(&rig, 5 * RIG_AFTER_S), BALANCER_NO_BETTER);
+    rig_fini(&rig);
 }
 
 /* ---- The largest ring ---- */

@@ -22,7 +22,7 @@ struct balancer_history {
     uint64_t *open; /* The samples of the open part, times their ticks. */
     uint64_t *sums; /* The sums of the parts. */
     uint64_t *means;
-    uint64_t *replaced; /* What the row of `last_part` held one horizon earlier. */
+    uint64_t *replaced; /* The row of `last_part`, as it was one horizon earlier. */
 };
 
 struct balancer_history *balancer_history_new(const struct base_allocator *allocator, size_t count,

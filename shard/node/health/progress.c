@@ -91,11 +91,17 @@ static bool is_faster(struct node_health *health, const struct node_peer *peer)
     const struct node_waits *waits = &health->waits;
     const struct node_peer_pulse *pulse = &node_peer_health(health, peer)->pulse;
     struct node_peer_progress *known = &node_peer_health(health, peer)->progress;
-    const struct shard_waits own = {.usual_ms =
-                                        (uint64_t)node_waits_compared_disk_ms(health, known) +
-                                        (waits->ignores_links ? 0 : waits->link_ms),
-                                    .longest_ms = waits->longest.ms,
-                                    .continues = waits->longest.continues};
+    struct shard_waits own = {.usual_ms = node_waits_compared_disk_ms(health, known),
+                              .longest_ms = waits->longest.ms,
+                              .continues = waits->longest.continues};
+    /* Any busy disk is slower than an idle one. So a peer that stores the same bulk must be faster first. */
+    if (!health->progress.is_slow && waits->disk_ms < SHARD_STALLED_MARGIN_MS &&
+        node_waits_lacks_bulk(health, peer)) {
+        own.usual_ms = base_earlier(own.usual_ms, known->disk_ms);
+        if (waits->longest.cause == SHARD_SLOW_SYNC)
+            own.longest_ms = 0;
+    }
+    own.usual_ms += waits->ignores_links ? 0 : waits->link_ms;
     struct shard_waits other = {.usual_ms = own.usual_ms, .longest_ms = UINT32_MAX};
     bool compares = node->config.slow_handover && peer->shares_group;
     if (compares && !pulse->is_silent && pulse->sent_ms != 0)
@@ -118,17 +124,18 @@ void node_progress_tick(struct node_health *health)
     if (longest->cause == progress->stall.cause)
         progress->stall_until_ms = node->now_ms + CAUSE_KEPT_MS;
 
-    bool is_usually_slower = false;
-    progress->is_slow = false;
+    /* The comparisons read the mark of the last tick, so the mark changes only after them. */
+    bool is_slow = false, is_usually_slower = false;
     for (size_t i = 0; i < node->peer_count; i++) {
         struct node_peer_progress *peer = &health->peers[i].progress;
         peer->is_faster = is_faster(health, &node->peers[i]);
         peer->is_stuck |= shard_link_stuck_ms(&node->peers[i].link, node->now_ms) >= NODE_SILENT_MS;
-        progress->is_slow |= peer->is_faster;
+        is_slow |= peer->is_faster;
         is_usually_slower |= peer->slowness.slower > 0;
         if (peer->slowness.is_suspect)
             want_probes(health, progress->stall.cause);
     }
+    progress->is_slow = is_slow;
     if (wants_probes(health, SHARD_SLOW_SYNC))
         probe_log(health, SHARD_STALL_MARGIN_MS / 2);
     else if (is_usually_slower && health->waits.disk_ms > 0)

@@ -125,6 +125,23 @@ static bool shares_overload(const struct node_health *health, const struct node_
            health->waits.disk_ms < SHARD_STALLED_MARGIN_MS;
 }
 
+bool node_waits_lacks_bulk(const struct node_health *health, const struct node_peer *peer)
+{
+    const struct node_core *node = health->node;
+    if (node->now_ms >= health->waits.bulk_until_ms || !peer->shares_group)
+        return false;
+    bool has_data = false;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (replica->group == 0 || replica->consensus == NULL)
+            continue;
+        if (shard_group_member_on(replica->consensus, peer->id) != NULL)
+            return false;
+        has_data = true;
+    }
+    return has_data;
+}
+
 /* Syncs behind the store's own work count as no longer than the peer's. That ends when they endanger the deadlines
  * of writes, or when they stay long: an equal peer would have had the same work by then. */
 uint32_t node_waits_compared_disk_ms(const struct node_health *health,

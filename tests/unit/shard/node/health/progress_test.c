@@ -216,3 +216,57 @@ Test(node_progress, under_bulk_only_a_stalled_node_hands_over_to_a_queued_log)
     run_queued_logs(4000, 8000);
     cr_assert(speed(1).is_slow);
 }
+
+/* Nodes 1 and 2 store the only data shard, and node 3 has only shard 0. Node 1 leads both shards. */
+static void begin_with_idle_node(void)
+{
+    struct cluster_map map;
+    trio = trio_new(1);
+    trio_check_rarely(trio);
+    cluster_map_init(&map, base_allocator_system());
+    cluster_map_copy(&map, trio_map(trio));
+    map.groups[1].replica_count = 2;
+    map.groups[0].replicas[1] = map.groups[0].replicas[2];
+    map.groups[0].replica_count = 2;
+    trio_init_with(trio, &map);
+    cluster_map_fini(&map);
+    cr_assert(trio_run_until_serving(trio, 5000));
+    trio_raise_level(trio, CLUSTER_LEVEL_PROTOCOLS);
+    for (uint32_t group = 0; group <= 1; group++) {
+        if (trio_leader(trio, group) != 1)
+            trio_txn_lead(trio, group, 1);
+    }
+}
+
+TestSuite(node_progress_idle, .init = begin_with_idle_node, .fini = end);
+
+/* Nodes 1 to `last` sync every `sync_ms`. Two large values in every 4 s count as bulk. */
+static void run_bulk(uint32_t last, uint32_t sync_ms, uint64_t ms)
+{
+    static const uint8_t value[40 << 10];
+    for (uint64_t at_ms = 0; at_ms < ms; at_ms += STEP_MS) {
+        for (uint32_t id = 1; id <= last && at_ms % sync_ms == 0; id++)
+            trio_disk_hold(trio, id, true); /* This also stores the batches that wait. */
+        const struct wire_op op = {.type = WIRE_OP_PUT,
+                                   .key = base_bytes_text("k"),
+                                   .value = {value, at_ms % 4000 == 0 ? sizeof(value) : 1}};
+        for (int i = 0; i < 2 && trio_leader(trio, 1) != 0; i++)
+            trio_request_burst(trio, trio_leader(trio, 1), 1, ++number, &op, 1);
+        run(STEP_MS);
+    }
+}
+
+Test(node_progress_idle, under_bulk_only_a_stalled_node_is_slow_beside_an_idle_one)
+{
+    run_bulk(2, 250, 10000);
+    cr_assert(!was_any_slow && trio_leader(trio, 0) == 1);
+    run_bulk(2, 4000, 4000);
+    cr_assert(speed(1).is_slow);
+}
+
+Test(node_progress_idle, a_disk_that_is_slow_for_the_same_bulk_loses_shard_0_too)
+{
+    run_bulk(1, 100, 7000);
+    cr_assert(trio_leader(trio, 1) == 2 && trio_leader(trio, 0) == 3);
+    cr_assert(speed(1).is_slow);
+}

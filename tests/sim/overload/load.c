@@ -34,7 +34,7 @@ struct sender {
     uint32_t unread; /* Commands in the socket. They get their bytes when the router reads them. */
     struct asked *first, *last;
     uint64_t asked_us, next_us; /* A light client. next_us is BASE_NEVER while it waits. */
-    uint32_t vnode;             /* Of a light client's last key. */
+    uint32_t vnode;             /* The vnode of a light client's last key. */
 };
 
 struct sim_load {

@@ -1,10 +1,8 @@
 #include "tests/sim/overload/load.h"
 
 #include "lib/base/assert.h"
-#include "ring/token.h"
 #include "router/libtorc/client.h"
 #include "tests/sim/jobs/jobs.h"
-#include "tests/sim/operator.h"
 #include "tests/sim/overload/writes.h"
 #include "tests/sim/resp.h"
 #include "tests/sim/sim.h"
@@ -34,7 +32,6 @@ struct sender {
     uint32_t unread; /* Commands in the socket. They get their bytes when the router reads them. */
     struct asked *first, *last;
     uint64_t asked_us, next_us; /* A light client. next_us is BASE_NEVER while it waits. */
-    uint32_t vnode;             /* The vnode of a light client's last key. */
 };
 
 struct sim_load {
@@ -99,8 +96,6 @@ static struct asked *command_choose(struct sim *sim, struct sender *sender, stru
                  (int)sender->role, (unsigned)sim_draw(sim, 1, LIGHT_KEYS));
         command->ops[0].type = sender->role == LOAD_READER ? WIRE_OP_GET : WIRE_OP_DELETE;
         command->ops[0].key = base_bytes_text(command->names[0]);
-        sender->vnode = ring_vnode(ring_token(command->ops[0].key, sim->options.vnode_bits),
-                                   sim->options.vnode_bits);
         return asked;
     }
     command->kind = sim->options.overload.command;
@@ -189,20 +184,6 @@ static void deliver(struct sim *sim, struct sender *sender)
         library_call(sim, sender);
 }
 
-static bool is_swapping(const struct sim *sim, uint32_t vnode)
-{
-    static const uint8_t type = WIRE_OP_GET;
-    const struct wire_request read = {.ops = {&type, sizeof(type)}};
-    uint32_t group = moves_map(sim)->owners[vnode];
-    const struct shard_node *node =
-        sim->leaders[group] != 0 ? sim->hosts[sim->leaders[group] - 1].node : NULL;
-    const struct shard_machine *machine = node != NULL ? shard_node_machine(node, group) : NULL;
-    return machine != NULL && shard_swap_holds_back(machine, &read);
-}
-
-/* A shard that has prepared a SWAPDB locks every key until the decision and the end have passed the logs. The manual
- * says that reads then wait for the disk (docs/understand/overload.md). So a read's time does not count while its own
- * shard has that lock. A delete's time does, so a lock that lasts fails the run when a delete meets it. */
 static void light_step(struct sim *sim, struct sender *light)
 {
     uint64_t *longest_us = &sim->load->counts.longest_us[light->role];
@@ -210,9 +191,6 @@ static void light_step(struct sim *sim, struct sender *light)
         light->asked_us = sim->now_us;
         light->next_us = BASE_NEVER;
         light->unread++;
-    } else if (light->next_us == BASE_NEVER && light->role == LOAD_READER &&
-               is_swapping(sim, light->vnode)) {
-        light->asked_us += LOAD_STEP_US;
     }
     if (light->next_us == BASE_NEVER && sim->now_us - light->asked_us > *longest_us)
         *longest_us = sim->now_us - light->asked_us;

@@ -75,6 +75,8 @@ enum {
     CLUSTER_LEVEL_FIELDS = 18,
     /* From this one on, shards can keep a journal of changed keys, and the loading mark has kinds. */
     CLUSTER_LEVEL_HISTORY = 19,
+    /* From this one on, the map stores orders to grow, shrink and replace, and the leader of shard 0 carries them out. */
+    CLUSTER_LEVEL_ORDERS = 20,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

@@ -276,10 +276,10 @@ TEST_BODY(shard_driver_storage, a_newer_level_is_refused, set_up, tear_down)
 {
     struct store_superblock superblock;
     superblock_read(0, &superblock);
-    superblock.feature_level = 20;
+    superblock.feature_level = 21;
     superblock_write(0, &superblock);
     superblock_write(1, &superblock);
-    EXPECT_REFUSAL("feature level of at most 19, found 20");
+    EXPECT_REFUSAL("feature level of at most 20, found 21");
 }
 
 /* A directory that another process has open is refused. */

@@ -185,7 +185,7 @@ Test(node_level, a_newer_cluster_ends_the_node, .init = set_up)
     trio_run(trio, 1);
     cr_assert_null(trio_node(trio, 1));
     cr_assert_str_eq(trio_fatal(trio, 1),
-                     "the cluster has feature level 20, and this torc-shard (version " TORC_VERSION
-                     ") runs levels 1 to 19: start a newer torc-shard; the data here is good");
+                     "the cluster has feature level 21, and this torc-shard (version " TORC_VERSION
+                     ") runs levels 1 to 20: start a newer torc-shard; the data here is good");
     trio_free(trio);
 }

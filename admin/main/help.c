@@ -147,8 +147,8 @@ static bool asks_help(const char *word)
     return strcmp(word, "help") == 0 || base_program_asks_help(word);
 }
 
-/* Answers `help WORDS`. */
-static int explain(int argc, char **argv)
+/* Answers `help WORDS`. The option --help is lenient: it succeeds whatever follows, as it does after a command. */
+static int explain(int argc, char **argv, bool is_lenient)
 {
     if (argc > 0 && strcmp(argv[0], "--all") == 0) {
         list_print(NULL /* name */, stdout);
@@ -157,7 +157,9 @@ static int explain(int argc, char **argv)
                strcmp(argv[0], "version") == 0) {
         overview_print(stdout);
     } else if ((argc > 1 && argv[1][0] != '-') || !list_print(argv[0], stdout)) {
-        return unknown_refuse(argc, argv);
+        if (!is_lenient)
+            return unknown_refuse(argc, argv);
+        overview_print(stdout);
     }
     return 0;
 }
@@ -171,6 +173,7 @@ int admin_main_help(int argc, char **argv)
     if (strcmp(argv[0], "version") == 0 || base_program_asks_version(argv[0]))
         return base_program_print_version("torc-admin");
     if (asks_help(argv[0]))
-        return explain(argc - 1, argv + 1);
-    return argc > 1 && asks_help(argv[1]) ? explain(1, argv) : unknown_refuse(argc, argv);
+        return explain(argc - 1, argv + 1, base_program_asks_help(argv[0]));
+    return argc > 1 && asks_help(argv[1]) ? explain(1, argv, false /* is_lenient */)
+                                          : unknown_refuse(argc, argv);
 }

@@ -61,6 +61,10 @@ class Help(unittest.TestCase):
         self.assertIn("./dev admin -- help", admin("dev admin -- --help", TORC_DEV="1"))
         self.assertIn("without it", admin("dev admin --dir other -- dev down", 2))
 
+    def test_the_help_option_succeeds_whatever_follows(self):
+        for line in "--help nonsense", "-h node nonsense", "--help --nonsense":
+            self.assertEqual(admin(line), admin("--help"))
+
     def test_an_incomplete_command_gets_advice(self):
         self.assertIn("config unset", admin("config", 2))
         self.assertIn("did you mean 'node replace'?", admin("replace a --with b", 2))

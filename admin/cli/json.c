@@ -7,6 +7,7 @@
 #include "lib/base/assert.h"
 
 static bool written;
+static json_t *plan;
 
 void admin_json_write(json_t *json, size_t flags, FILE *out)
 {
@@ -61,6 +62,15 @@ json_t *admin_json_error(int code)
     return json_string(text);
 }
 
+void admin_json_plan(json_t *fields)
+{
+    TORC_ASSERT(json_is_object(fields));
+    if (plan == NULL)
+        plan = json_object();
+    json_object_update(plan, fields);
+    json_decref(fields);
+}
+
 int admin_json_end(int argc, char **argv, int code)
 {
     bool wanted = false;
@@ -70,6 +80,8 @@ int admin_json_end(int argc, char **argv, int code)
         admin_json_print(
             json_pack("{s:o, s:i}", "error", admin_json_error(code), "exit_status", code));
     else if (wanted && !written && admin_dry_run_has_stopped())
-        admin_json_print(json_pack("{s:b}", "dry_run", true));
+        admin_json_print(json_pack("{s:b, s:O*}", "dry_run", true, "plan", plan));
+    json_decref(plan);
+    plan = NULL;
     return code;
 }

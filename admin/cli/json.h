@@ -29,10 +29,13 @@ json_t *admin_json_escaped(struct base_bytes bytes);
 /* Returns the last error message, for a field "error", or null if `code` is 0. */
 json_t *admin_json_error(int code);
 
+/* Adds the fields of the object to the plan that admin_json_end prints after a dry run, and releases the object. */
+void admin_json_plan(json_t *fields);
+
 /*
  * Call this last in the program. If --json is on the command line and the command failed without
  * printing a value, prints {"error": TEXT, "exit_status": CODE}. After a dry run without a value it prints
- * {"dry_run": true}. Returns the code.
+ * {"dry_run": true}, with the field "plan" if there is a plan. Returns the code.
  */
 int admin_json_end(int argc, char **argv, int code);
 

@@ -71,13 +71,18 @@ static void show(const struct admin_view *view, uint64_t limit)
         puts(admin_decision_text(&balancing->decisions[i], text));
 }
 
-static void show_json(const struct admin_view *view, uint64_t limit)
+static void show_json(const struct admin_view *view, const struct options *options)
 {
     const struct cluster_balancing *balancing = &view->map.balancing;
     json_t *json = admin_balancer_json(&view->status), *decisions = json_array();
-    for (uint32_t i = first_listed(balancing, limit); i < balancing->decision_count; i++)
+    for (uint32_t i = first_listed(balancing, options->limit); i < balancing->decision_count; i++)
         json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
     json_object_set_new(json, "decisions", decisions);
+    if (options->dry_run) {
+        struct cluster_balancing wanted = *balancing;
+        admin_balance_wish_apply(&options->wish, &wanted);
+        json_object_set_new(json, "plan", admin_balancer_settings_json(&wanted));
+    }
     admin_json_print(json);
 }
 
@@ -211,7 +216,7 @@ static int run(const struct options *options)
     else if (code == 0 && !options->json)
         show(&view, options->limit);
     if (code == 0 && options->json)
-        show_json(&view, options->limit);
+        show_json(&view, options);
     admin_view_close(&view);
     return code;
 }
@@ -232,6 +237,7 @@ static const struct admin_usage usage = {
     "  2  the command line is wrong, and nothing was done\n"
     "\n"
     "Fields of --json, which describes the cluster after the command:\n" ADMIN_BALANCER_FIELDS_HELP
+    "  plan               only with --dry-run: mode to window, as they would be\n"
     "  decisions[]        the last ones, oldest first, also those of "
     "operators:\n" ADMIN_DECISION_FIELDS_HELP,
     "  torc-admin balance\n"

@@ -2,11 +2,13 @@
  * The commands that tell a cluster about a node at a new address: `node add`, `node replace` and `node address`.
  */
 #include "admin/cli/agree.h"
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/joiners.h"
+#include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/rule.h"
 #include "ring/plan/nodes/disks.h"
 
@@ -88,6 +90,8 @@ static int add_found(struct admin_order *order, struct admin_joiners *joiners)
     if (admin_joiners_check(joiners, &order->view.map) != 0)
         return 1;
     describe_additions(order, discovery);
+    admin_preview(&order->view,
+                  (struct admin_preview){.joiners = discovery, .gives_shares = !order->flag});
     if (!admin_agree(order->agreed, "Continue?"))
         return 1;
     int code = admin_joiners_take_in(joiners, order);
@@ -141,7 +145,8 @@ int admin_node_add_main(int argc, char **argv)
         "the most. It must run, newly formatted with the cluster's id, and gets an unused number.\n"
         "The other new nodes of its machine (its setting host_ports) join with it, one after the\n"
         "other; --detach then leaves only the last one to the cluster. ADDRESS may be a bare host\n"
-        "name: the port is then that of the cluster file's first seed, or 7401.\n" ADMIN_ORDER_HELP,
+        "name: the port is then that of the cluster file's first seed, or 7401.\n" ADMIN_ORDER_HELP
+            ADMIN_PREVIEW_HELP,
         "  torc-admin node add db4 --profile prod\n"
         "  torc-admin node add tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node add tcp://10.0.0.4:7380 --empty --yes\n",
@@ -225,6 +230,9 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
     bool has_left = old == NULL;
     struct admin_goal goal = {.leaver = joiners->replaces, .joiner = node.id};
     bool is_new = cluster_map_find_node(&view->map, node.id) == NULL;
+    admin_preview(view, (struct admin_preview){.joiners = &joiners->discovery,
+                                               .emptied = joiners->replaces,
+                                               .leaves = true});
     if (is_new && has_left)
         return admin_fail(
             "node %s has left the cluster already; `torc-admin node add %s` adds the new one",
@@ -324,7 +332,7 @@ int admin_node_replace_main(int argc, char **argv)
         "must run, newly formatted with the cluster's id. It gets an unused number, and a copy of\n"
         "each of the old node's replicas from their shards, which continue to serve. Without the\n"
         "setting zone, it gets the zone of its host or of the old node.\n" ADMIN_NODE_HELP
-            ADMIN_ORDER_HELP,
+            ADMIN_ORDER_HELP ADMIN_PREVIEW_HELP,
         "  torc-admin node replace db2 --with db4 --profile prod\n"
         "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n",
         1, 1};
@@ -344,6 +352,9 @@ static int set_address(struct admin_order *order)
         return code;
     fprintf(admin_order_out(order), "Node %u moves from %s to %s.\n", node.id, named->address,
             node.address);
+    admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node.id, "address",
+                              admin_json_label(named->address), "address_then",
+                              admin_json_label(node.address)));
     return admin_agree(order->agreed, "Continue?") ? admin_address_change(order, &node) : 1;
 }
 
@@ -353,7 +364,8 @@ int admin_node_address_main(int argc, char **argv)
         "torc-admin node address NODE ADDRESS [OPTIONS]",
         "Tells the cluster that NODE, with its data, runs at another address now. This needs\n"
         "no majority. If several nodes have moved, run it for each, with all new addresses in "
-        "--nodes.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "--nodes.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP
+        "  plan        only with --dry-run: node, address and address_then\n",
         "  torc-admin node address 2 tcp://10.0.1.2:7380 --nodes tcp://10.0.0.1:7380\n", 2, 2};
     return admin_order_main(&usage, NULL, set_address, argc, argv);
 }

@@ -7,6 +7,7 @@
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/order.h"
+#include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/rule.h"
 #include "admin/inspect/status/room.h"
 
@@ -70,6 +71,8 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
 {
     const struct admin_goal goal = {.leaver = node->id};
     uint32_t replicas;
+    admin_preview(&order->view, (struct admin_preview){.emptied = node->id,
+                                                       .leaves = state == CLUSTER_NODE_REMOVED});
     if (node->state < state) {
         if (check_nodes(&order->view.map, node->id, &replicas) != 0)
             return 1;
@@ -97,6 +100,7 @@ static int drain(struct admin_order *order)
     snprintf(result, sizeof(result),
              "The node may get replicas again. `torc-admin node add %s` gives it its share.",
              node->address);
+    admin_preview(&order->view, (struct admin_preview){0});
     if (admin_order_stops_dry(order, "The node may get replicas again."))
         return 1;
     int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
@@ -117,7 +121,7 @@ int admin_node_drain_main(int argc, char **argv)
         "replacement votes. The node stays in the cluster, and gets no new ones. A restart needs "
         "no\n"
         "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP
-            ADMIN_ORDER_HELP,
+            ADMIN_ORDER_HELP ADMIN_PREVIEW_HELP,
         "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node drain 2 --cancel\n",
         1, 1};
@@ -131,8 +135,10 @@ static int remove_node(struct admin_order *order)
             ? "The node has left. If `./dev up` started it, it runs on without work. Otherwise "
               "stop it."
             : "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
-    if (admin_view_names_former_node(&order->view, order->arguments[0]))
+    if (admin_view_names_former_node(&order->view, order->arguments[0])) {
+        admin_preview(&order->view, (struct admin_preview){0});
         return admin_order_finish(order, &(struct admin_goal){0}, result);
+    }
     const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
     if (node == NULL)
         return 2;
@@ -157,7 +163,7 @@ int admin_node_remove_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin node remove NODE [--dead] [OPTIONS]",
         "Drains NODE, and takes it out of the cluster. No node gets its number "
-        "again.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "again.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP ADMIN_PREVIEW_HELP,
         "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node remove db5 --dead --yes\n",
         1, 1};

@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/order.h"
+#include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/remaining.h"
 
 /* Returns 0, or 1 after it has printed that the move would break the rule for hosts and zones. */
@@ -48,6 +49,8 @@ static int replace(struct admin_order *order)
     bool is_successor =
         there != NULL &&
         (old == NULL || (old == there && !old->voter && (status == NULL || !status->lost)));
+    admin_preview(
+        view, (struct admin_preview){.step = {is_successor || old == NULL ? 0 : old->id, to->id}});
     if (is_successor) /* The command was given before. */
         return admin_order_finish(order, &goal, result);
     if (old == NULL)
@@ -105,7 +108,7 @@ int admin_replica_replace_main(int argc, char **argv)
         "Before an intact replica is replaced on its own node, the others read all their rows.\n"
         "If they find damage and too few are intact, nothing is changed. If too few of them "
         "answer,\n"
-        "the order waits for them.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP,
+        "the order waits for them.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP ADMIN_PREVIEW_HELP,
         "  torc-admin replica replace 3 2\n"
         "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
         2, 2};

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/order.h"
@@ -29,6 +30,8 @@ static int set_zone(struct admin_order *order)
         return admin_fail("the setting zone of node %u puts it into zone %s. Change or remove that "
                           "setting, and restart the node",
                           node->id, reply->zone);
+    admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node->id, "zone",
+                              admin_json_label(node->zone), "zone_then", admin_json_label(zone)));
     if (admin_order_stops_dry(order, "The cluster stores the node's zone. No replica moves."))
         return 1;
     Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
@@ -60,7 +63,8 @@ int admin_node_zone_main(int argc, char **argv)
         "zone,\n"
         "that setting decides instead.\n" ADMIN_NODE_HELP "\n"
         "Exit status: 0, it is stored; 1, it is not; 2, the command line is wrong.\n"
-        "Fields of --json: done, elapsed_ms.\n",
+        "Fields of --json: done, elapsed_ms. With --dry-run: plan, with node, zone and "
+        "zone_then.\n",
         "  torc-admin node zone 2 rack-b --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node zone 2 --none\n",
         1, 2};

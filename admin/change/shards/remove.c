@@ -181,7 +181,10 @@ int admin_shard_remove(const struct admin_shard_removal *removal)
     if (code == 0 && removal->shard >= status.map->next_group)
         code =
             admin_fail("there is no shard %u; `torc-admin shard list` shows them", removal->shard);
-    if (code == 0 && group != NULL && !group->closing)
+    bool is_due = group != NULL && !group->closing;
+    admin_json_plan(json_pack(
+        "{s:o}", "removed", is_due ? json_pack("[I]", (json_int_t)removal->shard) : json_array()));
+    if (code == 0 && is_due)
         code = order_removal(&target, &status, removal);
     if (code == 0 && admin_dry_run_stops()) {
         fprintf(stderr, "Shard %u is %s already.\n", removal->shard,
@@ -218,7 +221,8 @@ int admin_shard_remove_main(int argc, char **argv)
         "  1  it is still needed, or something did not work, or the answer was not yes\n"
         "  2  the command line or a file is wrong, and nothing was done\n"
         "\n"
-        "Field of --json: removed, the shard's id.\n",
+        "Field of --json: removed, the shard's id. With --dry-run: plan, whose removed[] has the\n"
+        "id unless the removal is ordered already.\n",
         "  torc-admin shard remove 4\n"
         "  torc-admin shard remove 4 --yes --nodes tcp://10.0.0.1:7380\n",
         1, 1};

@@ -296,7 +296,7 @@ int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, u
     }
 }
 
-static void additions_print_json(const struct additions *additions, bool serving)
+static json_t *additions_json(const struct additions *additions)
 {
     json_t *shards = json_array();
     for (uint32_t i = 0; i < additions->count; i++) {
@@ -308,7 +308,7 @@ static void additions_print_json(const struct additions *additions, bool serving
                                         (json_int_t)additions->items[i].id, "nodes", nodes,
                                         "consensus", admin_consensus_name(additions->consensus)));
     }
-    admin_json_print(json_pack("{s:o, s:b}", "added", shards, "serving", (int)serving));
+    return shards;
 }
 
 struct add_options {
@@ -331,6 +331,8 @@ static int add(const struct add_options *options, struct additions *additions)
         code = additions_plan(&status, additions);
     if (code == 0) {
         additions_print(additions, options->json ? stderr : stdout);
+        admin_json_plan(json_pack("{s:o, s:b}", "added", additions_json(additions), "crowded",
+                                  additions->is_crowded));
         code = admin_agree(options->agreed, "Add them?") ? 0 : 1;
     }
     if (code == 0)
@@ -342,7 +344,8 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code != 0)
         return code;
     if (options->json)
-        additions_print_json(additions, !options->detach);
+        admin_json_print(json_pack("{s:o, s:b}", "added", additions_json(additions), "serving",
+                                   !options->detach));
     else
         admin_print(
             stdout,
@@ -390,7 +393,8 @@ int admin_shard_add_main(int argc, char **argv)
         "\n"
         "Fields of --json:\n"
         "  added[]  shard (its id), nodes (with its replicas) and consensus\n"
-        "  serving  true: they were seen to serve; false with --detach\n",
+        "  serving  true: they were seen to serve; false with --detach\n"
+        "  plan     only with --dry-run: added[], and crowded (whether --force is needed)\n",
         "  torc-admin shard add\n"
         "  torc-admin shard add --count 3 --yes --json\n"
         "  torc-admin shard add --consensus raft\n"

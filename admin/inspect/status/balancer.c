@@ -82,24 +82,32 @@ static json_t *recommendation_json(const Torc__Wire__BalancerStatus *told)
     return admin_recommendation_json(&decision);
 }
 
-json_t *admin_balancer_json(const struct admin_status *status)
+json_t *admin_balancer_settings_json(const struct cluster_balancing *balancing)
 {
     char window[ADMIN_WINDOW_TEXT_SIZE];
+    const struct cluster_auto_balance settings = balancer_settings(balancing);
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "mode",
+                     cluster_auto_mode_name(settings.mode), "by",
+                     cluster_measure_name(balancer_measure(balancing)), "tolerance_percent",
+                     (json_int_t)settings.tolerance_percent, "after_ms",
+                     (json_int_t)settings.after_ms, "bytes_max", (json_int_t)settings.bytes_max,
+                     "window", text_json(admin_window_text(&settings, window)));
+}
+
+json_t *admin_balancer_json(const struct admin_status *status)
+{
     if (status->map == NULL)
         return json_null();
     const struct cluster_balancing balancing = settings_of(status->map);
-    const struct cluster_auto_balance settings = balancer_settings(&balancing);
-    const struct state state = state_of(status, settings.mode);
+    const struct state state = state_of(status, balancing.automatic.mode);
     uint64_t left_ms = state.told == NULL ? 0 : state.told->left_ms;
     uint32_t most = state.told == NULL ? 0 : state.told->most_per_mille;
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "mode",
-                     cluster_auto_mode_name(settings.mode), "by",
-                     cluster_measure_name(balancer_measure(&balancing)), "tolerance_percent",
-                     (json_int_t)settings.tolerance_percent, "after_ms",
-                     (json_int_t)settings.after_ms, "bytes_max", (json_int_t)settings.bytes_max,
-                     "window", text_json(admin_window_text(&settings, window)), "state",
-                     text_json(state.code), "text", text_json(state.text), "left_ms",
-                     admin_json_number(left_ms != 0, left_ms), "most",
-                     most == 0 || most == UINT32_MAX ? json_null() : json_real(most / 1000.0),
-                     "recommendation", recommendation_json(state.told));
+    json_t *json = admin_balancer_settings_json(&balancing);
+    json_object_set_new(json, "state", text_json(state.code));
+    json_object_set_new(json, "text", text_json(state.text));
+    json_object_set_new(json, "left_ms", admin_json_number(left_ms != 0, left_ms));
+    json_object_set_new(json, "most",
+                        most == 0 || most == UINT32_MAX ? json_null() : json_real(most / 1000.0));
+    json_object_set_new(json, "recommendation", recommendation_json(state.told));
+    return json;
 }

@@ -30,6 +30,8 @@ const char *admin_balancer_text(const struct admin_status *status,
 void admin_balancer_print(const struct admin_status *status, FILE *out);
 /* Returns the fields above, or null if there is no map. */
 json_t *admin_balancer_json(const struct admin_status *status);
+/* Returns only the fields from mode to window, for these settings. */
+json_t *admin_balancer_settings_json(const struct cluster_balancing *balancing);
 
 enum { ADMIN_WINDOW_TEXT_SIZE = 32 };
 /* Writes, and returns, "22:00-06:00". NULL: the window is the whole day. */

@@ -40,6 +40,8 @@ def run_dry(*cases):
     for line, plan in cases:
         done = admin(f"{line} --dry-run -y --json")
         assert plan in done.stderr and json.loads(done.stdout), done
+        if line.startswith(("node", "shard", "replica replace", "balance")):
+            assert json.loads(done.stdout)["plan"], done
         assert state() == before, line
 
 
@@ -65,7 +67,7 @@ def dry_runs_change_nothing():
         ("dev grow --count 2", "s6"), ("dev replace s2", "empty node 5"), ("shrink 4", ""),
         ("node drain 4", "gives its"), ("node drain 4 --cancel", "again"), ("node remove 4", "for good"),
         ("node zone 4 east", "zone"), (f"replica replace 1 {holder}", "deletes its replica"), ("replica balance", ""),
-        ("shard add", "6"), ("shard remove 5", "can be removed"), ("rebalance", ""),
+        ("shard add", "6"), ("shard remove 5", "can be removed"), ("rebalance", ""), ("balance on", ""),
         ("backup backups --keep 1", f"{first} is deleted"), ("backup backups --keep 2", "No older"),
         ("backup other --keep 1", "No older"), (f"restore {first} --overwrite", "lose their present values"),
         ("import dump.rdb --overwrite", "lose their present values"),

@@ -21,6 +21,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "preview_test",
+    deps = [
+        "//admin/change/nodes",
+        "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
     name = "rule_test",
     deps = [
         "//admin/change/nodes",

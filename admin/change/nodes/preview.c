@@ -1,0 +1,151 @@
+#include "admin/change/nodes/preview.h"
+
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/client/facts.h"
+#include "ring/plan/nodes/disks.h"
+
+struct trial {               /* It is large, and points into itself. */
+    struct admin_view later; /* It borrows all but its map. */
+    struct admin_facts facts;
+    struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+    json_t *moves;
+    uint64_t bytes;
+};
+
+static void change_nodes(const struct admin_view *view, const struct admin_preview *preview,
+                         struct admin_view *later)
+{
+    struct cluster_map *map = &later->map;
+    const size_t count = preview->joiners == NULL ? 0 : preview->joiners->count;
+    *later = *view;
+    cluster_map_init(map, view->map.allocator);
+    cluster_map_copy(map, &view->map);
+    for (size_t i = 0; i < count && map->node_count < CLUSTER_MAP_NODES_MAX; i++) {
+        if (!cluster_map_had_node(map, preview->joiners->found[i].node.id))
+            cluster_map_add_node(map, &preview->joiners->found[i].node);
+    }
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        const Torc__Wire__StatusReply *reply = admin_view_node(view, map->nodes[at].id);
+        for (size_t i = 0; i < count; i++) {
+            if (preview->joiners->found[i].node.id == map->nodes[at].id)
+                reply = preview->joiners->found[i].reply;
+        }
+        later->replies[at] = reply;
+        later->liveness[at] = reply == NULL      ? CLUSTER_SILENT
+                              : reply->disk_full ? CLUSTER_FULL
+                                                 : CLUSTER_ALIVE;
+        if (map->nodes[at].id == preview->emptied)
+            map->nodes[at].state = CLUSTER_NODE_DRAINING;
+    }
+}
+
+static void move(struct trial *trial, struct cluster_replacement step)
+{
+    struct cluster_map *map = &trial->later.map;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
+            struct cluster_map_replica *replica = &map->groups[g].replicas[i];
+            if (replica->id != step.replica)
+                continue;
+            json_array_append_new(trial->moves, json_pack("{s:I, s:I, s:I}", "group",
+                                                          (json_int_t)map->groups[g].id, "from",
+                                                          (json_int_t)replica->node, "to",
+                                                          (json_int_t)step.node));
+            trial->bytes += trial->facts.shards[g].bytes;
+            replica->node = step.node;
+        }
+    }
+}
+
+static void move_planned(struct trial *trial, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        move(trial, trial->steps[i]);
+}
+
+/* The replacement gets each replica that the rule for hosts and zones allows there. Repair places the others. */
+static void move_to_replacement(struct trial *trial, uint32_t old, uint32_t new)
+{
+    const struct cluster_map *map = &trial->later.map;
+    if (cluster_map_find_node(map, old) == NULL || cluster_map_find_node(map, new) == NULL)
+        return;
+    const uint32_t from = cluster_spread_position(map, old), to = cluster_spread_position(map, new);
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
+        if (cluster_spread_set_has(&set, from) && !cluster_spread_set_has(&set, to) &&
+            cluster_spread_judge(&spread, &set, from, to) != CLUSTER_SPREAD_BREAKS)
+            move(trial, (struct cluster_replacement){
+                            cluster_map_replica_on(&map->groups[g], old)->id, new});
+    }
+}
+
+static void move_all(struct trial *trial, const struct admin_preview *preview)
+{
+    const struct cluster_facts *facts = &trial->facts.facts;
+    size_t left_out;
+    move(trial, preview->step);
+    if (preview->emptied != 0 && preview->joiners != NULL)
+        move_to_replacement(trial, preview->emptied, preview->joiners->found[0].node.id);
+    if (preview->emptied != 0)
+        move_planned(trial, cluster_disks_plan_repair(facts, trial->steps, CLUSTER_GROUPS_MAX));
+    for (size_t i = 0;
+         preview->gives_shares && preview->joiners != NULL && i < preview->joiners->count; i++) {
+        const uint32_t node = preview->joiners->found[i].node.id;
+        if (cluster_map_find_node(facts->map, node) != NULL)
+            move_planned(trial, cluster_disks_plan_share(facts, node, trial->steps, &left_out));
+    }
+}
+
+struct holding {
+    json_int_t replicas, bytes;
+};
+
+static struct holding holding_of(const struct trial *trial, const struct cluster_map *map,
+                                 uint32_t node)
+{
+    struct holding holding = {0, 0};
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_replica *replica = cluster_map_replica_on(&map->groups[g], node);
+        if (replica != NULL && replica->fate != CLUSTER_LEAVES) {
+            holding.replicas++;
+            holding.bytes += (json_int_t)trial->facts.shards[g].bytes;
+        }
+    }
+    return holding;
+}
+
+json_t *admin_preview_json(const struct admin_view *view, struct admin_preview preview)
+{
+    static struct trial trial;
+    struct cluster_map *map = &trial.later.map;
+    json_t *nodes = json_array();
+    trial.moves = json_array();
+    trial.bytes = 0;
+    change_nodes(view, &preview, &trial.later);
+    admin_facts_of(&trial.later, NULL /* usage */, &trial.facts);
+    move_all(&trial, &preview);
+    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
+         node++) {
+        const struct holding now = holding_of(&trial, &view->map, node->id),
+                             then = holding_of(&trial, map, node->id);
+        json_array_append_new(
+            nodes, json_pack("{s:I, s:o, s:b, s:b, s:I, s:I, s:I, s:I}", "node",
+                             (json_int_t)node->id, "address", admin_json_label(node->address),
+                             "joins", cluster_map_find_node(&view->map, node->id) == NULL, "leaves",
+                             preview.leaves && node->id == preview.emptied, "replicas",
+                             now.replicas, "replicas_then", then.replicas, "bytes", now.bytes,
+                             "bytes_then", then.bytes));
+    }
+    cluster_map_fini(map);
+    return json_pack("{s:o, s:o, s:I}", "nodes", nodes, "replicas", trial.moves, "bytes",
+                     (json_int_t)trial.bytes);
+}
+
+void admin_preview(const struct admin_view *view, struct admin_preview preview)
+{
+    if (admin_is_dry_run)
+        admin_json_plan(admin_preview_json(view, preview));
+}

@@ -1,12 +1,13 @@
 #include "router/command/keyspace.h"
 
 #include "router/resp/empty_key.h"
+#include "router/resp/keyspace_letters.h"
 #include "router/courier/roster.h"
 
-/* In the order of the bits. */
-static const char letters[] = "g$lshzxetdnKEm";
+static const char letters[] = RESP_KEYSPACE_LETTERS;
 
-enum { ALIASED = ROUTER_KEYSPACE_NEW - 1 }; /* The classes for which A stands. */
+_Static_assert(RESP_KEYSPACE_ALIASED + 1 == ROUTER_KEYSPACE_NEW,
+               "A stands for the classes before n");
 
 bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
 {
@@ -17,7 +18,7 @@ bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
             bit++;
         if (letters[bit] == '\0' && text.data[i] != 'A')
             return false;
-        classes |= text.data[i] == 'A' ? ALIASED : 1U << bit;
+        classes |= text.data[i] == 'A' ? RESP_KEYSPACE_ALIASED : 1U << bit;
     }
     *ret_classes = classes;
     return true;
@@ -26,16 +27,7 @@ bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
 void router_keyspace_text(const struct router *router, char text[ROUTER_KEYSPACE_TEXT_SIZE])
 {
     const struct router_map *map = router_courier_map(router->courier);
-    uint32_t classes = map != NULL ? map->keyspace_events : 0;
-    if ((classes & ALIASED) == ALIASED) {
-        *text++ = 'A';
-        classes &= ~(uint32_t)ALIASED;
-    }
-    for (size_t bit = 0; letters[bit] != '\0'; bit++) {
-        if ((classes >> bit & 1) != 0)
-            *text++ = letters[bit];
-    }
-    *text = '\0';
+    resp_keyspace_spell(map != NULL ? map->keyspace_events : 0, text);
 }
 
 void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,

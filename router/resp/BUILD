@@ -13,6 +13,7 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = [
         "empty_key.h",
+        "keyspace_letters.h",
         "reply.h",
         "resp.h",
     ],

@@ -14,6 +14,7 @@
 #include "lib/access/codec.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
+#include "admin/data/backup/archive_settings.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
@@ -88,6 +89,7 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
                             json_integer((json_int_t)manifest->extended_streams));
     if (manifest->folder[0] != '\0')
         json_object_set_new(json, "folder", json_string(manifest->folder));
+    admin_archive_settings_write(&manifest->settings, json);
     return json;
 }
 
@@ -441,7 +443,12 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
                  (int)strspn(taken, "0123456789-:TZ"), taken);
         snprintf(ret_manifest->folder, sizeof(ret_manifest->folder), "%.*s",
                  (int)strspn(folder, "0123456789abcdef"), folder);
-        good = true;
+        good = admin_archive_settings_read(json, &ret_manifest->settings);
+        if (!good)
+            admin_fail("the settings in %s/" MANIFEST
+                       " are damaged; use another copy of the backup, "
+                       "or delete the fields settings and settings_checksum from that file",
+                       dir);
     }
     json_decref(json);
     return good;

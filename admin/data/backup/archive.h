@@ -12,6 +12,7 @@
 
 #include "lib/access/record.h"
 #include "admin/data/backup/archive_bucket.h"
+#include "admin/data/points/settings.h"
 #include "lib/base/builder.h"
 #include "lib/base/bytes.h"
 
@@ -39,6 +40,7 @@ struct admin_manifest {
     uint64_t code_rows;        /* Rows of scripts and functions. They are no keys. */
     char folder
         [ADMIN_BUCKET_FOLDER_SIZE]; /* The folder of the objects. "": the backup has whole files. */
+    struct admin_saved_settings settings;
 };
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest);
@@ -51,7 +53,7 @@ struct admin_archive {
     FILE *file;
     struct admin_upload upload; /* Instead of those two, if it has `objects`. */
     struct base_builder block;
-    struct admin_manifest manifest; /* The caller sets `cluster` and `taken`. */
+    struct admin_manifest manifest; /* The caller sets `cluster`, `taken` and `settings`. */
     bool is_finished;
 };
 

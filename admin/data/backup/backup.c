@@ -163,6 +163,7 @@ static int try_once(struct backup *backup)
     backup->is_busy = false;
     if (admin_archive_create(&backup->archive, backup->dir)) {
         admin_archive_set_cancel(&backup->archive, is_cancelled, backup);
+        admin_saved_settings_of_map(&backup->view.map, &backup->archive.manifest.settings);
         code = copy_users(backup);
         if (code == 0)
             code = copy(backup);
@@ -359,7 +360,8 @@ static const struct admin_usage usage = {
     "this machine. Then it reads the copy back and verifies it. The backup has every write "
     "that\n"
     "was acknowledged before, and each transaction whole or not at all. It also has the "
-    "users.\n"
+    "users,\n"
+    "the limits and the stored settings.\n"
     "\n"
     "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"
     "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
@@ -378,6 +380,7 @@ static const struct admin_usage usage = {
     "  users    only if the backup has users: so many. users_checksum is that of their file\n"
     "  collections  only if some keys are no strings: so many\n"
     "  folder   only in a bucket: the folder that has the keys and users\n"
+    "  settings  limits, nodes, routers, keyspace_events. settings_checksum covers them\n"
     "  held_ms  requests waited at most so long for the cut\n"
     "  summed   all rows were compared with the checksums that the shards keep\n"
     "  missing  only with --check, if the backup seems to lack keys: about so many\n"

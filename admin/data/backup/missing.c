@@ -6,6 +6,7 @@
 #include "admin/cli/interrupt.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/refill.h"
+#include "admin/data/backup/settings.h"
 #include "admin/data/backup/shift.h"
 #include "admin/data/backup/swaps.h"
 #include "admin/cli/agree.h"
@@ -178,6 +179,7 @@ static int prepare(struct missing *run)
     if (wish->log != NULL && !log_open(run))
         return 2;
     describe(run, wish->json ? stderr : stdout);
+    admin_settings_print(json_object_get(wish->fields, "settings"), wish->json ? stderr : stdout);
     return wish->is_dry || admin_agree(wish->agreed, "Restore them?") ? 0 : 1;
 }
 
@@ -294,8 +296,7 @@ static void report_json(const struct missing *run, int code)
     for (int fate = 0; fate < ADMIN_FATES; fate++)
         json_object_set_new(result, admin_fate_name((enum admin_fate)fate),
                             json_integer((json_int_t)run->ledger.counts[fate]));
-    if (wish->point != NULL)
-        json_object_update(result, wish->point);
+    json_object_update(result, wish->fields);
     json_object_set_new(result, "earlier", json_integer((json_int_t)run->earlier));
     json_object_set_new(result, "not_reached", json_integer((json_int_t)unsettled_count(run)));
     json_object_set_new(result, "functions", json_string(functions[run->functions_fate]));

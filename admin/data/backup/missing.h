@@ -12,7 +12,7 @@
 struct admin_missing_wish {
     const char *dir;
     const struct admin_manifest *manifest;
-    json_t *point;               /* Further fields for --json. NULL: none. */
+    json_t *fields;              /* Further fields for --json: `settings`, and those of a point. */
     struct admin_texts patterns; /* A key has to match one of them, if there are any. */
     uint64_t database, into;     /* ADMIN_NO_DATABASE: all databases; each into itself. */
     uint64_t taken_ms, shift_ms;

@@ -9,6 +9,7 @@
 #include "admin/data/backup/missing.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/rotation.h"
+#include "admin/data/backup/settings.h"
 #include "admin/data/backup/shift.h"
 #include "admin/data/backup/users.h"
 #include "admin/data/backup/writer.h"
@@ -18,6 +19,7 @@
 #include "admin/client/view.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/key.h"
+#include "lib/base/units.h"
 #include "lib/collection/head.h"
 
 #define MARK_BACKUP "backup "
@@ -37,12 +39,17 @@ struct restore {
     bool marks;                       /* The cluster's feature level has the mark. */
     bool resumes;                     /* An earlier restore of this backup has left the mark. */
     uint64_t lasting;                 /* Keys of the backup without an expiry. */
+    size_t key_size_max, string_size_max, page_size_max; /* The largest ones in the backup. */
 };
+
+static size_t larger(size_t a, size_t b)
+{
+    return a > b ? a : b;
+}
 
 static bool check_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
-    const struct wire_limits *limits = &restore->view.map.limits;
     restore->lasting += record->expiry_ms == 0 && !record->continues &&
                         !base_key_is_code(record->key) &&
                         (!record->is_collection || admin_part_times(record->value).last_ms == 0);
@@ -52,17 +59,38 @@ static bool check_record(void *context, const struct admin_record *record)
                    "upgrade` first");
         return false;
     }
-    size_t size =
-        record->is_collection ? admin_part_largest_page(record->value) : record->value.size;
-    if (base_key_read(record->key).name.size <= limits->key_size_max &&
-        size <=
-            (size_t)limits->value_size_max + (record->is_collection ? COLLECTION_PAGE_SLACK : 0))
-        return true;
-    admin_fail("the backup has a key of %zu bytes with %s %zu, and the cluster's limits "
-               "are %u and %u; `torc-admin limits` raises them",
-               record->key.size, record->is_collection ? "an element of about" : "a value of", size,
-               limits->key_size_max, limits->value_size_max);
-    return false;
+    restore->key_size_max = larger(restore->key_size_max, base_key_read(record->key).name.size);
+    if (record->is_collection)
+        restore->page_size_max =
+            larger(restore->page_size_max, admin_part_largest_page(record->value));
+    else
+        restore->string_size_max = larger(restore->string_size_max, record->value.size);
+    return true;
+}
+
+/* The advised command admits the whole backup, and lowers nothing. The source's limits alone may be too low: a
+ * cluster keeps its large values when its limits are lowered. */
+static int check_limits(const struct restore *restore)
+{
+    char key_text[BASE_UNITS_SIZE], value_text[BASE_UNITS_SIZE];
+    const struct wire_limits *here = &restore->view.map.limits;
+    const struct wire_limits *source = &restore->manifest.settings.limits;
+    bool is_element = restore->page_size_max > restore->string_size_max + COLLECTION_PAGE_SLACK;
+    size_t key_size = restore->key_size_max;
+    size_t value_size =
+        is_element ? restore->page_size_max - COLLECTION_PAGE_SLACK : restore->string_size_max;
+    if (key_size <= here->key_size_max && value_size <= here->value_size_max)
+        return 0;
+    base_spell_size(larger(key_size, larger(here->key_size_max, source->key_size_max)), key_text);
+    base_spell_size(larger(value_size, larger(here->value_size_max, source->value_size_max)),
+                    value_text);
+    return admin_refuse(
+        "the backup has a key of %zu bytes and %s %zu, and the cluster's limits are %u and %u, "
+        "so nothing was restored. Run %s`torc-admin limits --key-size-max %s --value-size-max %s`, "
+        "and restore again",
+        key_size, is_element ? "an element of about" : "a value of",
+        is_element ? restore->page_size_max : value_size, here->key_size_max, here->value_size_max,
+        restore->resumes ? "`torc-admin loading end` and " : "", key_text, value_text);
 }
 
 static bool sets_users(const struct restore *restore)
@@ -146,6 +174,7 @@ static int check_target(const struct restore *restore, uint64_t count)
     if (manifest->code_rows > 0)
         fputs("The backup has code too. Its functions, if any, replace those of the cluster.\n",
               out);
+    admin_settings_print(json_object_get(restore->wish.fields, "settings"), out);
     if (restore->marks)
         fputs("Clients get the error LOADING until the restore has ended.\n", out);
     else
@@ -165,7 +194,7 @@ static int mark(struct restore *restore, bool begins)
 static int verify(struct restore *restore)
 {
     return admin_archive_read(restore->dir, &restore->manifest, "verifying", check_record, restore)
-               ? 0
+               ? check_limits(restore)
                : 2;
 }
 
@@ -201,14 +230,13 @@ static bool put_record(void *context, const struct admin_record *record)
     return good;
 }
 
-static void report_json(const struct restore *restore, uint64_t count)
+static json_t *result_json(const struct restore *restore, uint64_t count)
 {
     const struct admin_manifest *manifest = &restore->manifest;
     json_t *result = json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys, "keys",
                                (json_int_t)count, "taken", manifest->taken);
-    if (restore->wish.point != NULL)
-        json_object_update(result, restore->wish.point);
-    admin_json_print(result);
+    json_object_update(result, restore->wish.fields);
+    return result;
 }
 
 static int fill(struct restore *restore)
@@ -220,6 +248,7 @@ static int fill(struct restore *restore)
     uint64_t count;
     if (!admin_writer_count(writer, &count))
         return 1;
+    admin_json_plan(result_json(restore, count));
     int code = check_target(restore, count);
     if (code == 0 && admin_is_dry_run) /* The real run verifies after its question. */
         code = verify(restore);
@@ -241,7 +270,7 @@ static int fill(struct restore *restore)
         return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
     if (restore->json)
-        report_json(restore, count);
+        admin_json_print(result_json(restore, count));
     else
         printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
                count < manifest->keys ? "; the others have expired" : "");
@@ -360,8 +389,9 @@ static int copy_point(struct restore *restore, const struct admin_point_source *
     code = points->copy(&restore->dir, &restore->manifest);
     if (code != 0)
         return code;
-    restore->wish.point = json_pack("{s:I, s:I}", "point", (json_int_t)restore->point.number,
-                                    "time_ms", (json_int_t)restore->point.time_ms);
+    json_t *fields = restore->wish.fields;
+    json_object_set_new(fields, "point", json_integer((json_int_t)restore->point.number));
+    json_object_set_new(fields, "time_ms", json_integer((json_int_t)restore->point.time_ms));
     admin_view_refresh(&restore->view);
     return 0;
 }
@@ -379,15 +409,20 @@ static int run(struct restore *restore, const struct admin_target_options *where
     if (!has_time && (!admin_rotation_named_backup(restore->dir, &restore->manifest) ||
                       (restore->shifts && find_shift(restore) != 0)))
         return 2;
+    restore->wish.fields = json_object();
     code = admin_view_open(&restore->view, where);
     if (code == 0 && has_time)
         code = copy_point(restore, points);
     if (code == 0 && has_time && restore->shifts)
         code = find_shift(restore);
-    if (code == 0)
+    if (code == 0) {
+        json_object_set_new(
+            restore->wish.fields, "settings",
+            admin_settings_compare(&restore->manifest.settings, &restore->view.map, NULL));
         code = restore->only_missing ? restore_missing(restore) : restore_all(restore);
+    }
     admin_view_close(&restore->view);
-    json_decref(restore->wish.point);
+    json_decref(restore->wish.fields);
     return code;
 }
 
@@ -397,6 +432,8 @@ static const struct admin_usage usage = {
     "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
     "the end. If the command is interrupted, run it again. If the backup has users, they\n"
     "replace those of the cluster. The password of a --profile stays valid beside them.\n"
+    "The cluster keeps its limits and stored settings. The command shows how those of the backup\n"
+    "differ, and the commands that apply them.\n"
     "\n"
     "DIRECTORY may be s3://BUCKET/PREFIX (docs/run/backups.md).\n"
     "\n"
@@ -414,9 +451,9 @@ static const struct admin_usage usage = {
     "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
     "  3  with --missing: the listed keys could not be restored, and all others are as for 0\n"
     "\n"
-    "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n"
-    "With --at or --point also: point, time_ms\n"
-    "With --missing: taken, dry_run, shifted_ms, error, exit_status, and\n"
+    "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken "
+    "(UTC)\n" ADMIN_SETTINGS_FIELD_HELP "With --at or --point also: point, time_ms\n"
+    "With --missing: taken, settings, dry_run, shifted_ms, error, exit_status, and\n"
     "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
     "             aborted three times), earlier (skipped for --log) and not_reached\n"
     "  left       the first 1,000 keys that are too_large or busy, as in the file of --log\n"

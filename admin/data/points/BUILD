@@ -17,6 +17,7 @@ cc_library(
         "//lib/collection",
         "//lib/wire:op",
         "//ring",
+        "//ring/cluster:map",
         "//shard/move",
     ],
 )

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "admin/data/cut/budget.h"
+#include "admin/data/points/settings.h"
 #include "admin/services/record/changes.h"
 #include "admin/services/record/claim.h"
 #include "admin/services/record/commit.h"
@@ -25,8 +26,8 @@ enum {
     /* Between two points, the recorder looks whether its history was stopped. */
     LOOK_US = 5000000,
     SLOW_TRY_US = 3000000,
-    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images. */
-    NOTES_SIZE = 16,
+    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images, and then the settings. */
+    NOTES_SIZE = ADMIN_HISTORY_SETTINGS_AT,
 };
 
 /* The questions of admin/data/cut/instant count from 1 on. */
@@ -219,6 +220,7 @@ static void point_make(struct admin_recorder *recorder)
     uint8_t *notes = base_builder_resize(&after->notes, NOTES_SIZE);
     base_put_le64(notes, recorder->context.map->next_group);
     base_put_le64(notes + 8, recorder->images.owed_ms);
+    admin_history_settings_write(recorder->context.map, &after->notes);
     admin_history_point_write(before, after, packer, &recorder->commit.bytes);
 }
 

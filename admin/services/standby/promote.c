@@ -5,6 +5,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
+#include "admin/data/backup/settings.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
 #include "ring/cluster/settings.h"
@@ -38,6 +39,7 @@ static int open_unloaded(struct promotion *promotion)
     else
         fputs("The standby has loaded no point. It opens with the keys that it had before.\n",
               promotion->out);
+    admin_json_plan(json_pack("{s:n, s:b}", "point", "deletes_keys", promotion->empties));
     if (!admin_agree(promotion->agreed, "Let clients use this cluster?"))
         return 1;
     if (admin_site_mark(site) != 0 || admin_site_take(site) != 0)
@@ -49,6 +51,36 @@ static int open_unloaded(struct promotion *promotion)
 }
 
 /* ---- At a point ---- */
+
+/* Prints how the source's settings at the point differ, and returns the same for --json. That takes up to 200
+ * requests to the archive, so a real run opens the cluster first. */
+static json_t *settings_show(struct promotion *promotion, uint64_t point)
+{
+    static struct admin_saved_settings source;
+    struct admin_site *site = &promotion->site;
+    struct admin_history_state state;
+    admin_history_state_init(&state, base_allocator_system());
+    site->phase = NULL;
+    site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
+    if (site->input.reader != NULL && point != 0 &&
+        admin_history_read_state(site->input.reader, point, &state) == TORC_OK)
+        admin_saved_settings_of_point(&state, &source);
+    site->asked_ms = 0;
+    admin_history_state_fini(&state);
+    json_t *comparison = admin_settings_compare(&source, &site->view.map, NULL);
+    admin_settings_print(comparison, promotion->out);
+    return comparison;
+}
+
+static void dry_run_show(struct promotion *promotion)
+{
+    const struct admin_history_head *newest = &promotion->newest;
+    struct admin_standby_point point = promotion->site.standby->position.target;
+    if (!promotion->is_as_is && newest->number > point.number)
+        point = (struct admin_standby_point){newest->number, newest->time_ms};
+    admin_json_plan(admin_standby_point_json(point));
+    admin_json_plan(json_pack("{s:o}", "settings", settings_show(promotion, point.number)));
+}
 
 static void plan_print(const struct promotion *promotion)
 {
@@ -77,6 +109,8 @@ static int reach(struct promotion *promotion)
     struct admin_site *site = &promotion->site;
     char text[ADMIN_POINT_TEXT_SIZE];
     plan_print(promotion);
+    if (admin_is_dry_run)
+        dry_run_show(promotion);
     if (!admin_agree(promotion->agreed, "Promote the standby?"))
         return 1;
     if (site->input.reader != NULL && !admin_site_newest(site, &promotion->newest))
@@ -106,16 +140,18 @@ static int reach(struct promotion *promotion)
     return !admin_agree(promotion->agreed, "Promote it at that point?");
 }
 
-static void result_print(const struct promotion *promotion, bool was_standby,
+static void result_print(struct promotion *promotion, bool was_standby,
                          struct admin_standby_point point)
 {
     char text[ADMIN_POINT_TEXT_SIZE];
+    json_t *settings = point.number != 0 ? settings_show(promotion, point.number) : json_null();
     if (promotion->json) {
         json_t *result = admin_standby_point_json(point);
         json_object_set_new(result, "promoted", json_boolean(was_standby));
         json_object_set_new(
             result, "archive_point",
             admin_json_number(promotion->newest.number != 0, promotion->newest.number));
+        json_object_set(result, "settings", settings);
         admin_json_print(result);
     } else if (!was_standby) {
         puts("The cluster is no standby, and is open.");
@@ -128,6 +164,7 @@ static void result_print(const struct promotion *promotion, bool was_standby,
             "It has no history yet: start `torc-admin history record` with a new archive.\n",
             admin_standby_point_text(point, text));
     }
+    json_decref(settings);
 }
 
 static int promote(struct promotion *promotion)
@@ -197,7 +234,8 @@ int admin_standby_promote_main(int argc, char **argv)
         "Fields of --json:\n"
         "  promoted        false: the cluster was open already\n"
         "  point, time_ms  the point that it has, and its Unix time\n"
-        "  archive_point   the newest one in the archive; null: the archive was not read\n",
+        "  archive_point   the newest one in the archive; null: the archive was not "
+        "read\n" ADMIN_SETTINGS_FIELD_HELP,
         "  torc-admin standby promote --profile dr\n"
         "  torc-admin standby promote --profile dr --as-is\n",
         0, 0};

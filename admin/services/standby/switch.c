@@ -11,6 +11,7 @@
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/data/backup/settings.h"
 #include "admin/services/record/commands.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/standby/commands.h"
@@ -169,6 +170,13 @@ static int ask(const struct handover *handover)
             out,
             "Without --new-archive, %s has no history, and %s must later load all keys again.\n",
             to, from);
+    static struct admin_saved_settings source;
+    admin_saved_settings_of_map(&handover->from.site.view.map, &source);
+    json_t *settings =
+        admin_settings_compare(&source, &handover->to.site.view.map,
+                               &(struct admin_cluster_name){handover->to.option, to});
+    admin_settings_print(settings, out);
+    admin_json_plan(json_pack("{s:s, s:s, s:o}", "from", from, "to", to, "settings", settings));
     return !admin_agree(handover->agreed, "Switch to this cluster?");
 }
 

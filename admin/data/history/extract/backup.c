@@ -73,6 +73,7 @@ enum torc_status admin_history_backup_write(struct admin_history_reader *reader,
                                             struct admin_archive *backup)
 {
     admin_history_manifest_begin(&state->head, &backup->manifest);
+    admin_saved_settings_of_point(state, &backup->manifest.settings);
     if (!users_write(state, backup))
         return TORC_CLOSED;
     struct writing *writing = base_alloc_zero(space->allocator, sizeof(*writing));

@@ -42,3 +42,10 @@ torc_python_test(
     data = ["//benchmarks/cuts:series"],
     tags = ["long"],
 )
+
+# The source's limits and stored settings in restores, a switch and a promotion.
+torc_python_test(
+    name = "settings_test",
+    script = "settings.py",
+    tags = ["long"],
+)

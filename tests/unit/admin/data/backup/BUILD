@@ -91,3 +91,16 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "settings_test",
+    srcs = [
+        "archive_settings_test.c",
+        "settings_test.c",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/data/backup",
+        "//admin/data/backup:archive",
+    ],
+)

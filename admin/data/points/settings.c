@@ -1,0 +1,95 @@
+#include "admin/data/points/settings.h"
+
+#include <string.h>
+
+#include "admin/data/points/numbers.h"
+#include "lib/base/assert.h"
+
+bool admin_saved_list_add(struct admin_saved_list *list, const char *name, const char *value)
+{
+    if (list->count == CLUSTER_CONFIG_SETTINGS_MAX || !cluster_config_fits(name, value))
+        return false;
+    struct cluster_stored_setting *setting = &list->settings[list->count++];
+    memcpy(setting->name, name, strlen(name) + 1);
+    memcpy(setting->value, value, strlen(value) + 1);
+    return true;
+}
+
+const char *admin_saved_list_get(const struct admin_saved_list *list, const char *name)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (strcmp(list->settings[i].name, name) == 0)
+            return list->settings[i].value;
+    }
+    return NULL;
+}
+
+void admin_saved_settings_of_map(const struct cluster_map *map,
+                                 struct admin_saved_settings *ret_saved)
+{
+    *ret_saved = (struct admin_saved_settings){
+        .limits = map->limits, .has_stored = true, .keyspace_events = map->keyspace_events};
+    for (size_t program = 0; program < CLUSTER_PROGRAMS; program++) {
+        const struct cluster_stored_list *list = &map->config.lists[program];
+        TORC_ASSERT(list->count <= CLUSTER_CONFIG_SETTINGS_MAX);
+        ret_saved->lists[program].count = list->count;
+        for (uint32_t i = 0; i < list->count; i++)
+            ret_saved->lists[program].settings[i] = list->settings[i];
+    }
+}
+
+static void text_put(struct base_builder *out, const char *text)
+{
+    admin_history_number_put(out, strlen(text));
+    base_builder_text(out, text);
+}
+
+void admin_history_settings_write(const struct cluster_map *map, struct base_builder *notes)
+{
+    TORC_ASSERT(notes->size == ADMIN_HISTORY_SETTINGS_AT);
+    admin_history_number_put(notes, map->keyspace_events);
+    for (size_t program = 0; program < CLUSTER_PROGRAMS; program++) {
+        const struct cluster_stored_list *list = &map->config.lists[program];
+        admin_history_number_put(notes, list->count);
+        for (uint32_t i = 0; i < list->count; i++) {
+            text_put(notes, list->settings[i].name);
+            text_put(notes, list->settings[i].value);
+        }
+    }
+}
+
+/* `text` is all zero. */
+static bool text_get(struct admin_history_input *input, char *text, size_t text_size)
+{
+    struct base_bytes bytes = admin_history_bytes_get(input, admin_history_number_get(input));
+    if (input->has_failed || bytes.size >= text_size)
+        return false;
+    if (bytes.size > 0)
+        memcpy(text, bytes.data, bytes.size);
+    return true;
+}
+
+static bool list_get(struct admin_history_input *input, struct admin_saved_list *list)
+{
+    for (uint64_t left = admin_history_number_get(input); left > 0; left--) {
+        struct cluster_stored_setting setting = {.name = ""};
+        if (!text_get(input, setting.name, sizeof(setting.name)) ||
+            !text_get(input, setting.value, sizeof(setting.value)) ||
+            !admin_saved_list_add(list, setting.name, setting.value))
+            return false;
+    }
+    return !input->has_failed;
+}
+
+void admin_saved_settings_of_point(const struct admin_history_state *state,
+                                   struct admin_saved_settings *ret_saved)
+{
+    struct admin_history_input input = {.bytes = base_builder_bytes(&state->notes),
+                                        .at = ADMIN_HISTORY_SETTINGS_AT};
+    *ret_saved = (struct admin_saved_settings){.limits = state->head.limits};
+    if (!admin_history_input_has_more(&input))
+        return;
+    ret_saved->keyspace_events = (uint32_t)admin_history_number_get(&input);
+    ret_saved->has_stored = list_get(&input, &ret_saved->lists[CLUSTER_FOR_NODES]) &&
+                            list_get(&input, &ret_saved->lists[CLUSTER_FOR_ROUTERS]);
+}

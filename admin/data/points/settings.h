@@ -1,0 +1,40 @@
+/*
+ * admin/data/points/settings -- the limits and stored settings of a cluster, as a point or a backup saves them. Pure.
+ *
+ * A point has the limits in its head, and the settings in its notes, behind the recorder's own facts. Versions
+ * before 0.20 ignore that part of the notes.
+ */
+#ifndef TORC_ADMIN_DATA_POINTS_SETTINGS_H
+#define TORC_ADMIN_DATA_POINTS_SETTINGS_H
+
+#include "admin/data/points/state.h"
+#include "ring/cluster/map.h"
+
+enum { ADMIN_HISTORY_SETTINGS_AT = 16 }; /* Where the settings begin in a point's notes. */
+
+struct admin_saved_list {
+    uint32_t count;
+    struct cluster_stored_setting settings[CLUSTER_CONFIG_SETTINGS_MAX];
+};
+
+struct admin_saved_settings {  /* All zero: nothing was saved. */
+    struct wire_limits limits; /* All zero: unknown. */
+    bool has_stored;           /* False: the fields below are unknown. */
+    uint32_t keyspace_events;
+    struct admin_saved_list lists[CLUSTER_PROGRAMS];
+};
+
+/* False: the list is full, or no cluster could store such a name or value. */
+bool admin_saved_list_add(struct admin_saved_list *list, const char *name, const char *value);
+/* Returns NULL if the list lacks the setting. */
+const char *admin_saved_list_get(const struct admin_saved_list *list, const char *name);
+
+void admin_saved_settings_of_map(const struct cluster_map *map,
+                                 struct admin_saved_settings *ret_saved);
+/* Notes that do not decode count as notes without settings, since the point's keys are good all the same. */
+void admin_saved_settings_of_point(const struct admin_history_state *state,
+                                   struct admin_saved_settings *ret_saved);
+/* Appends the map's settings to notes that have the recorder's own facts. */
+void admin_history_settings_write(const struct cluster_map *map, struct base_builder *notes);
+
+#endif /* TORC_ADMIN_DATA_POINTS_SETTINGS_H */

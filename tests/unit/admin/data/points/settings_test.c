@@ -1,0 +1,38 @@
+#include "admin/data/points/settings.h"
+
+#include <criterion/criterion.h>
+
+/* Older recorders wrote shorter notes, and later ones may write longer notes. */
+Test(admin_saved_settings, only_whole_notes_have_settings)
+{
+    static struct cluster_stored_setting stored[] = {{"metrics", "on"}, {"timeout", ""}};
+    static const struct cluster_map map = {.keyspace_events = 4160,
+                                           .config.lists = {{stored, 1}, {stored, 2}}};
+    static struct admin_saved_settings saved;
+    struct admin_history_state state;
+    admin_history_state_init(&state, base_allocator_system());
+    state.head.limits.key_size_max = 99;
+    base_builder_text(&state.notes, "recorder's facts");
+    admin_history_settings_write(&map, &state.notes);
+    size_t size = state.notes.size;
+    base_builder_text(&state.notes, "+");
+    for (state.notes.size = 0; state.notes.size <= size + 1; state.notes.size++) {
+        admin_saved_settings_of_point(&state, &saved);
+        cr_assert_eq(saved.has_stored, state.notes.size >= size);
+        cr_assert_eq(saved.limits.key_size_max, 99);
+    }
+    cr_assert_eq(saved.keyspace_events, 4160);
+    cr_assert_str_eq(admin_saved_list_get(&saved.lists[CLUSTER_FOR_NODES], "metrics"), "on");
+    cr_assert_null(admin_saved_list_get(&saved.lists[CLUSTER_FOR_NODES], "timeout"));
+    cr_assert_str_eq(admin_saved_list_get(&saved.lists[CLUSTER_FOR_ROUTERS], "timeout"), "");
+    admin_history_state_fini(&state);
+}
+
+Test(admin_saved_settings, a_list_takes_only_what_a_cluster_could_store)
+{
+    static struct admin_saved_list list;
+    cr_assert_not(admin_saved_list_add(&list, "two words", "1"));
+    cr_assert_not(admin_saved_list_add(&list, "name", "two\nlines"));
+    for (size_t i = 0; i <= CLUSTER_CONFIG_SETTINGS_MAX; i++)
+        cr_assert_eq(admin_saved_list_add(&list, "name", "1"), i < CLUSTER_CONFIG_SETTINGS_MAX);
+}

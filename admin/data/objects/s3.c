@@ -13,6 +13,9 @@ enum {
     UNREACHED_TRIES_MAX = 4, /* An endpoint that has never answered is probably mistyped. */
     CORRECTIONS_MAX = 3,     /* A call changes region or credentials so often. */
     IDLE_PAGES_MAX = 10000,  /* A page may be empty, for example among many delete markers. */
+    STALL_PER_ANSWER = 4,    /* A try waits so many times as long as the last answer took. */
+    ERROR_TRIES_MAX =
+        3, /* If a GET brings an error with status 200 so often, the object has these bytes. */
 };
 
 struct s3 {
@@ -22,6 +25,7 @@ struct s3 {
     struct admin_s3_times times;
     struct admin_s3_http *http;
     struct base_prng prng;
+    uint64_t answer_ms; /* The duration of the last request that got an answer. */
 };
 
 /* All handles of a process have the same endpoint. */
@@ -36,10 +40,31 @@ struct call {
     const struct admin_objects_query *query;
     const char *token;
     struct admin_s3_page *page;
-    bool is_in_doubt; /* A try may have been carried out, or may still be. */
+    uint32_t false_successes; /* The answers with a good status and an error in the body. */
+    bool is_in_doubt;         /* A try may have been carried out, or may still be. */
     struct admin_s3_result result;
     struct admin_s3_error error;
 };
+
+/* A single request may hang while the store is well, and a new connection then gets an answer at once. The kernel takes
+ * a body long before it is sent, so each KiB adds a millisecond. The last try has all the time. */
+static uint32_t stall_of(const struct s3 *s3, const struct call *call, uint32_t tries)
+{
+    uint64_t ms = s3->times.stall_first_ms + STALL_PER_ANSWER * s3->answer_ms +
+                  call->request.body.size / 1024;
+    if (tries > 1)
+        ms = UINT64_C(2) * call->request.stall_ms;
+    return ms < s3->times.stall_ms && tries < s3->profile.tries_max ? (uint32_t)ms
+                                                                    : s3->times.stall_ms;
+}
+
+/* A store or a proxy may send its status before it knows the outcome. */
+static bool is_false_success(struct call *call)
+{
+    if (!admin_s3_is_error(base_builder_bytes(call->request.answer), &call->error))
+        return false;
+    return call->request.method != ADMIN_S3_GET || ++call->false_successes < ERROR_TRIES_MAX;
+}
 
 static enum admin_s3_verdict try_once(struct s3 *s3, struct call *call)
 {
@@ -49,9 +74,11 @@ static enum admin_s3_verdict try_once(struct s3 *s3, struct call *call)
     else
         admin_s3_object_url(&s3->profile, &s3->address, call->name, &url);
     call->request.url = (const char *)url.data;
-    call->request.stall_ms = s3->times.stall_ms;
+    uint64_t began_ms = admin_now_ms();
     admin_s3_http_send(s3->http, &s3->head, &s3->profile, &call->request, &call->result);
     base_builder_fini(&url);
+    if (call->result.ending == ADMIN_S3_ANSWERED)
+        s3->answer_ms = admin_now_ms() - began_ms;
     if (call->result.send_count > 0)
         was_reached = true;
     struct base_bytes answer = base_builder_bytes(call->request.answer);
@@ -67,7 +94,9 @@ static enum admin_s3_verdict try_once(struct s3 *s3, struct call *call)
         return ADMIN_S3_TRY_LATER;
     }
     call->is_in_doubt = call->is_in_doubt || admin_s3_leaves_doubt(&call->result);
-    return verdict;
+    return verdict == ADMIN_S3_DONE && call->query == NULL && is_false_success(call)
+               ? ADMIN_S3_TRY_LATER
+               : verdict;
 }
 
 /* Takes the region that a refusal names, or credentials that were replaced during the try. False: neither. */
@@ -102,6 +131,7 @@ static enum admin_objects_status perform(struct s3 *s3, struct call *call)
     uint64_t pause_ms = s3->times.pause_first_ms, end_ms = 0;
     for (uint32_t tries = 1, corrections = 0;; tries++) {
         (void)admin_s3_credentials_renew(&s3->profile.credentials);
+        call->request.stall_ms = stall_of(s3, call, tries);
         enum admin_s3_verdict verdict = try_once(s3, call);
         if (verdict == ADMIN_S3_DONE)
             return ADMIN_OBJECTS_OK;

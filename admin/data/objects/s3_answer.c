@@ -119,6 +119,25 @@ void admin_s3_error_read(struct base_bytes xml, struct admin_s3_error *ret_error
     (void)elements_read(xml, take_of_error, ret_error);
 }
 
+bool admin_s3_is_error(struct base_bytes body, struct admin_s3_error *ret_error)
+{
+    char front[128];
+    /* A store sends blanks while it works, to keep the connection open. */
+    while (body.size > 0 && isspace(body.data[0]))
+        body = base_bytes_of(body.data + 1, body.size - 1);
+    if (body.size == 0 || body.data[0] != '<')
+        return false;
+    size_t size = body.size < sizeof(front) ? body.size : sizeof(front) - 1;
+    memcpy(front, body.data, size);
+    front[size] = '\0';
+    if (strstr(front, "<Error") == NULL && strcasestr(front, "html") == NULL)
+        return false;
+    admin_s3_error_read(body, ret_error);
+    if (ret_error->message[0] == '\0')
+        snprintf(ret_error->message, sizeof(ret_error->message), "the body is an error");
+    return true;
+}
+
 /* ---- Pages ---- */
 
 struct listing {

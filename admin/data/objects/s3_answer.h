@@ -16,6 +16,8 @@ struct admin_s3_error { /* Printable ASCII, cut if too long. */
 
 /* A missing field is "". */
 void admin_s3_error_read(struct base_bytes xml, struct admin_s3_error *ret_error);
+/* Whether a body that came with a good status is an error of S3, or the web page of a proxy. Reads it if so. */
+bool admin_s3_is_error(struct base_bytes body, struct admin_s3_error *ret_error);
 
 struct admin_s3_entry {
     char *key; /* With the prefix of the location. */

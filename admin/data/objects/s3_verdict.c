@@ -74,6 +74,11 @@ static bool may_show(const char *text, const struct admin_s3_credentials *creden
            !quotes(text, credentials->secret) && !quotes(text, credentials->token);
 }
 
+static bool is_in_quotes(const char *value)
+{
+    return value[0] == '"' || value[0] == '\'';
+}
+
 void admin_s3_explain(const struct admin_s3_result *result, const struct admin_s3_error *error,
                       const struct admin_s3_credentials *credentials,
                       char reason[ADMIN_S3_REASON_SIZE])
@@ -92,6 +97,14 @@ void admin_s3_explain(const struct admin_s3_result *result, const struct admin_s
         admin_text_add(reason, ADMIN_S3_REASON_SIZE,
                        ". This machine's clock is %jd minutes %s the store's; set it",
                        (imaxabs(lead_s) + 30) / 60, lead_s > 0 ? "ahead of" : "behind");
+        return;
+    }
+    if (result->status >= 400 && result->status <= 403 &&
+        (is_in_quotes(credentials->key_id) || is_in_quotes(credentials->secret) ||
+         is_in_quotes(credentials->token))) {
+        admin_text_add(reason, ADMIN_S3_REASON_SIZE,
+                       ". The credentials are in quotes, which count as part of the key; remove "
+                       "the quotes");
         return;
     }
     for (size_t i = 0; i < sizeof(advice) / sizeof(advice[0]); i++) {

@@ -53,7 +53,8 @@ int main(int argc, char **argv)
     char failure[ADMIN_OBJECTS_FAILURE_SIZE], line[256];
     if (argc != 3)
         return 2;
-    const struct admin_s3_times times = {10, 80, 120000, (uint32_t)strtoul(argv[2], NULL, 10)};
+    const struct admin_s3_times times = {10, 80, 120000, 120000,
+                                         (uint32_t)strtoul(argv[2], NULL, 10)};
     struct admin_objects *objects = admin_objects_s3(argv[1], times, failure);
     if (objects == NULL) {
         puts(failure);

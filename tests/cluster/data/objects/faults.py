@@ -6,6 +6,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -125,6 +126,19 @@ class Faults(unittest.TestCase):
             request.send(request.carry_out(), sent_size=2)
 
         self.assertEqual(self.call("get a", cut, stall, lambda request: cut(request) or stall(request)), "OK whole")
+
+    def test_an_error_with_status_200_is_no_success(self):
+        lies = [error(200, "InternalError"), (200, b" \n<?xml version='1.0'?><Error><Code>SlowDown</Code></Error>")]
+        self.assertEqual(self.call("new a 1", *lies, (200, b"<HTML>Log in")), "OK")
+        self.assertEqual(self.call("get a", *lies), "OK 1")
+        self.assertEqual(self.call("delete a", *lies), "OK")
+        self.assertEqual(self.store.objects, {})
+        self.assertRegex(self.call("put a 1", *lies * 5), "^UNKNOWN .*HTTP 200 SlowDown")
+        self.assertEqual((self.call("put b <Error/>"), self.call("get b")), ("OK", "OK <Error/>"))
+
+    def test_a_slow_store_gets_more_time_with_each_try(self):
+        self.stall_ms, self.store.always = 100, lambda request: time.sleep(0.5) or request.carry_out()
+        self.assertEqual(self.call("new a 1", stall), "OK")
 
     def test_an_answer_has_a_limit(self):
         self.assertRegex(self.call("get a", (200, bytes(2**26 + 1))), "^FAILED .*too large")

@@ -34,3 +34,18 @@ Test(s3_verdict, credentials_are_not_quoted)
         cr_assert_str_eq(reason, "HTTP 403");
     }
 }
+
+/* A file of credentials has no quoting, so quotes become part of the key. */
+Test(s3_verdict, a_refusal_points_at_quotes)
+{
+    static const struct admin_s3_credentials all[] = {{"id", "secret", ""},
+                                                      {"\"id\"", "secret", ""},
+                                                      {"id", "'secret'", ""},
+                                                      {"id", "s", "\"t\""}};
+    char reason[ADMIN_S3_REASON_SIZE];
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        admin_s3_explain(&(struct admin_s3_result){.status = 403},
+                         &(struct admin_s3_error){.code = ""}, &all[i], reason);
+        cr_assert_eq(strstr(reason, "quotes") != NULL, i > 0, "%s", reason);
+    }
+}

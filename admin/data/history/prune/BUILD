@@ -3,8 +3,8 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 # Deletes what no kept point needs.
 cc_library(
     name = "prune",
-    srcs = ["prune.c"],
-    hdrs = ["prune.h"],
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
     visibility = [
         "//admin:__subpackages__",
         "//tests:__subpackages__",

@@ -23,6 +23,7 @@ struct admin_history_pruner {
     uint64_t keep_ms;
     bool has_span;
     struct admin_history_span span;
+    bool lacks_marker; /* The store has refused the marker of `span.kept`. */
     /* Two walks go over the points. The one behind stays `keep_ms` away from the one ahead. */
     struct place ahead, behind;
     uint64_t distance_ms;
@@ -140,7 +141,6 @@ static bool walks_advance(struct admin_history_pruner *pruner)
             walk(pruner, pruner->behind.number, pruner->ahead.number, behind_take));
 }
 
-/* Nothing is deleted before the archive says that it may be missing. */
 static bool oldest_raise(struct admin_history_pruner *pruner)
 {
     struct admin_history_head head;
@@ -151,13 +151,20 @@ static bool oldest_raise(struct admin_history_pruner *pruner)
         return true; /* A later point will do. */
     if (!has_read(pruner, status))
         return false;
-    const struct admin_history_kept kept = {head.number, head.oldest_image};
-    if (!has_worked(pruner, admin_objects_put(pruner->objects, admin_history_kept_name(kept).text,
-                                              base_bytes_of(NULL, 0))))
-        return false;
-    pruner->span.kept = kept;
+    pruner->span.kept = (struct admin_history_kept){head.number, head.oldest_image};
+    pruner->lacks_marker = true;
     pruner->oldest = (struct place){head.number, head.time_ms};
     return true;
+}
+
+/* The marker tells readers that the objects are pruned and not lost, so it comes first. But a full store takes the marker
+ * only after some deletes, so a refusal does not stop the pruner. */
+static void marker_store(struct admin_history_pruner *pruner)
+{
+    pruner->lacks_marker =
+        pruner->lacks_marker &&
+        admin_objects_put(pruner->objects, admin_history_kept_name(pruner->span.kept).text,
+                          base_bytes_of(NULL, 0)) != ADMIN_OBJECTS_OK;
 }
 
 /* ---- Deleting ---- */
@@ -186,7 +193,8 @@ static bool old_marker_take(void *context, const char *name, uint64_t size)
     struct admin_history_kept kept;
     (void)size;
     return !admin_history_kept_name_read(name, &kept) ||
-           (kept.oldest < pruner->span.kept.oldest && object_delete(pruner, name));
+           (!pruner->lacks_marker && kept.oldest < pruner->span.kept.oldest &&
+            object_delete(pruner, name));
 }
 
 static bool old_rows_take(void *context, const char *name, uint64_t size)
@@ -254,8 +262,11 @@ struct admin_history_pruning admin_history_prune(struct admin_history_pruner *pr
 {
     pruner->result = (struct admin_history_pruning){.status = TORC_OK, .failure = ""};
     pruner->requests = 0;
-    if (walks_advance(pruner) && oldest_raise(pruner))
+    if (walks_advance(pruner) && oldest_raise(pruner)) {
+        marker_store(pruner);
         delete_some(pruner);
+    }
+    pruner->result.kept = pruner->span.kept;
     pruner->result.has_more &= pruner->result.status == TORC_OK;
     pruner->result.oldest = pruner->oldest.number;
     pruner->result.oldest_ms = pruner->oldest.time_ms;

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "admin/data/points/names.h"
 #include "lib/base/status.h"
 
 struct admin_objects;
@@ -26,6 +27,8 @@ struct admin_history_pruning {
     uint64_t deleted;        /* So many objects were deleted by this call. */
     /* The oldest point that can be restored, and its time. 0: there is none, or it is not known yet. */
     uint64_t oldest, oldest_ms;
+    struct admin_history_kept
+        kept; /* It may be ahead of the archive's marker. All zero: not known. */
 };
 
 /* Blocks for at most some hundred requests, and prints nothing. */

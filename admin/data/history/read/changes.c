@@ -26,6 +26,9 @@ static void objects_plan(struct walk *walk)
     struct admin_history_object object;
     while (walk->planned < walk->points.count) {
         if (!walk->has_next) {
+            /* Waiting for the newest request would leave all threads idle. */
+            if (!admin_lane_is_ready(&walk->points, walk->planned))
+                return;
             const struct admin_fetched *fetched = admin_lane_wait(&walk->points, walk->planned);
             if (admin_history_point_read(base_builder_bytes(&fetched->bytes), &walk->next) !=
                 TORC_OK)
@@ -67,6 +70,7 @@ static enum torc_status changes_give(struct walk *walk, const struct admin_histo
 {
     struct admin_history_object object;
     uint32_t bits = point->head.vnode_bits;
+    objects_plan(walk);
     for (size_t cursor = 0; admin_history_object_next(point, &cursor, &object);) {
         objects_plan(walk);
         const struct admin_fetched *fetched = admin_lane_wait(&walk->rows, 0);

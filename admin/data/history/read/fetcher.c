@@ -7,7 +7,14 @@
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
 
-enum { THREADS_MAX = 16, STACK_SIZE = 512 << 10, CANCEL_POLL_NS = 100 * 1000 * 1000 };
+enum {
+    THREADS_MAX = ADMIN_LANE_COUNT_MAX,
+    /* So many threads may start at first, and so many more whenever the caller has waited long for an object. */
+    THREADS_STEP = 8,
+    LONG_WAIT_US = 5000,
+    STACK_SIZE = 512 << 10,
+    CANCEL_POLL_NS = 100 * 1000 * 1000,
+};
 
 struct admin_fetch {
     struct admin_history_name name;
@@ -28,7 +35,7 @@ struct worker {
 struct admin_fetcher {
     struct admin_objects *objects;
     struct worker workers[THREADS_MAX];
-    unsigned worker_count, worker_count_max;
+    unsigned worker_count, worker_count_wanted, worker_count_max;
     pthread_mutex_t mutex; /* It guards the rest. */
     pthread_cond_t has_work, has_result;
     struct admin_fetch *waiting;
@@ -106,6 +113,7 @@ struct admin_fetcher *admin_fetcher_new(struct admin_objects *objects, unsigned 
     TORC_ASSERT(threads <= THREADS_MAX);
     fetcher->objects = objects;
     fetcher->worker_count_max = threads;
+    fetcher->worker_count_wanted = THREADS_STEP;
     pthread_mutex_init(&fetcher->mutex, NULL);
     pthread_cond_init(&fetcher->has_work, NULL);
     pthread_condattr_init(&attributes);
@@ -151,6 +159,7 @@ void admin_lane_add(struct admin_lane *lane, struct admin_history_name name, uin
     lane->fetches[lane->count++] = fetch;
     lane->size += size;
     if (fetcher->worker_count < fetcher->worker_count_max &&
+        fetcher->worker_count < fetcher->worker_count_wanted &&
         fetcher->worker_count + 1 < lane->count)
         worker_start(fetcher);
     pthread_mutex_lock(&fetcher->mutex);
@@ -175,16 +184,35 @@ static void await_result(struct admin_fetcher *fetcher, struct admin_fetch *fetc
     }
 }
 
+bool admin_lane_is_ready(struct admin_lane *lane, size_t at)
+{
+    TORC_ASSERT(at < lane->count);
+    pthread_mutex_lock(&lane->fetcher->mutex);
+    bool is_ready = lane->fetches[at]->step == FETCH_IS_DONE;
+    pthread_mutex_unlock(&lane->fetcher->mutex);
+    return is_ready;
+}
+
+static uint64_t now_us(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
 const struct admin_fetched *admin_lane_wait(struct admin_lane *lane, size_t at)
 {
     struct admin_fetcher *fetcher = lane->fetcher;
     TORC_ASSERT(at < lane->count);
     struct admin_fetch *fetch = lane->fetches[at];
+    uint64_t began_us = now_us();
     pthread_mutex_lock(&fetcher->mutex);
     if (fetch->step == FETCH_WAITS)
         fetch_run(fetcher, fetcher->objects, fetch);
     await_result(fetcher, fetch);
     pthread_mutex_unlock(&fetcher->mutex);
+    if (now_us() - began_us >= LONG_WAIT_US)
+        fetcher->worker_count_wanted = fetcher->worker_count + THREADS_STEP;
     return &fetch->result;
 }
 

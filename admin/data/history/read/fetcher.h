@@ -9,11 +9,12 @@
 #include "admin/data/points/names.h"
 #include "admin/data/objects/objects.h"
 
-enum { ADMIN_LANE_COUNT_MAX = 16, ADMIN_LANE_SIZE_MAX = 64 << 20 };
+enum { ADMIN_LANE_COUNT_MAX = 64, ADMIN_LANE_SIZE_MAX = 64 << 20 };
 
 struct admin_fetcher;
 
-/* The threads start when there is work for them. The calling thread fetches too, with `objects` itself. */
+/* The threads start when there is work for them, and most of them only if the store is slow.
+ * The calling thread fetches too, with `objects` itself. */
 struct admin_fetcher *admin_fetcher_new(struct admin_objects *objects, unsigned threads);
 void admin_fetcher_free(struct admin_fetcher *fetcher); /* All lanes must be empty. */
 
@@ -35,6 +36,8 @@ bool admin_lane_has_room(const struct admin_lane *lane, uint64_t size);
 /* With `is_front`, only the first `size` bytes are wanted. */
 void admin_lane_add(struct admin_lane *lane, struct admin_history_name name, uint64_t size,
                     bool is_front);
+/* Whether admin_lane_wait would return at once. */
+bool admin_lane_is_ready(struct admin_lane *lane, size_t at);
 /* Waits for the object at this place in the lane. The result is valid until the object is removed. */
 const struct admin_fetched *admin_lane_wait(struct admin_lane *lane, size_t at);
 /* Removes the first object, or all. */

@@ -17,7 +17,7 @@
 struct admin_objects;
 struct admin_history_reader;
 
-enum { ADMIN_HISTORY_THREADS = 8 };
+enum { ADMIN_HISTORY_THREADS = 64 };
 
 /* Whether the status says that the archive itself is at fault, so that another try would not help. */
 static inline bool admin_history_is_damage(enum torc_status status)
@@ -45,8 +45,12 @@ struct admin_history_span {
 /* Takes a few requests, however many points there are. */
 enum torc_status admin_history_read_span(struct admin_history_reader *reader,
                                          struct admin_history_span *ret_span) TORC_MUST_CHECK;
-/* Gets the newest point, or `known` if none is later. It usually takes one request, so it is the way to poll. */
+/* Gets the newest point, or `known` if none is later. It usually takes one LIST. */
 enum torc_status admin_history_read_newest(struct admin_history_reader *reader, uint64_t known,
+                                           uint64_t *ret_newest) TORC_MUST_CHECK;
+/* The same for a caller that asks all the time. It fetches the next points, and lists only if there are many. A lost
+ * point hides the later ones from it, so call one of the functions above now and then. */
+enum torc_status admin_history_poll_newest(struct admin_history_reader *reader, uint64_t known,
                                            uint64_t *ret_newest) TORC_MUST_CHECK;
 /* Gets the first point behind `number` that has an object, good or bad. 0: there is none. */
 enum torc_status admin_history_read_next(struct admin_history_reader *reader, uint64_t number,

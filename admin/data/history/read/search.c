@@ -5,7 +5,7 @@
 
 #include "admin/data/history/read/reader_int.h"
 
-enum { PAGE_NAMES = 1000 };
+enum { PAGE_NAMES = 1000, POLLED_POINTS_MAX = 4 };
 
 /* ---- Names ---- */
 
@@ -76,6 +76,24 @@ enum torc_status admin_history_read_newest(struct admin_history_reader *reader, 
     if (status == TORC_OK)
         *ret_newest = listing.number;
     return status;
+}
+
+enum torc_status admin_history_poll_newest(struct admin_history_reader *reader, uint64_t known,
+                                           uint64_t *ret_newest)
+{
+    for (int i = 0; i < POLLED_POINTS_MAX && known < ADMIN_HISTORY_NUMBER_MAX; i++, known++) {
+        struct base_builder bytes = base_builder_empty(base_allocator_system());
+        enum admin_objects_status status = admin_objects_get_front(
+            reader->objects, admin_history_point_name(known + 1).text, 1, &bytes);
+        base_builder_fini(&bytes);
+        if (status == ADMIN_OBJECTS_NOT_FOUND) {
+            *ret_newest = known;
+            return TORC_OK;
+        }
+        if (status != ADMIN_OBJECTS_OK)
+            return admin_reader_store_failed(reader, reader->objects->failure);
+    }
+    return admin_history_read_newest(reader, known, ret_newest);
 }
 
 enum torc_status admin_history_read_next(struct admin_history_reader *reader, uint64_t number,

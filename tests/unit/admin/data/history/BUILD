@@ -36,6 +36,15 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "read/latency_test",
+    tags = [
+        "exclusive",
+        "long",
+    ],
+    deps = [":fixture"],
+)
+
+torc_unit_test(
     name = "archive_test",
     srcs = [
         "check/check_test.c",
@@ -50,6 +59,7 @@ torc_unit_test(
         "extract/backup_test.c",
         "extract/merge_test.c",
         "prune/prune_test.c",
+        "prune/retention_test.c",
         "read/fetcher_test.c",
         "read/reader_test.c",
     ],

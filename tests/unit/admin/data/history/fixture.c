@@ -19,15 +19,18 @@ static enum admin_objects_status spy_put(struct admin_objects *objects, const ch
                                          struct base_bytes bytes, bool must_be_new)
 {
     (void)objects;
-    return spy_passes() ? spy.inner->calls->put(spy.inner, name, bytes, must_be_new)
-                        : ADMIN_OBJECTS_FAILED;
+    return spy_passes() && !spy.refuses_puts
+               ? spy.inner->calls->put(spy.inner, name, bytes, must_be_new)
+               : ADMIN_OBJECTS_FAILED;
 }
 
 static enum admin_objects_status spy_get(struct admin_objects *objects, const char *name,
                                          struct base_builder *bytes)
 {
     (void)objects;
-    return spy_passes() ? admin_objects_get(spy.inner, name, bytes) : ADMIN_OBJECTS_FAILED;
+    return spy_passes() && (spy.unreadable == NULL || strcmp(name, spy.unreadable) != 0)
+               ? admin_objects_get(spy.inner, name, bytes)
+               : ADMIN_OBJECTS_FAILED;
 }
 
 static enum admin_objects_status spy_list(struct admin_objects *objects,
@@ -35,6 +38,7 @@ static enum admin_objects_status spy_list(struct admin_objects *objects,
                                           admin_object_taker take, void *context)
 {
     (void)objects;
+    spy.lists++;
     return spy_passes() ? admin_objects_list(spy.inner, *query, take, context)
                         : ADMIN_OBJECTS_FAILED;
 }

@@ -22,7 +22,9 @@ enum { NAMES_MAX = 4000, ALL = 15, HOUR_MS = 3600 * 1000 };
 extern struct spy {
     struct admin_objects objects;
     struct admin_objects *inner;
-    uint64_t requests, fails_from;
+    uint64_t requests, lists, fails_from;
+    bool refuses_puts;
+    const char *unreadable; /* Each get of this object fails. */
 } spy;
 
 extern struct model model;

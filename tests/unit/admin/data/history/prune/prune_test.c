@@ -111,3 +111,21 @@ Test(admin_history_prune, pruning_sweeps_only_leftovers)
     model_step(&model, (struct model_wish){.lists = true});
     require_sound();
 }
+
+/* A full store takes no PUT until something is deleted. The next pruner adds the marker. */
+Test(admin_history_prune, a_store_that_refuses_puts_is_pruned)
+{
+    archive_begin(1, 0);
+    for (int i = 0; i < 450; i++)
+        model_step(&model, (struct model_wish){.step_ms = 1000, .reads = ALL, .lists = true});
+    cr_assert_eq(prune_once(400000).oldest, 50);
+    spy.refuses_puts = true;
+    struct admin_history_pruner *pruner = admin_history_pruner_new(&spy.objects, 10000);
+    cr_assert_eq(prune_all(pruner).oldest, 440);
+    admin_history_pruner_free(pruner);
+    cr_assert(names_list("points/") == 51 && names_list("kept/") == 1);
+    cr_assert_eq(restore(440), TORC_OK);
+    spy.refuses_puts = false;
+    cr_assert_eq(prune_once(10000).oldest, 440);
+    require_sound();
+}

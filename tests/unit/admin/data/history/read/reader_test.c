@@ -107,3 +107,16 @@ Test(admin_history_reader, a_recorder_goes_on_behind_a_damaged_point)
     object_delete(admin_history_point_name(3).text);
     cr_assert_eq(damage_judge(admin_history_point_name(3).text), 1);
 }
+
+/* S3 charges over ten times as much for a LIST as for a GET. */
+Test(admin_history_reader, polling_lists_only_a_backlog)
+{
+    uint64_t newest = 1;
+    archive_begin(1, 0);
+    steps(1);
+    for (unsigned count = 0; count <= 20; count += count < 2 ? 1 : 18) {
+        steps(count);
+        cr_assert_eq(admin_history_poll_newest(reader, newest, &newest), TORC_OK);
+        cr_assert(newest == model.newest && spy.lists == (count == 20));
+    }
+}

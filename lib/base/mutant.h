@@ -263,6 +263,10 @@
     X(HISTORY_OVERFLOW_IGNORED, "a moved vnode has no gap when its old owner's journal overflows") \
     X(HISTORY_NO_GAP_AFTER_RECOVER, "a history goes on over a recovery without new images")        \
     X(HISTORY_JOURNAL_MISSES_WRITE, "the key journal does not note deletions")                     \
+    X(ORDER_CANCEL_KEEPS_SHARDS, "a cancel does not restore the number of shards")                 \
+    X(ORDER_NOT_EXCLUSIVE, "other commands change shards and vnodes beside an order")              \
+    X(ORDER_STALE_STEP, "the map takes a step that was planned before a cancel")                   \
+    X(ORDER_IGNORES_DEAD, "an order keeps waiting for nodes that were declared dead")              \
     X(OVERLOAD_RATE_IGNORED, "a node proposes writes faster than its store takes them")            \
     X(OVERLOAD_FOLLOWER_IGNORED, "a leader does not slow down for a follower's store")             \
     X(OVERLOAD_DELETES_WAIT, "deletes wait behind paced writes")                                   \

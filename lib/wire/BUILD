@@ -34,6 +34,7 @@ package_group(
         "//lib/value",
         "//ring/balancer",
         "//ring/cluster/...",
+        "//ring/order",
         "//router/...",
         "//shard/...",
         "-//shard/move/...",
@@ -152,6 +153,7 @@ genrule(
     name = "proto_generate",
     srcs = [
         "backup.proto",
+        "change.proto",
         "forward.proto",
         "map.proto",
         "routers.proto",
@@ -162,6 +164,8 @@ genrule(
     outs = [
         "backup.pb-c.c",
         "backup.pb-c.h",
+        "change.pb-c.c",
+        "change.pb-c.h",
         "forward.pb-c.c",
         "forward.pb-c.h",
         "map.pb-c.c",
@@ -184,6 +188,7 @@ cc_library(
     name = "proto",
     srcs = [
         "backup.pb-c.c",
+        "change.pb-c.c",
         "forward.pb-c.c",
         "map.pb-c.c",
         "routers.pb-c.c",
@@ -193,6 +198,7 @@ cc_library(
     ],
     hdrs = [
         "backup.pb-c.h",
+        "change.pb-c.h",
         "forward.pb-c.h",
         "map.pb-c.h",
         "routers.pb-c.h",

@@ -3,11 +3,13 @@
 #include <string.h>
 
 #include "lib/access/change.h"
+#include "lib/base/mutant.h"
 #include "lib/base/version.h"
 #include "ring/cluster/balancing_change.h"
 #include "ring/cluster/codec.h"
 #include "ring/cluster/config_codec.h"
 #include "ring/cluster/nodes.h"
+#include "ring/cluster/order_change.h"
 #include "ring/cluster/recovery.h"
 #include "ring/cluster/settings.h"
 
@@ -479,6 +481,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER)
+        return CLUSTER_LEVEL_ORDERS;
     if (change == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)
         return CLUSTER_LEVEL_HISTORY;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_CONFIG)
@@ -510,10 +514,9 @@ static bool reshapes(Torc__Wire__Place__ChangeCase change)
            change == TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
 }
 
-enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
-                                      const char **ret_text)
+static enum torc_status apply(struct cluster_map *map, const Torc__Wire__Place *place,
+                              const char **ret_text)
 {
-    *ret_text = "";
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_MARK_USED)
         return mark_used(map, place->mark_used, ret_text);
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
@@ -534,6 +537,8 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return cluster_settings_set_loading(map, place->set_loading, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_HISTORY:
         return cluster_settings_set_history(map, place->set_history, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER:
+        return cluster_order_change(map, place->change_order, ret_text);
     case TORC__WIRE__PLACE__CHANGE_ADD_GROUP:
         return add_group(map, place->add_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP:
@@ -566,6 +571,35 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
     default:
         return cluster_nodes_change(map, place, ret_text);
     }
+}
+
+/* The change and the order's progress are one version of the map, so no later leader plans that change again. */
+static enum torc_status apply_step(struct cluster_map *map, const Torc__Wire__Place *place,
+                                   const char **ret_text)
+{
+    uint64_t version = map->version;
+    enum torc_status status = cluster_order_check_step(&map->order, place, ret_text);
+    if (status == TORC_OK)
+        status = apply(map, place, ret_text);
+    if (status != TORC_OK)
+        return status;
+    cluster_order_advance(&map->order, place);
+    map->version = version + 1;
+    return TORC_OK;
+}
+
+enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
+                                      const char **ret_text)
+{
+    *ret_text = "";
+    if (place->order_step != NULL && map->feature_level >= CLUSTER_LEVEL_ORDERS)
+        return apply_step(map, place, ret_text);
+    if (cluster_order_is_under_way(&map->order) && reshapes(place->change_case) &&
+        !TORC_MUTANT(ORDER_NOT_EXCLUSIVE)) {
+        *ret_text = cluster_order_busy_text(&map->order);
+        return TORC_CONDITION;
+    }
+    return apply(map, place, ret_text);
 }
 
 enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,

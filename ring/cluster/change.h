@@ -15,6 +15,7 @@
  *   below CLUSTER_LEVEL_PLACES     there are no hosts, zones and recoveries, and an address has at most 63 bytes
  *   below CLUSTER_LEVEL_CACHES     keyspace notifications are off
  *   below CLUSTER_LEVEL_BALANCE    the map keeps no choice of balancing, no wanted leaders and no decisions
+ *   below CLUSTER_LEVEL_ORDERS     there is no order, and an OrderStep is ignored
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_RING_CLUSTER_CHANGE_H
@@ -41,7 +42,7 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
  *   TORC_STALE        it was made for another version of the map
  *   TORC_CONDITION    the group that is to be removed is still needed, or the target of a vnode is
  *                     being removed, or a replica cannot have that successor, or the map has the
- *                     loading mark
+ *                     loading mark, or an order is under way
  *   TORC_FOREIGN      the node has another storage id
  *   TORC_FULL         the map has no room for more groups or nodes
  *   TORC_UNSUPPORTED  the map's feature level is too low, or this version does not know the change

@@ -5,6 +5,7 @@
 #include "lib/base/assert.h"
 #include "ring/cluster/balancing_codec.h"
 #include "ring/cluster/config_codec.h"
+#include "ring/cluster/order_codec.h"
 
 /* ---- The map ---- */
 
@@ -19,6 +20,7 @@ struct map_message {
     Torc__Wire__RecoveryReport report;
     struct cluster_balancing_message balancing;
     struct cluster_config_message config;
+    Torc__Wire__Order order;
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
     Torc__Wire__Replica *replicas, **replica_list;
@@ -170,6 +172,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         map_message_settings(map, message);
     if (map->recovery.begun > 0)
         map_message_recovery(map, message);
+    message->order = cluster_order_message(&map->order);
+    message->map.order = map->order.number > 0 ? &message->order : NULL;
     message->map.balancing = cluster_balancing_message_init(&message->balancing, map, allocator);
     message->map.config = cluster_config_message_init(&message->config, &map->config, allocator);
 }
@@ -399,6 +403,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message, struct cluster
                 recovery_read(message->recovery, &read) && map_read_moves(message, &read) &&
                 cluster_balancing_read(message->balancing, &read) &&
                 cluster_config_read(message->config, &read.config, read.allocator) &&
+                (message->order == NULL || cluster_order_read(message->order, &read.order)) &&
                 cluster_map_flaw(&read) == NULL;
     return replace(map, &read, good);
 }

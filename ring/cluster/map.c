@@ -80,6 +80,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     cluster_map_add_former_nodes(map, from->former_nodes, from->former_node_count);
     map->moves = from->moves;
     map->balancing = from->balancing;
+    map->order = from->order;
     cluster_config_copy(&map->config, &from->config, map->allocator);
     map->read_mode = from->read_mode;
     map->lease_ms = from->lease_ms;
@@ -521,6 +522,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "keyspace notifications are on below feature level 13";
     if (map->config.version > 0 && (map->feature_level < CLUSTER_LEVEL_CONFIG || map->version == 1))
         return "settings are stored, in a first map or below feature level 17";
+    if (map->order.number > 0 && (map->feature_level < CLUSTER_LEVEL_ORDERS || map->version == 1))
+        return "there is an order, in a first map or below feature level 20";
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);
@@ -596,6 +599,15 @@ const struct cluster_map_replica *cluster_map_replica_on(const struct cluster_ma
             return &group->replicas[i];
     }
     return NULL;
+}
+
+bool cluster_map_has_replicas_on(const struct cluster_map *map, uint32_t node)
+{
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        if (cluster_map_replica_on(&map->groups[g], node) != NULL)
+            return true;
+    }
+    return false;
 }
 
 bool cluster_map_is_place(const struct cluster_map *map, const struct cluster_map_replica *replica)

@@ -16,6 +16,7 @@
 #include "lib/base/status.h"
 #include "ring/cluster/balancing.h"
 #include "ring/cluster/config.h"
+#include "ring/cluster/order.h"
 #include "paxos/consensus.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/op.h"
@@ -223,7 +224,8 @@ struct cluster_map {
     struct cluster_map_moves moves;
     struct cluster_balancing balancing;
     struct cluster_config config;
-    uint32_t next_group; /* The id of the next new group. It is above all earlier ids. */
+    struct cluster_order order; /* The present or last order to grow, shrink or replace. */
+    uint32_t next_group;        /* The id of the next new group. It is above all earlier ids. */
     /* Groups that were removed below CLUSTER_LEVEL_CLOSES, without asking their logs whether they
      * still own a vnode. Ascending. */
     uint32_t *unasked;
@@ -321,6 +323,7 @@ struct cluster_map_replica *cluster_map_find_replica(struct cluster_map *map, ui
 /* The group's replica on a node; NULL when it has none there. */
 const struct cluster_map_replica *cluster_map_replica_on(const struct cluster_map_group *group,
                                                          uint32_t node);
+bool cluster_map_has_replicas_on(const struct cluster_map *map, uint32_t node);
 
 /* Whether the replica only keeps a place on a lost node: it was never built, and never will be. The
  * group wants a successor for it. */

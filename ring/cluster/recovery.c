@@ -231,6 +231,9 @@ enum torc_status cluster_recovery_begin(struct cluster_map *map, struct access_r
     for (size_t i = 0; i < change->n_groups && flaw == NULL; i++)
         flaw = take_group(&copy, map, change->groups[i]);
     retarget_from_closing(&copy);
+    /* The order was given for nodes that may be lost, and the map may have lost its cancel. */
+    if (cluster_order_is_under_way(&copy.order))
+        copy.order.state = CLUSTER_ORDER_STOPPED;
     enum torc_status status = take_copy(map, &copy, flaw, ret_text);
     record->version = map->access_version;
     return status;

@@ -1,0 +1,88 @@
+/*
+ * ring/cluster/order -- the part of the cluster map that says which nodes are to join or leave, and how many shards
+ * the cluster is to have (docs/adr/0094-orders-live-in-the-map.md). ring/order/ carries it out. Maps have it from
+ * CLUSTER_LEVEL_ORDERS on. The numbers of all enums here are stored.
+ */
+#ifndef TORC_RING_CLUSTER_ORDER_H
+#define TORC_RING_CLUSTER_ORDER_H
+
+#include "ring/cluster/balancing.h"
+
+enum { CLUSTER_ORDER_NODES_MAX = 256 };
+
+enum cluster_order_kind { CLUSTER_ORDER_GROW = 1, CLUSTER_ORDER_SHRINK, CLUSTER_ORDER_REPLACE };
+
+enum cluster_order_state {
+    CLUSTER_ORDER_RUNNING = 1,
+    CLUSTER_ORDER_CANCELLING, /* The cluster returns to the nodes and the number of shards that it had. */
+    CLUSTER_ORDER_DONE,
+    CLUSTER_ORDER_CANCELLED,
+    CLUSTER_ORDER_STOPPED, /* An operator or a recovery has ended it halfway. */
+};
+
+enum cluster_role {
+    CLUSTER_ROLE_NONE = 0,
+    CLUSTER_ROLE_JOINS, /* The node gets its share. A cancel removes it from the cluster. */
+    CLUSTER_ROLE_GAINS, /* The same, but a cancel keeps it: it had replicas before, or dead nodes need it. */
+    CLUSTER_ROLE_LEAVES,
+    CLUSTER_ROLE_DEAD, /* It leaves before all else, and no cancel keeps it. */
+};
+
+enum cluster_step { /* Every order passes them in this sequence. */
+                    CLUSTER_STEP_KEEP_VNODES =
+                        0, /* Only a cancel has the first two. They give up moves. */
+                    CLUSTER_STEP_KEEP_REPLICAS,
+                    CLUSTER_STEP_NODES, /* New nodes answer, and dead ones leave. */
+                    CLUSTER_STEP_ADD_SHARDS,
+                    CLUSTER_STEP_EARLY_REPLICAS,
+                    CLUSTER_STEP_VNODES,
+                    CLUSTER_STEP_REMOVE_SHARDS,
+                    CLUSTER_STEP_LATE_REPLICAS,
+                    CLUSTER_STEP_LEADERS,
+                    CLUSTER_STEP_REMOVE_NODES,
+                    CLUSTER_STEP_END,
+};
+
+struct cluster_order { /* All zero: none was ever given. */
+    /* The operator gives these: */
+    enum cluster_order_kind kind;
+    uint32_t node_count;
+    uint32_t nodes[CLUSTER_ORDER_NODES_MAX]; /* Distinct ids. The nodes may have left the map. */
+    uint32_t roles[CLUSTER_ORDER_NODES_MAX]; /* enum cluster_role. A cancel does not change them. */
+    uint32_t
+        shards; /* As cluster_order_count_shards counts. 0: the first plan chooses, and stores, the number. */
+    enum cluster_measure by;
+    uint64_t began_ms; /* Unix time. */
+    /* The map keeps these: */
+    uint32_t number; /* Counts from 1. */
+    enum cluster_order_state state;
+    uint32_t shards_before, first_new_shard;
+    uint64_t revision; /* Rises whenever an operator gives, extends or ends an order. */
+    /* The first step that may have changes left to make, and the number of those that it has made. Sizes and loads
+     * never rest, so an order that planned until no move is left might never end. */
+    enum cluster_step step;
+    uint32_t round;
+    bool has_changed_map, has_set_targets;
+    uint64_t later_bytes; /* By the last plan, the steps from `step` on will copy so much. */
+};
+
+static inline bool cluster_order_is_under_way(const struct cluster_order *order)
+{
+    return order->state == CLUSTER_ORDER_RUNNING || order->state == CLUSTER_ORDER_CANCELLING;
+}
+
+/* Returns the role that the node was given. */
+enum cluster_role cluster_order_role(const struct cluster_order *order, uint32_t node);
+bool cluster_order_has_role(const struct cluster_order *order, enum cluster_role role);
+/* Adds the node, or changes its role. False: the order is full. */
+bool cluster_order_set_role(struct cluster_order *order, uint32_t node, enum cluster_role role);
+/* Whether the node is to leave, or to get its share. A cancel turns both around. */
+bool cluster_order_removes(const struct cluster_order *order, uint32_t node);
+bool cluster_order_fills(const struct cluster_order *order, uint32_t node);
+
+/* Names for JSON and logs. That of a kind is its command. */
+const char *cluster_order_kind_name(enum cluster_order_kind kind);
+const char *cluster_order_state_name(enum cluster_order_state state);
+const char *cluster_step_name(enum cluster_step step);
+
+#endif /* TORC_RING_CLUSTER_ORDER_H */

@@ -1,0 +1,42 @@
+/*
+ * ring/cluster/order_change -- how an order begins, advances and ends. The statuses and texts are those of
+ * ring/cluster/change.h. The order is an argument of its own, so that a tool can try one out, or keep one in its
+ * memory for a cluster below CLUSTER_LEVEL_ORDERS.
+ */
+#ifndef TORC_RING_CLUSTER_ORDER_CHANGE_H
+#define TORC_RING_CLUSTER_ORDER_CHANGE_H
+
+#include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
+
+/* Counts the shards that are not closing. A grow also leaves out those with the weight 0, which do no work. */
+uint32_t cluster_order_count_shards(const struct cluster_map *map, enum cluster_order_kind kind);
+
+/*
+ * Makes `order` the order that `wish` asks for. New nodes need not be in the map yet. If `order` is under way:
+ *   - a wish that the order covers already changes nothing;
+ *   - a wish whose leaving nodes are all dead extends the order, which may be waiting for just these nodes;
+ *   - a grow extends an order that is not cancelled and removes no living node;
+ *   - any other wish is TORC_CONDITION.
+ */
+enum torc_status cluster_order_give(struct cluster_order *order, const struct cluster_map *map,
+                                    const struct cluster_order *wish,
+                                    const char **ret_text) TORC_MUST_CHECK;
+/* Turns the order around. TORC_CONDITION: it has ended, or its living nodes have begun to leave the map. */
+enum torc_status cluster_order_cancel(struct cluster_order *order,
+                                      const char **ret_text) TORC_MUST_CHECK;
+/* Applies an operator's change to the map's own order. */
+enum torc_status cluster_order_change(struct cluster_map *map,
+                                      const Torc__Wire__ChangeOrder *change,
+                                      const char **ret_text) TORC_MUST_CHECK;
+
+/* Both take a change that has an OrderStep. Call the second when the map has taken that change. */
+enum torc_status cluster_order_check_step(const struct cluster_order *order,
+                                          const Torc__Wire__Place *place,
+                                          const char **ret_text) TORC_MUST_CHECK;
+void cluster_order_advance(struct cluster_order *order, const Torc__Wire__Place *place);
+
+/* Says why an order that is under way keeps other commands from changing shards and vnodes (static memory). */
+const char *cluster_order_busy_text(const struct cluster_order *order);
+
+#endif /* TORC_RING_CLUSTER_ORDER_CHANGE_H */

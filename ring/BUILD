@@ -11,6 +11,7 @@ package_group(
         "//benchmarks/...",
         "//ring/balancer/...",
         "//ring/cluster/...",
+        "//ring/order/...",
         "//ring/plan/...",
         "//router/...",
         "//shard/...",

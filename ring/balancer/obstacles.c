@@ -7,15 +7,6 @@ static bool found(struct balancer_verdict *verdict, enum balancer_state state, u
     return true;
 }
 
-static bool has_replicas(const struct cluster_map *map, uint32_t node)
-{
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        if (cluster_map_replica_on(&map->groups[g], node) != NULL)
-            return true;
-    }
-    return false;
-}
-
 /* A drained node without replicas may be away for weeks, and the cluster does not miss it. */
 static bool find_node(const struct balancer_facts *facts, struct balancer_verdict *verdict)
 {
@@ -25,7 +16,7 @@ static bool find_node(const struct balancer_facts *facts, struct balancer_verdic
         const struct balancer_node *node = &facts->nodes[at];
         bool is_active = map->nodes[at].state == CLUSTER_NODE_ACTIVE;
         uint32_t id = map->nodes[at].id;
-        if (!is_active && !has_replicas(map, id))
+        if (!is_active && !cluster_map_has_replicas_on(map, id))
             continue;
         if (node->liveness > CLUSTER_FULL || node->has_trouble)
             return found(verdict, BALANCER_DEGRADED, id);
@@ -38,11 +29,12 @@ static bool find_node(const struct balancer_facts *facts, struct balancer_verdic
 }
 
 /* A shrink leaves its nodes active until its last step, and may be interrupted for long. Only its decisions say
- * which nodes and shards are to go, and replicas must not be sent back to those nodes. */
+ * which nodes and shards are to go, and replicas must not be sent back to those nodes. Once the map stores
+ * orders, such a decision may be that of a cancelled one. */
 static bool find_shrink(const struct cluster_map *map, struct balancer_verdict *verdict)
 {
     const struct cluster_balancing *balancing = &map->balancing;
-    for (uint32_t i = balancing->decision_count;
+    for (uint32_t i = map->order.number == 0 ? balancing->decision_count : 0;
          i-- > 0 && balancing->decisions[i].cause == CLUSTER_CAUSE_SHRINK;) {
         const struct cluster_decision *decision = &balancing->decisions[i];
         if (decision->before_per_mille != UINT32_MAX || decision->subject == 0)
@@ -70,5 +62,7 @@ bool balancer_find_obstacle(const struct balancer_facts *facts, struct balancer_
         return found(verdict, BALANCER_RESTORING, 0);
     if (map->moves.paused)
         return found(verdict, BALANCER_PAUSED, 0);
+    if (cluster_order_is_under_way(&map->order))
+        return found(verdict, BALANCER_RESIZING, 0);
     return find_node(facts, verdict) || find_shrink(map, verdict);
 }

@@ -137,6 +137,7 @@ const char *balancer_format_verdict(const struct balancer_verdict *verdict,
 {
     static const char *const plain[BALANCER_STATE_COUNT] = {
         [BALANCER_OFF] = "automatic balancing is off",
+        [BALANCER_RESIZING] = "a grow, shrink or replace is under way",
         [BALANCER_PAUSED] = "moves are paused; `torc-admin rebalance --resume` ends the pause",
         [BALANCER_RESTORING] = "a restore or an import has not ended",
         [BALANCER_RECOVERING] = "a recovery from a lost majority has not ended",

@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Automatic balancing: gathers the nodes' reports for //ring/balancer, and proposes its orders. Pure.
+# Gathers the nodes' reports for //ring/balancer and //ring/order, and proposes their changes. Pure.
 cc_library(
     name = "balancer",
     srcs = glob(["*.c"]) + ["balancer_int.h"],
@@ -16,6 +16,7 @@ cc_library(
         "//lib/base",
         "//ring/balancer",
         "//ring/cluster",
+        "//ring/order",
         "//shard/node/core",
         "//shard/node/health",
         "//shard/node/lifecycle",

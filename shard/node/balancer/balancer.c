@@ -31,8 +31,8 @@ struct reporter { /* A node, by its last report. */
     struct balancer_node facts; /* Without `liveness` and `is_upgrading`. */
 };
 
-struct
-    node_decider { /* It exists while this node leads the placement group, and the mode is not off. */
+/* It exists while this node leads the placement group, and the mode is not off or an order is under way. */
+struct node_decider {
     struct balancer *core;
     struct cluster_auto_balance settings; /* As of the last turn. */
     uint64_t began_ms, ask_at_ms, step_at_ms;
@@ -62,10 +62,17 @@ static struct node_decider *decider_new(const struct node_core *node)
     return decider;
 }
 
+static void runner_end(struct node_balancer *balancer)
+{
+    order_runner_free(balancer->runner);
+    balancer->runner = NULL;
+}
+
 static void decider_end(struct node_balancer *balancer)
 {
     if (balancer->decider == NULL)
         return;
+    runner_end(balancer);
     balancer_free(balancer->decider->core);
     base_free(balancer->node->allocator, balancer->decider, sizeof(*balancer->decider));
     balancer->decider = NULL;
@@ -127,6 +134,8 @@ static void take_report(struct node_balancer *balancer, uint32_t id, uint32_t in
     for (size_t i = 0; i < report->n_groups; i++)
         balancer_take_report(balancer->decider->core, &node->map, node->now_ms, id,
                              report->groups[i]);
+    for (size_t i = 0; balancer->runner != NULL && i < report->n_groups; i++)
+        order_runner_take_report(balancer->runner, &node->map, node->now_ms, id, report->groups[i]);
 }
 
 /* The node answers whatever mode its own map has, because that map may be some seconds older. */
@@ -251,6 +260,12 @@ static void note_recommendation(struct node_balancer *balancer)
     balancer->facts.recommendation = verdict->decision;
 }
 
+static uint64_t unix_ms(const struct node_core *node)
+{
+    uint64_t time_ms = shard_clocks_time_ms(&node->clocks, node->now_ms);
+    return time_ms != 0 ? time_ms : node->wall_ms;
+}
+
 static void step(struct node_balancer *balancer)
 {
     struct node_core *node = balancer->node;
@@ -259,14 +274,13 @@ static void step(struct node_balancer *balancer)
     /* The first answers may be on their way, and their nodes would be called unreachable. */
     if (!describe_nodes(balancer, nodes) && node->now_ms - decider->began_ms < NODE_SILENT_MS)
         return;
-    uint64_t time_ms = shard_clocks_time_ms(&node->clocks, node->now_ms);
     const struct balancer_facts facts = {.map = &node->map,
                                          .nodes = nodes,
                                          .now_ms = node->now_ms,
-                                         .unix_ms = time_ms != 0 ? time_ms : node->wall_ms,
+                                         .unix_ms = unix_ms(node),
                                          .is_held = node_holds(node)};
     const Torc__Wire__Place *order = balancer_step(decider->core, &facts, &decider->verdict);
-    decider->has_verdict = true;
+    decider->has_verdict = decider->verdict.state != BALANCER_OFF;
     note_recommendation(balancer);
     if (order == NULL)
         return;
@@ -276,19 +290,73 @@ static void step(struct node_balancer *balancer)
     node_place(node, node->config.id, order);
 }
 
+/* ---- The order ---- */
+
+/* Returns false if the report of a node is missing, unless the order calls that node dead. A broken link between two
+ * other nodes does not stop an order, which an operator waits for. */
+static bool describe_for_order(const struct node_balancer *balancer,
+                               struct order_node ret_nodes[CLUSTER_MAP_NODES_MAX])
+{
+    const struct cluster_map *map = &balancer->node->map;
+    bool has_all = true;
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        const struct reporter *reporter = present_reporter(balancer, map->nodes[i].id);
+        if (reporter == NULL) {
+            has_all &= cluster_order_role(&map->order, map->nodes[i].id) == CLUSTER_ROLE_DEAD;
+            ret_nodes[i] = (struct order_node){.liveness = CLUSTER_SILENT};
+            continue;
+        }
+        const struct balancer_node *told = &reporter->facts;
+        ret_nodes[i] = (struct order_node){
+            .liveness = is_full(balancer, reporter->id) ? CLUSTER_FULL : CLUSTER_ALIVE,
+            .disk = {.size = told->disk_size,
+                     .free = told->disk_free,
+                     .needed = told->disk_needed,
+                     .id = told->disk_id}};
+    }
+    return has_all;
+}
+
+/* Returns when it is due again. */
+static uint64_t run_order(struct node_balancer *balancer)
+{
+    struct node_core *node = balancer->node;
+    struct order_node nodes[CLUSTER_MAP_NODES_MAX];
+    uint64_t due_ms = order_runner_due_ms(balancer->runner, &node->map.order);
+    uint64_t answered_ms = balancer->decider->began_ms + ANSWER_MS;
+    if (node->now_ms < due_ms)
+        return due_ms;
+    if (!describe_for_order(balancer, nodes) && node->now_ms < answered_ms)
+        return answered_ms;
+    const struct order_facts facts = {.map = &node->map,
+                                      .order = &node->map.order,
+                                      .nodes = nodes,
+                                      .unix_ms = unix_ms(node),
+                                      .is_held = node_holds(node)};
+    const Torc__Wire__Place *change = order_runner_turn(balancer->runner, facts, node->now_ms);
+    if (change == NULL)
+        return order_runner_due_ms(balancer->runner, &node->map.order);
+    node_place(node, node->config.id, change);
+    return node
+        ->now_ms; /* The placement group has had its turn already, and must send the change. */
+}
+
 /* ---- The turn ---- */
 
 static bool decides(const struct node_core *node)
 {
     struct consensus_info info;
-    return node->map.balancing.automatic.mode != CLUSTER_AUTO_OFF &&
+    return (node->map.balancing.automatic.mode != CLUSTER_AUTO_OFF ||
+            cluster_order_is_under_way(&node->map.order)) &&
            node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) && info.serving;
 }
 
 static uint64_t interval_ms(const struct cluster_map *map)
 {
     uint64_t ms = balancer_settings(&map->balancing).after_ms / ROUNDS_PER_IMBALANCE;
-    return ms < INTERVAL_MS_MIN ? INTERVAL_MS_MIN : base_earlier(ms, INTERVAL_MS_MAX);
+    return ms < INTERVAL_MS_MIN || cluster_order_is_under_way(&map->order)
+               ? INTERVAL_MS_MIN
+               : base_earlier(ms, INTERVAL_MS_MAX);
 }
 
 uint64_t node_balancer_turn(struct node_balancer *balancer)
@@ -308,6 +376,12 @@ uint64_t node_balancer_turn(struct node_balancer *balancer)
         decider->ask_at_ms = node->now_ms;
         decider->step_at_ms = BASE_NEVER;
     }
+    if (!cluster_order_is_under_way(&node->map.order)) {
+        runner_end(balancer);
+    } else if (balancer->runner == NULL) {
+        balancer->runner = order_runner_new(&node->map);
+        decider->ask_at_ms = node->now_ms;
+    }
     if (node->now_ms >= decider->step_at_ms) {
         decider->step_at_ms = BASE_NEVER;
         step(balancer);
@@ -317,7 +391,8 @@ uint64_t node_balancer_turn(struct node_balancer *balancer)
         decider->step_at_ms = node->now_ms + ANSWER_MS;
         ask(balancer);
     }
-    return base_earlier(decider->ask_at_ms, decider->step_at_ms);
+    uint64_t at_ms = base_earlier(decider->ask_at_ms, decider->step_at_ms);
+    return balancer->runner == NULL ? at_ms : base_earlier(at_ms, run_order(balancer));
 }
 
 const struct balancer_verdict *node_balancer_verdict(const struct node_balancer *balancer)

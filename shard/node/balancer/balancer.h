@@ -1,7 +1,8 @@
 /*
- * shard/node/balancer/balancer -- runs automatic balancing (ring/balancer/balancer.h) on the leader of the placement
- * group. That leader asks all nodes for their reports every few seconds, hands them to the core, and proposes
- * its orders. Other nodes only answer. So this part asks and keeps nothing while the mode is off.
+ * shard/node/balancer/balancer -- runs automatic balancing (ring/balancer/balancer.h) and the map's order
+ * (ring/order/runner.h) on the leader of the placement group. That leader asks all nodes for their reports every few
+ * seconds, hands them to both cores, and proposes their changes. Other nodes only answer. So this part asks and keeps
+ * nothing while the mode is off and no order is under way.
  */
 #ifndef TORC_SHARD_NODE_BALANCER_BALANCER_H
 #define TORC_SHARD_NODE_BALANCER_BALANCER_H
@@ -35,5 +36,8 @@ struct node_balancer_status { /* The message, and all that it points to. */
 /* Returns the verdict as a message that lies in `memory`, or NULL if there is no verdict. */
 Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balancer *balancer,
                                                         struct node_balancer_status *memory);
+/* Does the same for the map's order. The message is valid until the next turn. */
+Torc__Wire__OrderStatus *node_balancer_format_order(const struct node_balancer *balancer,
+                                                    Torc__Wire__OrderStatus *memory);
 
 #endif /* TORC_SHARD_NODE_BALANCER_BALANCER_H */

@@ -4,12 +4,14 @@
 #ifndef TORC_SHARD_NODE_BALANCER_BALANCER_INT_H
 #define TORC_SHARD_NODE_BALANCER_BALANCER_INT_H
 
+#include "ring/order/runner.h"
 #include "shard/node/balancer/balancer.h"
 
 struct node_balancer {
     struct node_core *node;
     const struct node_health *health;
     struct node_decider *decider; /* NULL unless this node decides. */
+    struct order_runner *runner;  /* NULL unless it also has an order to carry out. */
     struct shard_balancer_facts facts;
 };
 

@@ -1,5 +1,5 @@
 /*
- * Describes the verdict of automatic balancing for STATUS.
+ * Describes the verdict of automatic balancing, and the progress of an order, for STATUS.
  */
 #include <stdio.h>
 #include <string.h>
@@ -44,4 +44,29 @@ Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balanc
     if (verdict->state == BALANCER_MOVING)
         format_closed_window(balancer->node, memory);
     return message;
+}
+
+Torc__Wire__OrderStatus *node_balancer_format_order(const struct node_balancer *balancer,
+                                                    Torc__Wire__OrderStatus *memory)
+{
+    const struct cluster_order *order = &balancer->node->map.order;
+    if (balancer->runner == NULL || !cluster_order_is_under_way(order))
+        return NULL;
+    const struct order_progress *progress = order_runner_progress(balancer->runner, order);
+    if (progress == NULL)
+        return NULL;
+    const struct order_verdict *verdict = &progress->verdict;
+    torc__wire__order_status__init(memory);
+    memory->number = order->number;
+    memory->step = (char *)(uintptr_t)cluster_step_name(verdict->step);
+    memory->wait = (char *)(uintptr_t)order_wait_name(verdict->wait);
+    memory->text = (char *)(uintptr_t)verdict->text;
+    memory->subject = verdict->subject;
+    memory->count = verdict->count;
+    memory->bytes_left = verdict->bytes_left;
+    memory->left_ms = progress->left_ms;
+    memory->waited_ms = balancer->node->now_ms - progress->since_ms;
+    /* A node that has just joined or restarted needs a moment for its first report. */
+    memory->is_blocked = order_wait_blocks(verdict->wait) && memory->waited_ms >= NODE_SILENT_MS;
+    return memory;
 }

@@ -447,6 +447,8 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_status_of_peers(facts, &peers, &reply);
     struct node_balancer_status balancer;
     reply.balancer = node_balancer_format_status(facts->balancer, &balancer);
+    Torc__Wire__OrderStatus order;
+    reply.order = node_balancer_format_order(facts->balancer, &order);
     struct node_reports_status reports;
     node_reports_show(facts->reports, node->now_ms, &reports, &reply);
     reply.routers = node_routers_message_new(facts->routers);

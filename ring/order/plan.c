@@ -1,0 +1,114 @@
+#include "ring/order/plan.h"
+
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "ring/cluster/settings.h"
+#include "ring/order/guard.h"
+#include "ring/order/plan_int.h"
+
+void order_plan_clear(struct order_plan *plan)
+{
+    if (plan->later.allocator != NULL)
+        cluster_map_fini(&plan->later);
+    memset(plan, 0, sizeof(*plan));
+}
+
+static enum torc_status advise(struct order_plan *plan, const char *advice)
+{
+    size_t size = strlen(plan->refusal);
+    snprintf(plan->refusal + size, sizeof(plan->refusal) - size, ". %s", advice);
+    return TORC_CONDITION;
+}
+
+static enum torc_status plan_data(const struct order_facts *facts, struct order_plan *plan)
+{
+    if (facts->order->step > CLUSTER_STEP_VNODES)
+        return order_plan_replicas(facts, plan);
+    enum torc_status status = order_plan_shards(facts, plan);
+    if (status == TORC_OK)
+        status = order_plan_vnodes(facts, plan);
+    if (status != TORC_OK)
+        return status;
+    if (cluster_map_is_loading(facts->map) &&
+        (plan->vnodes.is_due || plan->shards_then != plan->shards_now))
+        return ORDER_REFUSE(plan, TORC_CONDITION, "%s", cluster_loading_text(facts->map));
+    for (uint32_t i = 0; i < plan->removed_count; i++)
+        cluster_map_remove_group(&plan->later, plan->removed[i]);
+    return order_plan_replicas(facts, plan);
+}
+
+enum torc_status order_plan_make(const struct order_facts *facts, struct order_plan *plan)
+{
+    TORC_ASSERT(cluster_order_is_under_way(facts->order));
+    TORC_ASSERT(facts->newcomer_count == 0);
+    order_plan_clear(plan);
+    order_plan_nodes(facts, plan);
+    if (!order_guard_count(&plan->later, plan->refusal))
+        return advise(plan, "`torc-admin node add ADDRESS` adds one");
+    return plan_data(facts, plan);
+}
+
+/* ---- An order that is not given yet ---- */
+
+/* Below CLUSTER_LEVEL_ORDERS an interrupted command leaves only these traces. */
+static bool was_interrupted(const struct cluster_map *map, const struct order_plan *plan)
+{
+    const struct cluster_balancing *balancing = &map->balancing;
+    if (memcmp(map->targets, map->owners, sizeof(*map->owners) << map->vnode_bits) != 0)
+        return true;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        if (cluster_repair_is_under_way(map, &map->groups[g]))
+            return true;
+    }
+    for (uint32_t i = balancing->decision_count; i-- > 0;) {
+        if (balancing->decisions[i].cause == CLUSTER_CAUSE_GROW)
+            return balancing->decisions[i].moves == CLUSTER_MOVES_VNODES && plan->late.count > 0;
+    }
+    return map->feature_level < CLUSTER_LEVEL_BALANCE && plan->late.count > 0;
+}
+
+/* An empty plan would be no test for this. Sizes and loads keep changing, so a planner may find a move at any time. */
+static bool is_needless(const struct order_facts *facts, const struct order_plan *plan)
+{
+    const struct cluster_map *map = facts->map;
+    if (facts->newcomer_count > 0 || cluster_order_is_under_way(&map->order))
+        return false;
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (cluster_order_removes(facts->order, map->nodes[at].id) ||
+            (cluster_order_fills(facts->order, map->nodes[at].id) && plan->now[at].replicas == 0 &&
+             plan->then[at].replicas > 0))
+            return false;
+    }
+    if (facts->order->kind != CLUSTER_ORDER_GROW)
+        return true;
+    return plan->added_count == 0 && !plan->vnodes.fills_shards &&
+           !(plan->vnodes.changes_choice && map->balancing.is_chosen) &&
+           (map->order.state == CLUSTER_ORDER_DONE || !was_interrupted(map, plan));
+}
+
+enum torc_status order_plan_preview(const struct order_facts *facts, struct order_plan *plan)
+{
+    enum cluster_order_kind kind = facts->order->kind;
+    TORC_ASSERT(cluster_order_is_under_way(facts->order));
+    order_plan_clear(plan);
+    if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
+        return ORDER_REFUSE(plan, TORC_CONDITION, "a cluster has at most %d nodes",
+                            CLUSTER_MAP_NODES_MAX);
+    for (uint32_t i = 0; i < facts->newcomer_count; i++) {
+        if (cluster_map_had_node(facts->map, facts->newcomers[i].id))
+            return ORDER_REFUSE(plan, TORC_CONDITION, "node %u was added or removed meanwhile",
+                                facts->newcomers[i].id);
+    }
+    order_plan_nodes(facts, plan);
+    if (!order_guard_count(&plan->later, plan->refusal))
+        return advise(plan, facts->newcomer_count > 0 ? "Name more nodes" : "Name fewer nodes");
+    if (!order_guard_spread(facts->map, &plan->later, plan->refusal))
+        return advise(plan,
+                      kind == CLUSTER_ORDER_GROW
+                          ? "Name other nodes; `torc-admin node add ADDRESS` accepts that risk"
+                          : "Name other nodes; `torc-admin node remove ID` accepts that risk");
+    enum torc_status status = plan_data(facts, plan);
+    plan->is_needless = status == TORC_OK && is_needless(facts, plan);
+    return status;
+}

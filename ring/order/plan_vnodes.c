@@ -1,0 +1,297 @@
+/*
+ * The third part of a plan: the targets of the vnodes. A shard that goes has the weight 0 only in here. The map never
+ * stores that weight, so an order that ends early leaves no shard that the next rebalance would empty.
+ */
+#include <string.h>
+
+#include "ring/order/choice.h"
+#include "ring/order/plan_int.h"
+#include "ring/plan/nodes/disks.h"
+#include "ring/plan/nodes/shares.h"
+#include "ring/plan/vnodes/balancer_check.h"
+#include "ring/plan/vnodes/planner.h"
+
+enum {
+    STEPS_MAX = 4000000, /* Holds a node's loop up for some 20 ms. */
+    SIZE_TOLERANCE_PER_MILLE = 40,
+    SIZE_NOISE = 4096,
+    LOAD_TOLERANCE_PER_MILLE = 100,
+    LOAD_NOISE_MIN = 10 * 60, /* Ten reads per second. */
+};
+
+struct work {
+    const struct order_facts *facts;
+    struct order_plan *plan;
+    struct cluster_map *map; /* The plan's. */
+    uint32_t vnode_count;
+    bool has_empty_shard, empties_shard, changes_weight;
+    /* These have the order of the map's groups. */
+    struct ring_balance_shard shards[CLUSTER_GROUPS_MAX];
+    bool is_target[CLUSTER_GROUPS_MAX];
+    uint64_t before[CLUSTER_GROUPS_MAX], after[CLUSTER_GROUPS_MAX];
+    uint64_t rooms[CLUSTER_MAP_NODES_MAX];
+};
+
+static uint64_t amount_of(const struct work *work, enum cluster_measure by, uint32_t vnode)
+{
+    const struct ring_usage *usage = &work->facts->vnodes[vnode].usage;
+    uint64_t amount = by == CLUSTER_BY_LOAD   ? ring_usage_load(usage)
+                      : by == CLUSTER_BY_SIZE ? usage->bytes
+                                              : 1;
+    return amount < RING_BALANCE_AMOUNT_MAX ? amount : RING_BALANCE_AMOUNT_MAX;
+}
+
+/* ---- Shards and disks ---- */
+
+static uint32_t mean_weight(const struct work *work)
+{
+    uint64_t sum = 0, count = 0;
+    for (uint32_t g = 1; g < work->map->group_count; g++) {
+        sum += work->is_target[g] ? cluster_map_weight(&work->map->groups[g]) : 0;
+        count += work->is_target[g];
+    }
+    return count == 0 ? 1 : (uint32_t)((sum + count / 2) / count);
+}
+
+static void read_shards(struct work *work)
+{
+    order_mark_targets(work->map, work->is_target);
+    uint32_t mean = mean_weight(work);
+    for (uint32_t g = 1; g < work->map->group_count; g++) {
+        struct cluster_map_group *group = &work->map->groups[g];
+        struct ring_balance_shard *shard = &work->shards[g];
+        bool goes = order_plan_removes_shard(work->plan, group->id);
+        /* Beside weights such as 100, the weight 1 would leave a new shard empty. */
+        if (!goes && mean > 1 && !work->is_target[g] && !group->has_weight) {
+            work->changes_weight = group->has_weight = true;
+            group->weight = mean;
+        }
+        *shard = (struct ring_balance_shard){.id = group->id,
+                                             .weight = goes ? 0 : cluster_map_weight(group),
+                                             .disk_count = group->replica_count};
+        for (uint32_t i = 0; i < group->replica_count; i++)
+            shard->disks[i] = cluster_spread_position(work->map, group->replicas[i].node);
+        work->has_empty_shard |= shard->weight > 0 && !work->is_target[g];
+        work->empties_shard |= goes && work->is_target[g];
+    }
+}
+
+/* The nodes of one disk all report its free space, so each gets only its part of the room. A drained node sets no
+ * limit, since its replicas move before the vnodes. */
+static void read_rooms(struct work *work)
+{
+    const struct cluster_facts survey = order_plan_survey(work->facts, work->plan);
+    /* A plan by size may be the way to relieve a disk. Load is no reason to come near the limit. */
+    enum cluster_reserve reserve =
+        work->facts->order->by == CLUSTER_BY_LOAD ? CLUSTER_RESERVE_AMPLE : CLUSTER_RESERVE_LEAST;
+    uint32_t sharers[CLUSTER_MAP_NODES_MAX] = {0};
+    struct cluster_spread spread;
+    struct cluster_disks disks;
+    cluster_spread_init(&spread, work->map);
+    cluster_disks_init(&disks, &survey, &spread);
+    for (uint32_t at = 0; at < work->map->node_count; at++)
+        sharers[disks.firsts[at]]++;
+    for (uint32_t at = 0; at < work->map->node_count; at++) {
+        uint64_t room = cluster_room_bytes(cluster_room_of(&survey.disks[at], reserve), reserve);
+        if (survey.liveness[at] == CLUSTER_FULL)
+            work->rooms[at] = 0;
+        else if (room == UINT64_MAX || work->map->nodes[at].state != CLUSTER_NODE_ACTIVE)
+            work->rooms[at] = UINT64_MAX;
+        else
+            work->rooms[at] = room / sharers[disks.firsts[at]];
+    }
+}
+
+/* ---- The planners. Each returns NULL, or why it has no plan. ---- */
+
+static const char no_weight[] = "every shard has the weight 0; at least one must keep the data";
+
+static const char *spread_by_number(struct work *work)
+{
+    struct cluster_map *map = work->map;
+    struct ring_group_weight groups[CLUSTER_GROUPS_MAX];
+    struct ring_vnode_place *places =
+        base_alloc(map->allocator, work->vnode_count * sizeof(*places));
+    size_t count = 0;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        if (work->shards[g].weight > 0)
+            groups[count++] =
+                (struct ring_group_weight){work->shards[g].id, work->shards[g].weight};
+    }
+    for (uint32_t v = 0; v < work->vnode_count; v++)
+        places[v] = (struct ring_vnode_place){map->owners[v], map->targets[v]};
+    enum torc_status status =
+        ring_plan_rebalance(map->allocator, groups, count, places, work->vnode_count, map->targets);
+    base_free(map->allocator, places, work->vnode_count * sizeof(*places));
+    return status == TORC_OK ? NULL
+           : count == 0      ? no_weight
+                             : "the cluster has more shards than vnodes";
+}
+
+/* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
+static uint64_t load_noise(const struct work *work)
+{
+    uint64_t total = 0, span_ms = UINT32_MAX, root = 0;
+    for (uint32_t v = 0; v < work->vnode_count; v++) {
+        total += amount_of(work, CLUSTER_BY_LOAD, v);
+        if (work->facts->vnodes[v].load_span_ms < span_ms)
+            span_ms = work->facts->vnodes[v].load_span_ms;
+    }
+    uint64_t mean = total / (work->map->group_count - 1);
+    uint64_t variance =
+        (mean < CLUSTER_AMOUNT_MAX ? mean : CLUSTER_AMOUNT_MAX) * 60000 / (span_ms + 1);
+    for (uint64_t bit = UINT64_C(1) << 31; bit > 0; bit /= 2)
+        root += (root + bit) * (root + bit) <= variance ? bit : 0;
+    return LOAD_NOISE_MIN + 4 * root;
+}
+
+static const char *balance(struct work *work, enum cluster_measure by,
+                           struct ring_balance_vnode *vnodes)
+{
+    struct cluster_map *map = work->map;
+    struct ring_balance_result *result = &work->plan->vnodes.balance;
+    bool by_load = by == CLUSTER_BY_LOAD;
+    uint32_t tolerance = by_load ? LOAD_TOLERANCE_PER_MILLE : SIZE_TOLERANCE_PER_MILLE;
+    for (uint32_t v = 0; v < work->vnode_count; v++)
+        vnodes[v].amount = amount_of(work, by, v);
+    const struct ring_balance_request request = {.by_load = by_load,
+                                                 .vnodes = vnodes,
+                                                 .vnode_count = work->vnode_count,
+                                                 .shards = work->shards + 1,
+                                                 .shard_count = map->group_count - 1,
+                                                 .disk_rooms = work->rooms,
+                                                 .disk_count = map->node_count,
+                                                 .tolerance_per_mille = tolerance,
+                                                 .goal_per_mille = tolerance / 2,
+                                                 .noise = by_load ? load_noise(work) : SIZE_NOISE,
+                                                 .steps_max = STEPS_MAX};
+    if (ring_balance(map->allocator, &request, map->targets, result) != TORC_OK)
+        return no_weight;
+    if (result->stranded > 0)
+        return "the other shards have too little room on their disks for the data of the shards "
+               "that go; `torc-admin node list` shows the free space";
+    return ring_balance_flaw(map->allocator, &request, map->targets, result);
+}
+
+/* Pretends that the vnodes have reached their targets. One that the next plan moves again is still copied only once. */
+static void take_as_moved(struct work *work, struct ring_balance_vnode *vnodes)
+{
+    for (uint32_t v = 0; v < work->vnode_count; v++) {
+        const struct ring_balance_shard *to =
+            &work->shards[order_group_position(work->map, work->map->targets[v])];
+        for (uint32_t i = 0; i < to->disk_count && to->id != vnodes[v].owner; i++) {
+            uint64_t *room = &work->rooms[to->disks[i]];
+            if (*room != UINT64_MAX)
+                *room -= *room < vnodes[v].bytes ? *room : vnodes[v].bytes;
+        }
+        vnodes[v].owner = vnodes[v].target = to->id;
+    }
+}
+
+static const char *spread_by_amount(struct work *work)
+{
+    const struct cluster_map *map = work->map;
+    enum cluster_measure by = work->facts->order->by;
+    struct ring_balance_vnode *vnodes =
+        base_alloc(map->allocator, work->vnode_count * sizeof(*vnodes));
+    for (uint32_t v = 0; v < work->vnode_count; v++)
+        vnodes[v] = (struct ring_balance_vnode){.owner = map->owners[v],
+                                                .target = map->targets[v],
+                                                .bytes = amount_of(work, CLUSTER_BY_SIZE, v)};
+    read_rooms(work);
+    /* By load alone, a new shard may get a few busy vnodes and hardly any data. */
+    if (by == CLUSTER_BY_LOAD && work->has_empty_shard &&
+        balance(work, CLUSTER_BY_SIZE, vnodes) == NULL)
+        take_as_moved(work, vnodes);
+    const char *flaw = balance(work, by, vnodes);
+    base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
+    return flaw;
+}
+
+/* ---- The result ---- */
+
+static uint32_t per_mille(uint64_t amount, uint64_t total, uint32_t weight, uint64_t weights)
+{
+    if (amount == 0 || weight == 0)
+        return amount == 0 ? 0 : UINT32_MAX;
+    uint64_t part = (cluster_portion(2000 * weights, amount, total) / weight + 1) / 2;
+    return part < UINT32_MAX ? (uint32_t)part : UINT32_MAX - 1;
+}
+
+static void sum_up(struct work *work)
+{
+    const struct cluster_map *map = work->map;
+    struct cluster_decision *decision = &work->plan->vnodes.decision;
+    uint64_t total = 0, weights = 0;
+    *decision = (struct cluster_decision){.cause = order_cause(work->facts->order),
+                                          .moves = CLUSTER_MOVES_VNODES,
+                                          .by = work->facts->order->by};
+    for (uint32_t v = 0; v < work->vnode_count; v++) {
+        uint64_t amount = amount_of(work, work->facts->order->by, v);
+        uint32_t to = order_group_position(map, map->targets[v]);
+        bool changes = map->targets[v] != work->facts->map->targets[v];
+        total += amount;
+        work->before[order_group_position(map, map->owners[v])] += amount;
+        work->after[to] += amount;
+        work->plan->vnodes.fills_shards |= !work->is_target[to];
+        decision->count += changes;
+        if (changes && map->targets[v] != map->owners[v])
+            decision->bytes += amount_of(work, CLUSTER_BY_SIZE, v);
+    }
+    for (uint32_t g = 1; g < map->group_count; g++)
+        weights += work->shards[g].weight;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        uint32_t before = per_mille(work->before[g], total, work->shards[g].weight, weights);
+        uint32_t after = per_mille(work->after[g], total, work->shards[g].weight, weights);
+        if (before > decision->before_per_mille) {
+            decision->subject = map->groups[g].id;
+            decision->before_per_mille = before;
+        }
+        if (after > decision->after_per_mille)
+            decision->after_per_mille = after;
+    }
+}
+
+static bool changes_choice(const struct work *work)
+{
+    const struct cluster_balancing *balancing = &work->map->balancing;
+    return work->map->feature_level >= CLUSTER_LEVEL_BALANCE &&
+           (!balancing->is_chosen || balancing->by != work->facts->order->by ||
+            work->changes_weight);
+}
+
+/* Vnodes move only for a reason that the order gives. Other imbalances are left to `rebalance`. */
+static bool has_reason(const struct work *work)
+{
+    const struct cluster_order *order = work->facts->order;
+    if (work->empties_shard || work->map->next_group > order->first_new_shard)
+        return work->empties_shard || work->has_empty_shard || order->has_set_targets;
+    if (order->state == CLUSTER_ORDER_CANCELLING)
+        return order->has_set_targets;
+    if (order->kind == CLUSTER_ORDER_REPLACE || cluster_map_is_loading(work->map))
+        return false;
+    return work->has_empty_shard || changes_choice(work) || order_has_bare_node(work->facts);
+}
+
+enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order_plan *plan)
+{
+    struct work *work = base_alloc_zero(facts->map->allocator, sizeof(*work));
+    const char *flaw = NULL;
+    work->facts = facts;
+    work->plan = plan;
+    work->map = &plan->later;
+    work->vnode_count = UINT32_C(1) << facts->map->vnode_bits;
+    read_shards(work);
+    if (has_reason(work)) {
+        flaw =
+            facts->order->by == CLUSTER_BY_VNODES ? spread_by_number(work) : spread_by_amount(work);
+        if (flaw == NULL)
+            sum_up(work);
+        plan->vnodes.changes_choice = changes_choice(work);
+        plan->vnodes.is_due = plan->vnodes.changes_choice || plan->vnodes.decision.count > 0;
+    }
+    if (!plan->vnodes.is_due)
+        plan->vnodes = (struct order_vnodes){.is_due = false};
+    base_free(facts->map->allocator, work, sizeof(*work));
+    return flaw == NULL ? TORC_OK : ORDER_REFUSE(plan, TORC_CONDITION, "%s", flaw);
+}

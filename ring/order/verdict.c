@@ -1,0 +1,83 @@
+#include "ring/order/verdict.h"
+
+#include <stdio.h>
+
+#include "lib/base/assert.h"
+#include "lib/base/units.h"
+
+static const struct {
+    const char *name;
+    bool blocks;
+} waits[] = {
+#define WAIT_ROW(name, text, blocks) {text, blocks},
+    ORDER_WAIT_LIST(WAIT_ROW)
+#undef WAIT_ROW
+};
+
+const char *order_wait_name(enum order_wait wait)
+{
+    TORC_ASSERT(wait <= ORDER_WAIT_NO_PLAN);
+    return waits[wait].name;
+}
+
+bool order_wait_blocks(enum order_wait wait)
+{
+    TORC_ASSERT(wait <= ORDER_WAIT_NO_PLAN);
+    return waits[wait].blocks;
+}
+
+void order_verdict_describe(struct order_verdict *verdict)
+{
+    const size_t size = sizeof(verdict->text);
+    char *text = verdict->text, count[BASE_UNITS_SIZE];
+    uint32_t id = verdict->subject;
+    switch (verdict->wait) {
+    case ORDER_WAIT_NONE:
+        snprintf(text, size, "the next step begins");
+        break;
+    case ORDER_WAIT_VNODES:
+    case ORDER_WAIT_REPLICAS:
+        snprintf(text, size, "%s %s%s left to move", base_format_count(verdict->count, count),
+                 verdict->wait == ORDER_WAIT_VNODES ? "vnode" : "replica",
+                 verdict->count == 1 ? "" : "s");
+        break;
+    case ORDER_WAIT_NEW_SHARD:
+        snprintf(text, size, "the nodes of shard %u are starting it", id);
+        break;
+    case ORDER_WAIT_OLD_SHARD:
+        snprintf(text, size, "shard %u finishes its transactions and deletes its old copies", id);
+        break;
+    case ORDER_WAIT_REPORT:
+        snprintf(text, size, "shard %u has not reported its size and load yet", id);
+        break;
+    case ORDER_WAIT_NODE:
+        snprintf(text, size,
+                 "node %u does not answer. Start it; if it is gone for good, run `torc-admin "
+                 "replace %u --with MACHINE` or `torc-admin shrink %u --dead`",
+                 id, id, id);
+        break;
+    case ORDER_WAIT_ROOM:
+        snprintf(text, size, "node %u is to get data, and its disk is full. Make room on it", id);
+        break;
+    case ORDER_WAIT_MAJORITY:
+        snprintf(text, size,
+                 "shard %u has no majority. Start its nodes; if their data is gone, `torc-admin "
+                 "recover --lost NODES` prints a plan",
+                 id);
+        break;
+    case ORDER_WAIT_SUCCESSOR:
+        snprintf(text, size,
+                 "no node can take a replica of node %u: too few on other hosts or in other zones "
+                 "answer and have room. `torc-admin replace %u --with MACHINE` adds nodes",
+                 id, id);
+        break;
+    case ORDER_WAIT_PAUSED:
+        snprintf(text, size, "moves are paused; `torc-admin rebalance --resume` ends the pause");
+        break;
+    case ORDER_WAIT_RECOVERY:
+        snprintf(text, size, "a recovery from a lost majority has not ended");
+        break;
+    case ORDER_WAIT_NO_PLAN:
+        break;
+    }
+}

@@ -11,12 +11,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/base/log_journal.h"
 #include "lib/base/log_json.h"
 #include "lib/base/log_limit.h"
 #include "lib/base/log_queue.h"
 #include "lib/base/log_recent.h"
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
+static const int level_priorities[] = {LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERR};
 static _Atomic enum base_log_level log_level = BASE_LOG_INFO;
 static _Atomic enum base_log_format log_format = BASE_LOG_LOGFMT;
 static int log_fd = STDERR_FILENO;
@@ -79,16 +81,21 @@ static size_t begin_line(char *line, enum base_log_level level, const char *even
     return used;
 }
 
-/* Gives the line its format and its newline. Returns its size. */
-static size_t end_line(char line[BASE_LOG_LINE_SIZE_MAX], size_t used)
+/* Gives the line its format, its prefix and its newline. Returns its size. */
+static size_t end_line(char line[BASE_LOG_LINE_SIZE_MAX], size_t used, const char *prefix)
 {
+    size_t prefix_size = strlen(prefix), room = BASE_LOG_LINE_SIZE_MAX - 1 - prefix_size;
     if (log_format == BASE_LOG_JSON) {
         char json[BASE_LOG_LINE_SIZE_MAX - 1];
-        used = base_log_json(line, used, json, sizeof(json));
+        used = base_log_json(line, used, json, room);
         memcpy(line, json, used);
     }
-    line[used] = '\n';
-    return used + 1;
+    used = used < room ? used : room;
+    memmove(line + prefix_size, line, used);
+    for (size_t i = 0; i < prefix_size; i++)
+        line[i] = prefix[i];
+    line[prefix_size + used] = '\n';
+    return prefix_size + used + 1;
 }
 
 static uint64_t now_ms(void)
@@ -128,7 +135,8 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
     }
     if (log_queue != NULL && level != BASE_LOG_DEBUG)
         base_log_recent_add(line, used);
-    used = end_line(line, used);
+    used = end_line(line, used,
+                    is_audit ? "" : base_log_journal_prefix(log_fd, level_priorities[level]));
     if (queue != NULL) {
         base_log_queue_add(queue, line, used, level == BASE_LOG_ERROR /* urgent */);
         return;
@@ -145,13 +153,23 @@ void base_log_flush(void)
         base_log_queue_flush(audit_queue);
 }
 
-static size_t report_dropped(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
+static size_t dropped_line(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count, const char *prefix)
 {
     size_t used = begin_line(line, BASE_LOG_WARN, "log_dropped");
     append_format(line, &used,
                   " lines=%llu why=\"the log's reader or disk did not take these lines\"",
                   (unsigned long long)count);
-    return end_line(line, used);
+    return end_line(line, used, prefix);
+}
+
+static size_t report_dropped(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
+{
+    return dropped_line(line, count, base_log_journal_prefix(log_fd, LOG_WARNING));
+}
+
+static size_t report_dropped_audit(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
+{
+    return dropped_line(line, count, "");
 }
 
 /* These lines have no limit of their own, since each event gets at most one in 10 s. */
@@ -167,7 +185,8 @@ static void log_suppressed_until(uint64_t until_ms)
             return;
         size_t used = begin_line(line, BASE_LOG_WARN, "log_suppressed");
         append_format(line, &used, " of_event=%s lines=%llu", of_event, (unsigned long long)count);
-        base_log_queue_add(log_queue, line, end_line(line, used), false /* urgent */);
+        used = end_line(line, used, base_log_journal_prefix(log_fd, LOG_WARNING));
+        base_log_queue_add(log_queue, line, used, false /* urgent */);
     }
 }
 
@@ -215,7 +234,7 @@ bool base_log_open_audit(const char *path)
     if (fd < 0)
         return false;
     if (fcntl(fd, F_SETFL, O_APPEND) == 0)
-        audit_queue = base_log_queue_new(fd, report_dropped);
+        audit_queue = base_log_queue_new(fd, report_dropped_audit);
     if (audit_queue != NULL)
         return true;
     close(fd);

@@ -155,6 +155,7 @@ torc_unit_test(
     )
     for name in [
         "conditions_test",
+        "log_journal_test",
         "log_json_test",
         "log_limit_test",
         "log_recent_test",

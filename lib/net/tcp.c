@@ -102,3 +102,24 @@ enum torc_status net_tcp_listen_shared(const char *address, int backlog,
 {
     return listen_on(address, backlog, true /* shared */, text, ret_listener);
 }
+
+bool net_tcp_address_is_missing(const char *address)
+{
+    struct sockaddr_storage probe;
+    if (strncmp(address, "tcp://", strlen("tcp://")) == 0)
+        address += strlen("tcp://");
+    if (!address_read(address, &probe))
+        return false;
+    /* On the real port, the probe could take a connection or keep another process from listening. */
+    if (probe.ss_family == AF_INET6)
+        ((struct sockaddr_in6 *)&probe)->sin6_port = 0;
+    else
+        ((struct sockaddr_in *)&probe)->sin_port = 0;
+    int fd = socket(probe.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    bool is_missing =
+        bind(fd, (const struct sockaddr *)&probe, sizeof(probe)) != 0 && errno == EADDRNOTAVAIL;
+    close(fd);
+    return is_missing;
+}

@@ -4,6 +4,7 @@
 #ifndef TORC_LIB_NET_TCP_H
 #define TORC_LIB_NET_TCP_H
 
+#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "lib/base/status.h"
@@ -25,6 +26,10 @@ enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_
 enum torc_status net_tcp_listen_shared(const char *address, int backlog,
                                        char text[NET_TCP_TEXT_SIZE],
                                        struct net_tcp_listener *ret_listener) TORC_MUST_CHECK;
+
+/* Whether the machine lacks the IP address in `address` at present. An IPv6 address is also missing while the kernel
+ * checks it for duplicates. The port does not matter, and "tcp://" may come first. False for any other text. */
+bool net_tcp_address_is_missing(const char *address);
 
 /* Writes an address like "127.0.0.1:7379" or "[::1]:7379". */
 void net_tcp_address_write(const struct sockaddr_storage *address, char text[NET_TCP_ADDRESS_SIZE]);

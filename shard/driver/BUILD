@@ -326,6 +326,7 @@ cc_library(
         "//lib/base:uv",
         "//lib/monitor/driver",
         "//lib/net",
+        "//lib/net:tcp",
         "//shard/node",
         "//shard/store/driver:note",
         "//shard/store/state:cache",

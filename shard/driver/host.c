@@ -14,6 +14,7 @@
 #include "ring/cluster/addresses.h"
 #include "lib/monitor/driver/endpoint.h"
 #include "lib/net/net.h"
+#include "lib/net/tcp.h"
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/access_file.h"
 #include "shard/driver/answer.h"
@@ -49,10 +50,11 @@ enum {
     /* Multi-Paxos sends each entry also to a follower that is paused or far behind. Such a peer may
      * hold up this fraction of memory_other. */
     HOST_QUEUE_SHARE = 4,
-    HOST_EXIT_RENEWED = -1, /* Not an exit status: the process starts the node again. */
-    HOST_EXIT_REFUSED = 1,  /* The directory or address is in use, or peers refuse the node. */
-    HOST_EXIT_FULL = 73,    /* EX_CANTCREAT of sysexits.h: the disk has no room. */
-    HOST_EXIT_DAMAGED = 74, /* EX_IOERR: the log does not read back. */
+    HOST_EXIT_RENEWED = -1,    /* Not an exit status: the process starts the node again. */
+    HOST_EXIT_REFUSED = 1,     /* The directory or address is in use, or peers refuse the node. */
+    HOST_EXIT_FULL = 73,       /* EX_CANTCREAT of sysexits.h: the disk has no room. */
+    HOST_EXIT_DAMAGED = 74,    /* EX_IOERR: the log does not read back. */
+    HOST_EXIT_NO_ADDRESS = 75, /* EX_TEMPFAIL: the machine lacks an address to listen on. */
 };
 
 struct host {
@@ -885,6 +887,26 @@ static int run_once(struct shard_driver_config *config, struct shard_stored *sto
     return host.exit_code;
 }
 
+/* An address may arrive after a boot has started the node, so a supervisor should try again. */
+static bool lacks_address(const struct shard_driver_config *config)
+{
+    const struct {
+        const char *name, *address;
+    } settings[] = {{"listen", config->listen}, {"http.listen", config->http_listen}};
+    for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+        if (settings[i].address == NULL || !net_tcp_address_is_missing(settings[i].address))
+            continue;
+        base_log(
+            BASE_LOG_ERROR, "listen_failed",
+            "node=%llu why=\"cannot listen on %s: this machine does not have that IP address\" "
+            "remedy=\"start the node again when the address is there, as its systemd unit does, "
+            "or correct the setting %s\"",
+            (unsigned long long)config->node, settings[i].address, settings[i].name);
+        return true;
+    }
+    return false;
+}
+
 int shard_host_run(struct shard_driver_config *config)
 {
     struct cluster_map_witness witness = {0};
@@ -898,7 +920,11 @@ int shard_host_run(struct shard_driver_config *config)
             exit_code = HOST_EXIT_REFUSED;
             break;
         }
-        exit_code = run_once(config, stored, &witness, note);
+        /* The first check saves each futile start the replay of the log. The address may also go during a replay. */
+        exit_code =
+            lacks_address(config) ? HOST_EXIT_NO_ADDRESS : run_once(config, stored, &witness, note);
+        if (exit_code == HOST_EXIT_REFUSED && lacks_address(config))
+            exit_code = HOST_EXIT_NO_ADDRESS;
         store_note_free(note);
     } while (exit_code < 0);
     shard_stored_free(stored);

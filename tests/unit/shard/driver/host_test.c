@@ -296,6 +296,27 @@ TEST_BODY(shard_driver_host, a_taken_port_is_named, set_up, tear_down)
     cr_assert_eq(end(&process, SIGTERM), 0);
 }
 
+/* A supervisor gives up after status 1, but an address may still arrive. Such tries do not open the directory. */
+TEST_BODY(shard_driver_host, a_missing_address_is_worth_another_start, set_up, tear_down)
+{
+    static const char *const sets[] = {"listen=tcp://203.0.113.77:7401",
+                                       "http.listen=203.0.113.77:9401"};
+    struct process process;
+    for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]); i++) {
+        start_in(&process, dir, (const char *const[]){"insecure=true", sets[i], NULL});
+        if (process.address[0] != '\0') {
+            cr_assert_eq(end(&process, SIGTERM), 0);
+            cr_skip_test("this machine lets processes listen on any address (ip_nonlocal_bind)");
+        }
+        cr_assert_eq(end(&process, 0), 75);
+        expect_says(&process, "event=listen_failed");
+        expect_says(&process, strchr(sets[i], '=') + 1);
+    }
+    start(&process);
+    expect_says(&process, " incarnation=1 ");
+    cr_assert_eq(end(&process, SIGTERM), 0);
+}
+
 /* A second process on the same directory refuses to start, and the first goes on. */
 TEST_BODY(shard_driver_host, a_directory_has_one_process, set_up, tear_down)
 {

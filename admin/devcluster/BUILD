@@ -26,7 +26,6 @@ cc_library(
         "//lib/access",
         "//lib/base",
         "//lib/base:cgroup",
-        "//lib/base:hiredis",
         "//lib/base:jansson",
         "//ring",
         "//router/acl",

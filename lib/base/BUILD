@@ -375,5 +375,5 @@ cc_library(
 cc_library(
     name = "hiredis",
     linkopts = ["-lhiredis"],
-    visibility = ["//admin/devcluster:__pkg__", "//tests:__subpackages__", "//benchmarks:__subpackages__"],
+    visibility = ["//tests:__subpackages__", "//benchmarks:__subpackages__"],
 )

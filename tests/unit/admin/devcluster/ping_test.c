@@ -43,6 +43,7 @@ Test(ping, hears_a_pong_and_nothing_else)
     cr_assert(ping_answered_with("+PONG\r\n"));
     cr_assert_not(ping_answered_with("-ERR max number of clients reached\r\n"));
     cr_assert_not(ping_answered_with("+OK\r\n"));
+    cr_assert_not(ping_answered_with("+PONG"));
     cr_assert_not(ping_answered_with(NULL));
 }
 

@@ -109,6 +109,20 @@ cc_library(
     ],
 )
 
+# RocksDB has its version only in a header for C++. That header lies beside the one that the compiler finds for C.
+genrule(
+    name = "version_header",
+    outs = ["rocksdb_version.h"],
+    cmd = "header=$$(echo '#include <rocksdb/c.h>' | $(CC) -M -x c - | grep -o '[^ ]*/rocksdb/c.h') && " +
+          "grep '^#define ROCKSDB_MAJOR ' $${header%/*}/version.h >$@",
+    toolchains = ["@bazel_tools//tools/cpp:current_cc_toolchain"],
+)
+
+cc_library(
+    name = "rocksdb_version",
+    hdrs = ["rocksdb_version.h"],
+)
+
 # The options of every read of RocksDB.
 cc_library(
     name = "read_options",
@@ -234,6 +248,7 @@ cc_library(
     hdrs = ["loader.h"],
     deps = [
         ":pthread",
+        ":rocksdb_version",
         "//lib/base",
         "//lib/base:rocksdb",
         "//lib/base:thread",
@@ -255,6 +270,7 @@ cc_library(
         ":loader",
         ":read_options",
         ":readers",
+        ":rocksdb_version",
         ":scrubber",
         ":table",
         "//lib/base",

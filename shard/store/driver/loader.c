@@ -10,6 +10,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
+#include "shard/store/driver/rocksdb_version.h"
 #include "shard/store/state/kv.h"
 
 #define FILE_PREFIX "load-"
@@ -63,7 +64,7 @@ static char *open_file(struct store_loader *loader)
     return error;
 }
 
-/* By default RocksDB writes a sequence number into the ingested file, for its versions before 5.16. It syncs
+/* By default RocksDB 7 writes a sequence number into the ingested file, for its versions before 5.16. It syncs
  * that write while it holds the mutex that snapshots and properties need, so the loop would wait. The C
  * interface has no function for write_global_seqno. That flag follows ingest_behind, which has one. */
 static void keep_file_unchanged(rocksdb_ingestexternalfileoptions_t *options)
@@ -87,7 +88,9 @@ static char *ingest_file(struct store_loader *loader)
     rocksdb_ingestexternalfileoptions_t *options = rocksdb_ingestexternalfileoptions_create();
     rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
     rocksdb_ingestexternalfileoptions_set_allow_blocking_flush(options, 0);
-    keep_file_unchanged(options);
+    if (ROCKSDB_MAJOR <
+        8) /* Later versions leave the file alone, and may order their flags otherwise. */
+        keep_file_unchanged(options);
     while (!loader->stopping) {
         pthread_mutex_lock(loader->config.write_lock);
         pthread_mutex_lock(&loader->ingest_lock);

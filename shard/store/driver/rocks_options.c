@@ -1,5 +1,6 @@
 /* The options with which a node opens RocksDB. */
 #include "shard/store/driver/rocks_int.h"
+#include "shard/store/driver/rocksdb_version.h"
 
 enum {
     /* A write buffer is many memtables, which are flushed into one file. To find a key's place is much
@@ -43,6 +44,11 @@ static void set_compression(rocksdb_options_t *options)
 static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
 {
     static const char text[] =
+#if ROCKSDB_MAJOR < 10
+        /* The store never reads the OPTIONS file, so a failure to write it must not fail a start. RocksDB 11 no
+         * longer has this option. */
+        "fail_if_options_file_error=false;"
+#endif
         /* A large file must not reach the disk all at once, and delay the syncs of the log. */
         "strict_bytes_per_sync=true;"
         /* Batches are sorted (shard/store/state/gather.h). With this option RocksDB seeks a key's place from that of
@@ -60,6 +66,8 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
         "pin_l0_filter_and_index_blocks_in_cache=true;"
         /* A block of RocksDB's 4,096 bytes and its checksum would take 5,120 bytes of the heap and the cache. */
         "metadata_block_size=4000;"
+        /* Newer versions round filters to the sizes of the heap by default, possibly beyond that size. */
+        "optimize_filters_for_memory=false;"
         /* The format that shard/store/driver/table.c reads. */
         "index_type=kTwoLevelIndexSearch;partition_filters=true;"
         "format_version=5;checksum=kXXH3}";
@@ -118,6 +126,9 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_level0_file_num_compaction_trigger(options, STORE_LEVEL0_FILES);
     rocksdb_options_set_max_bytes_for_level_base(options, level1_size(config));
     rocksdb_options_set_max_bytes_for_level_multiplier(options, LEVEL_GROWTH);
+    /* Newer versions fill the levels from the last one by default, and leave level 1 empty. The compactor would
+     * then underestimate the disk space for a compaction of level 0. */
+    rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 0);
     /* At these limits RocksDB would refuse all writes until a whole compaction has ended. The node
      * paces writers instead (shard/store/state/intake.h). */
     rocksdb_options_set_level0_slowdown_writes_trigger(options, FILES_OUT_OF_REACH);

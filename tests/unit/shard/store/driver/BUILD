@@ -128,6 +128,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "rocks_options_test",
+    deps = [
+        ":rocks_rig",
+        "//shard/store/state:kv",
+    ],
+)
+
+torc_unit_test(
     name = "rocks_threads_test",
     deps = [
         ":rocks_rig",

@@ -130,6 +130,9 @@ static bool compact(size_t file_size, bool partitioned)
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_filter_policy(table,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
+    /* As in the store. Newer versions of RocksDB have other defaults. */
+    rocksdb_block_based_options_set_format_version(table, 5);
+    rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 0);
     if (partitioned) {
         rocksdb_block_based_options_set_index_type(
             table, rocksdb_block_based_table_index_type_two_level_index_search);

@@ -2,6 +2,9 @@
  * Sends the same commands to a cluster and to redis-server. The replies must be the same bytes. The
  * commands are the lines of compare.txt, COMMAND GETKEYSANDFLAGS for every command, and streams
  * that end the connection. differential_test.c sends random commands.
+ *
+ * torc replies as Redis 7.0 does, and later versions have changed some replies. On a machine without Redis 7.0, the
+ * test therefore compares only the hash of all replies with that of Redis 7.0's replies.
  */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -9,15 +12,20 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/base/hash.h"
 #include "router/dispatch/commands.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/redis.h"
 
 enum { REPLY_SIZE_MAX = 1 << 16, WAIT_MS = 20000 };
 
+#define REDIS_7_HASH UINT64_C(0xcff664f3825c685e)
+
 struct peer {
+    uint64_t hash; /* The hash of all replies so far. */
     int fd;
     char reply[REPLY_SIZE_MAX];
     size_t size;
@@ -63,9 +71,19 @@ static void ask(struct peer *peer, const char *line)
     }
 }
 
+static void add_to_hash(struct peer *peer)
+{
+    peer->hash = base_hash_seeded(base_bytes_of(peer->reply, peer->size), peer->hash);
+}
+
+/* Here and below, `redis` is NULL on a machine without Redis 7.0. */
 static void compare(struct peer *torc, struct peer *redis, const char *line)
 {
     ask(torc, line);
+    if (strncmp(line, "TTL ", strlen("TTL ")) != 0) /* That reply changes if the machine stalls. */
+        add_to_hash(torc);
+    if (redis == NULL)
+        return;
     ask(redis, line);
     if (torc->size != redis->size || memcmp(torc->reply, redis->reply, torc->size) != 0)
         cluster_fail("replies differ\n  to:    %s\n  torc:  %s  redis: %s", line, torc->reply,
@@ -156,6 +174,9 @@ static void compare_final_replies(uint16_t torc_port, uint16_t redis_port, struc
     };
     for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
         read_final_replies(torc_port, streams[i], torc);
+        add_to_hash(torc);
+        if (redis == NULL)
+            continue;
         read_final_replies(redis_port, streams[i], redis);
         if (torc->size != redis->size || memcmp(torc->reply, redis->reply, torc->size) != 0)
             cluster_fail("final replies differ\n  torc:  %s  redis: %s", torc->reply, redis->reply);
@@ -174,21 +195,51 @@ static bool is_listening(void *context)
     return dialling->peer->fd >= 0;
 }
 
+/* Whether the program of redis_start is there, and has the version 7.0. */
+static bool has_redis_7(void)
+{
+    char text[256] = "";
+    int ends[2];
+    CLUSTER_CHECK(pipe(ends) == 0);
+    pid_t pid = fork();
+    CLUSTER_CHECK(pid >= 0);
+    if (pid == 0) {
+        dup2(ends[1], STDOUT_FILENO);
+        execl("/usr/bin/redis-check-rdb", "redis-server", "--version", (char *)NULL);
+        _exit(127);
+    }
+    close(ends[1]);
+    CLUSTER_CHECK(waitpid(pid, NULL, 0) == pid);
+    CLUSTER_CHECK(read(ends[0], text, sizeof(text) - 1) >= 0);
+    close(ends[0]);
+    return strstr(text, " v=7.0.") != NULL;
+}
+
 int main(void)
 {
     static struct cluster cluster;
-    static struct peer torc, redis;
+    static struct peer torc, server;
+    struct peer *redis = has_redis_7() ? &server : NULL;
     cluster_start(&cluster, &(struct cluster_options){0});
-    struct dialling to_torc = {&torc, cluster.port}, to_redis = {&redis, 0};
-    pid_t pid = redis_start(cluster.scratch, &to_redis.port);
-    cluster_wait(is_listening, &to_redis, WAIT_MS, "redis-server listens");
+    struct dialling to_torc = {&torc, cluster.port}, to_redis = {redis, 0};
+    pid_t pid = 0;
+    if (redis != NULL) {
+        pid = redis_start(cluster.scratch, &to_redis.port);
+        cluster_wait(is_listening, &to_redis, WAIT_MS, "redis-server listens");
+    }
     cluster_wait(is_listening, &to_torc, WAIT_MS, "the router listens");
-    compare_file(&torc, &redis);
-    compare_keys(&torc, &redis);
+    compare_file(&torc, redis);
+    compare_keys(&torc, redis);
     close(torc.fd);
-    close(redis.fd);
-    compare_final_replies(to_torc.port, to_redis.port, &torc, &redis);
-    redis_stop(pid);
+    if (redis != NULL)
+        close(redis->fd);
+    compare_final_replies(to_torc.port, to_redis.port, &torc, redis);
+    if (redis != NULL)
+        redis_stop(pid);
+    if (torc.hash != REDIS_7_HASH)
+        cluster_fail("the replies have the hash 0x%016llx; %s", (unsigned long long)torc.hash,
+                     redis != NULL ? "Redis 7.0 agrees with each, so write that into REDIS_7_HASH"
+                                   : "run the test on Debian 12 to see which reply differs");
     cluster_stop(&cluster);
     return 0;
 }

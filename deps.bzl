@@ -15,10 +15,11 @@ cc_library(
 def _liblzf():
     native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)
 
+_FOLDERS = ["rules_cc", "rules_java", "remote_coverage_tools"]
+
 def torc_deps():
-    native.local_repository(name = "rules_cc", path = "tools/build/rules_cc")
-    native.local_repository(name = "rules_java", path = "tools/build/rules_java")
-    native.local_repository(name = "remote_coverage_tools", path = "tools/build/remote_coverage_tools")
+    for name in _FOLDERS + ["bazel_skylib", "rules_python"]:  # Only Bazel 7 asks for the last two.
+        native.local_repository(name = name, path = "tools/build/" + name)
     _liblzf()
 
 def _folder_impl(ctx):
@@ -32,7 +33,7 @@ _folder = repository_rule(implementation = _folder_impl, local = True)
 
 def libtorc_deps():
     """For the WORKSPACE of a program that uses @torc//:libtorc. Declares only what that has not declared."""
-    for name in ["rules_cc", "rules_java", "remote_coverage_tools"]:
+    for name in _FOLDERS:
         if not native.existing_rule(name):
             _folder(name = name)
     if not native.existing_rule("liblzf"):

@@ -76,48 +76,70 @@ install_for_all_tests() {
     get_s3_server
 }
 
-# Installs what the long tests in tests/cluster/install/packages and tests/compat/clients would be skipped without.
+# Installs what the long tests in tests/cluster/install and tests/compat/clients would be skipped without.
 install_for_long_tests() {
     install_packages cmake lintian zsh php-{cli,laravel-framework,redis} ruby-{sidekiq,gitlab-sidekiq-fetcher} \
-        python3-{cachelib,celery,django-redis,dogpile.cache,flask-caching,limits,rq}
+        python3-{cachelib,celery,django-redis,dogpile.cache,flask-caching,limits,rq} \
+        mmdebstrap buildah bubblewrap patchelf systemd-container qemu-user
+    [[ $HOSTTYPE != x86_64 ]] || install_packages g++-aarch64-linux-gnu
 }
 
-# install_packages NAME... -- installs the packages that are missing, and prints their names.
+# install_packages NAME... -- installs the packages that are missing, and prints their names. Where apt cannot do
+# that, it is enough that the machine has their programs, headers and libraries.
 install_packages() {
-    local wanted missing installed sudo=()
-    wanted=$(printf '%s\n' "$@")
-    if ! command -v dpkg-query >/dev/null; then
-        fail "dpkg-query is missing, so this is not Debian: install the packages in tools/build/packages.txt, then run: bazel build //..."
+    local missing installed
+    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+        tools/probe.sh "$@" || exit 1
+        return
     fi
     # dpkg-query fails if it does not know a name, but still prints the other packages.
     installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null |
         sed -n 's/^installed //p' || true)
-    missing=$(comm -23 <(sort -u <<<"$wanted") <(sort -u <<<"$installed"))
-    [[ -n $missing ]] || return 0
-
-    # shellcheck source=/dev/null
-    if [[ $(. /etc/os-release && echo "${ID:-} ${VERSION_ID:-}") != "debian 12" ]]; then
-        fail "packages are missing, and only on Debian 12 (bookworm) they are installed automatically; install these packages, whose names may differ here: ${missing//$'\n'/ }"
+    mapfile -t missing < <(comm -23 <(printf '%s\n' "$@" | sort -u) <(sort -u <<<"$installed"))
+    ((${#missing[@]} > 0)) || return 0
+    if is_tested_system; then
+        apt_install all "${missing[@]}" || exit 1
+    else
+        say "torc is tested on Debian 12 and 13; trying the same packages here"
+        apt_install known "${missing[@]}" || tools/probe.sh "${missing[@]}" || exit 1
     fi
+}
+
+is_tested_system() {
+    # shellcheck source=/dev/null
+    [[ $(. "${TORC_OS_RELEASE:-/etc/os-release}" 2>/dev/null && echo "${ID:-} ${VERSION_ID:-}") == "debian 1"[23] ]]
+}
+
+# apt_install all|known NAME... -- fails, and says why, unless it has installed all packages. apt installs nothing if it
+# lacks one of the names. With `known`, the other packages are then still installed.
+apt_install() {
+    local which=$1 sudo=() offered=() name log
+    shift
     if ((EUID != 0)); then
-        command -v sudo >/dev/null ||
-            fail "packages are missing, and there is no sudo; as root, run: apt-get install ${missing//$'\n'/ }"
+        if ! command -v sudo >/dev/null; then
+            echo "dev: packages are missing, and there is no sudo; as root, run: apt-get install $*" >&2
+            return 1
+        fi
         sudo=(sudo)
     fi
-    say "installing ${missing//$'\n'/ }"
-    local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq
+    say "installing $*"
+    local apt=("${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq
         -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=300 -o Acquire::Retries=3)
-    local log
-    log=$(mktemp)
-    # Unquoted, because each name must be an argument of its own.
-    # shellcheck disable=SC2086
-    if ! { "${sudo[@]}" "${apt[@]}" update &&
-        "${sudo[@]}" "${apt[@]}" install --yes --no-install-recommends $missing; } >"$log" 2>&1 </dev/null; then
-        cat "$log" >&2
-        rm -f "$log"
-        fail "apt-get failed; its output is above. Once it works, run the same command again"
+    local install=("${apt[@]}" install --yes --no-install-recommends)
+    log=$({ "${apt[@]}" update && "${install[@]}" "$@"; } 2>&1 </dev/null) && return 0
+    echo "$log" >&2
+    if [[ $which == all ]]; then
+        echo "dev: apt-get failed; its output is above. Once it works, run the same command again" >&2
+        return 1
     fi
-    rm -f "$log"
+    for name; do
+        ! apt-get --simulate install "$name" >/dev/null 2>&1 </dev/null || offered+=("$name")
+    done
+    if ((${#offered[@]} > 0)); then
+        say "installing only ${offered[*]}"
+        log=$("${install[@]}" "${offered[@]}" 2>&1 </dev/null) || echo "$log" >&2
+    fi
+    return 1
 }
 
 # bazel_build "PATTERN..." -- builds the targets. Prints Bazel's output only if the build fails.
@@ -125,7 +147,7 @@ bazel_build() {
     local started=$SECONDS patterns
     read -ra patterns <<<"$1"
     say "building"
-    bazel build --noshow_progress --ui_event_filters=-info --jobs="$(nproc)" -- "${patterns[@]}" ||
+    tools/bazel build --noshow_progress --ui_event_filters=-info --jobs="$(nproc)" -- "${patterns[@]}" ||
         fail "the build failed; fix the first error above"
     say "built in $((SECONDS - started)) s"
 }
@@ -149,7 +171,7 @@ unpack_prometheus() {
     rm -rf "$folder"
 }
 
-# later_server NAME -- prints the path that redis8 or valkey9 has once it is there. Debian 12 has neither.
+# later_server NAME -- prints the path that redis8 or valkey9 has once it is there. Debian has neither version.
 later_server() {
     echo "tools/build/unpacked-$1/bin/${1%[0-9]}-server"
 }

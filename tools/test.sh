@@ -76,7 +76,7 @@ fi
 ((resume == 0)) || bazel_flags+=(--nocache_test_results)
 # Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
 sanitizer_flags=(--symlink_prefix=/ --copt=-wrapper --copt="$PWD/tools/idle.sh" --linkopt=-wrapper --linkopt="$PWD/tools/idle.sh")
-output_base=$(bazel info output_base 2>/dev/null) || fail "bazel does not start: $(bazel info 2>&1 | tail -5)"
+output_base=$(tools/bazel info output_base 2>/dev/null) || fail "bazel does not start: $(tools/bazel info 2>&1 | tail -5)"
 
 # in_base NAME COMMAND... -- runs Bazel with an output base for this configuration. `plain` is the
 # ordinary one. So a change of the configuration does not rebuild everything.
@@ -84,11 +84,11 @@ in_base() {
     local base=$1 command=$2
     shift 2
     if [[ $base == plain ]]; then
-        bazel "$command" "$@"
+        tools/bazel "$command" "$@"
     elif [[ $command == shutdown ]]; then
-        bazel --output_base="$output_base-$base" shutdown
+        tools/bazel --output_base="$output_base-$base" shutdown
     else
-        bazel --output_base="$output_base-$base" "$command" --config="$base" "${sanitizer_flags[@]}" "$@"
+        tools/bazel --output_base="$output_base-$base" "$command" --config="$base" "${sanitizer_flags[@]}" "$@"
     fi
 }
 
@@ -99,7 +99,7 @@ minutes() {
 # tests_with EXPRESSION -- prints the labels that a query finds. Ignores packages that do not load,
 # because the build reports them.
 tests_with() {
-    bazel query --keep_going --noshow_progress "$1" 2>/dev/null || true
+    tools/bazel query --keep_going --noshow_progress "$1" 2>/dev/null || true
 }
 
 tagged() { # tagged TAG -- prints a query for the tests in $all that have the tag.
@@ -266,7 +266,7 @@ run_build() {
         labels_of plain "${unit_tags[@]}" purity quick
     fi >"$work/labels"
     # The fuzz targets run only with sanitizers, and are compiled then.
-    if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --build_tag_filters=-fuzz_replay \
+    if ! tools/bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --build_tag_filters=-fuzz_replay \
         --target_pattern_file="$work/labels"; then
         fail_one build "${targets[*]}"
     fi
@@ -296,7 +296,7 @@ start_tidy() {
 start_asan_build() {
     labels_of asan "${unit_tags[@]}" | not_passed unit-asan >"$work/asan_labels"
     labels_of asan fuzz_replay | not_passed fuzz >>"$work/asan_labels"
-    bazel --output_base="$output_base-asan" build --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
+    tools/bazel --output_base="$output_base-asan" build --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
         --keep_going --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
     asan_pid=$!
 }

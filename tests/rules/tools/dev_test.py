@@ -89,7 +89,9 @@ class DevTest(unittest.TestCase):
         for path in ("dev", "lib/base/version.h", ".ci/run", *tools, "tools/build/packages.txt"):
             os.makedirs(os.path.dirname(self.at(path)), exist_ok=True)
             shutil.copy(os.path.join(ROOT, path), self.at(path))
+        self.script("tools/bazel", FAKE_BAZEL)
         self.script("bin/bazel", FAKE_BAZEL)
+        self.script("os-release", "ID=debian\nVERSION_ID=12\n")
         self.script("bin/dpkg-query", FAKE_DPKG_QUERY)
         self.script("bin/apt-get", FAKE_APT_GET)
         self.script("bin/sudo", FAKE_SUDO)
@@ -121,6 +123,7 @@ class DevTest(unittest.TestCase):
             env={
                 "PATH": self.at("bin") + ":/usr/bin:/bin",
                 "TMPDIR": self.folder,
+                "TORC_OS_RELEASE": self.at("os-release"),
                 "FAKE_MISSING": "",
                 "FAKE_APT_LOG": self.at("apt.log"),
                 **environment,

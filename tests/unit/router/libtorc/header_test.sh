@@ -9,6 +9,7 @@ for name in once.c once.cc; do
     printf '#include "torc.h"\n#include "torc.h"\nint main(void) { return 0; }\n' >"$dir/$name"
 done
 flags=(-pedantic-errors -Wall -Wextra -Werror -fsyntax-only)
+[[ ${TORC_WARNINGS:-} != show ]] || flags+=(-Wno-error -Wno-pedantic)
 for standard in c99 c11; do
     cc -std=$standard "${flags[@]}" -Wconversion -Wstrict-prototypes "$dir/once.c"
 done

@@ -20,7 +20,8 @@ flags=() shared=() static=() # pkg-config quotes blanks in paths, so eval splits
 eval "flags=($(pkg-config --cflags torc))"
 eval "shared=($(pkg-config --libs torc))"
 eval "static=($(pkg-config --static --libs torc | sed s/-ltorc/-l:libtorc.a/))"
-flags+=(-std=c99 -Wall -Wextra -Werror)
+flags+=(-std=c99 -Wall -Wextra)
+[[ ${TORC_WARNINGS:-} == show ]] || flags+=(-Werror)
 for source in *.c; do
     cc "${flags[@]}" "$source" -o shared "${shared[@]}"
     cc "${flags[@]}" "$source" -o static "${static[@]}"

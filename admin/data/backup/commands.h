@@ -11,7 +11,19 @@ int admin_backup_main(int argc, char **argv);
 struct admin_point_wish { /* The arguments of `restore ARCHIVE --at TIME`. NULL or 0: not given. */
     const char *location, *at, *temp_dir;
     uint64_t point;
+    bool is_partial;
 };
+
+enum { ADMIN_EXIT_PARTIAL = 3 }; /* The copy of a point lacks something. */
+
+#define ADMIN_PARTIAL_OPTION(flag)                                                                 \
+    {                                                                                              \
+        "--partial", ADMIN_OPTION_FLAG, NULL,                                                      \
+            "take the sound keys of a damaged point, and name the rest", &(flag), 0, 0             \
+    }
+#define ADMIN_LOST_FIELD_HELP                                                                      \
+    "If the point is not whole: lost, with objects, vnodes, keys (counts) and the first 1,000 "    \
+    "texts\n"
 
 struct admin_point_id { /* A point of a history. Number 0: none. */
     uint64_t number, cut, time_ms;
@@ -26,8 +38,8 @@ struct admin_point_source {
     /* `unfinished` is the point in the cluster's loading mark. Sets the manifest's `cluster` and `taken`. */
     int (*choose)(struct admin_point_id unfinished, struct admin_point_id *ret_point,
                   struct admin_manifest *manifest);
-    int (*copy)(const char **ret_dir,
-                struct admin_manifest *ret_manifest); /* Makes a backup of it. */
+    /* Makes a backup of it. With ADMIN_EXIT_PARTIAL it has made one too, and `fields` has what that lacks. */
+    int (*copy)(json_t *fields, const char **ret_dir, struct admin_manifest *ret_manifest);
 };
 
 int admin_restore_run(int argc, char **argv, const struct admin_point_source *points);

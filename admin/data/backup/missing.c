@@ -311,7 +311,9 @@ static int conclude(struct missing *run, bool is_complete)
     const struct admin_missing_wish *wish = run->wish;
     const uint64_t *counts = run->ledger.counts;
     uint64_t swapped_ms;
-    int code = counts[ADMIN_FATE_TOO_LARGE] + counts[ADMIN_FATE_BUSY] > 0 ? EXIT_KEYS_LEFT : 0;
+    int code = counts[ADMIN_FATE_TOO_LARGE] + counts[ADMIN_FATE_BUSY] > 0 || wish->lacks_keys
+                   ? EXIT_KEYS_LEFT
+                   : 0;
     if (!is_complete)
         code = 1;
     else if (admin_last_swap(run->view, &swapped_ms) && swapped_ms > run->swapped_ms)

@@ -274,7 +274,7 @@ static int fill(struct restore *restore)
     else
         printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
                count < manifest->keys ? "; the others have expired" : "");
-    return 0;
+    return restore->wish.lacks_keys ? ADMIN_EXIT_PARTIAL : 0;
 }
 
 /* The mark names a point by its cut, since the checksum of its backup is not known before the copy is made. */
@@ -386,8 +386,9 @@ static int copy_point(struct restore *restore, const struct admin_point_source *
         return code;
     if (!restore->wish.is_dry && !admin_has_terminal() && !admin_agree(restore->agreed, ""))
         return 1;
-    code = points->copy(&restore->dir, &restore->manifest);
-    if (code != 0)
+    code = points->copy(restore->wish.fields, &restore->dir, &restore->manifest);
+    restore->wish.lacks_keys = code == ADMIN_EXIT_PARTIAL;
+    if (code != 0 && !restore->wish.lacks_keys)
         return code;
     json_t *fields = restore->wish.fields;
     json_object_set_new(fields, "point", json_integer((json_int_t)restore->point.number));
@@ -403,6 +404,8 @@ static int run(struct restore *restore, const struct admin_target_options *where
     int code = has_time ? points->open(&restore->time) : points->refuse_archive(restore->dir);
     if (code != 0)
         return code;
+    if (!has_time && restore->time.is_partial)
+        return admin_refuse("--partial needs --at or --point: it is for the archive of a history");
     if (!has_time && restore->time.temp_dir != NULL)
         return admin_refuse(
             "--temp-dir needs --at or --point: a backup is restored without a copy");
@@ -449,10 +452,11 @@ static const struct admin_usage usage = {
     "  0  all keys are restored; with --missing, all others exist or have expired\n"
     "  1  something did not work, or the answer was not yes; it says what was done\n"
     "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
-    "  3  with --missing: the listed keys could not be restored, and all others are as for 0\n"
+    "  3  with --missing or --at: the listed keys could not be restored; all others are as for 0\n"
     "\n"
     "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken "
-    "(UTC)\n" ADMIN_SETTINGS_FIELD_HELP "With --at or --point also: point, time_ms\n"
+    "(UTC)\n" ADMIN_SETTINGS_FIELD_HELP
+    "With --at or --point also: point, time_ms\n" ADMIN_LOST_FIELD_HELP
     "With --missing: taken, settings, dry_run, shifted_ms, error, exit_status, and\n"
     "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
     "             aborted three times), earlier (skipped for --log) and not_reached\n"
@@ -478,6 +482,7 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
          &restore.time.point, 1, INT64_MAX},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
          "for the copy of that point ($TMPDIR, or /var/tmp)", &restore.time.temp_dir, 0, 0},
+        ADMIN_PARTIAL_OPTION(restore.time.is_partial),
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
         {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",

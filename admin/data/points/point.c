@@ -93,7 +93,8 @@ static void head_complete(const struct admin_history_state *before,
     TORC_ASSERT(head->time_ms >= before->head.time_ms);
     admin_history_state_derive(after, head);
     TORC_ASSERT(head->last_gap <= head->number);
-    bool is_whole = is_first || head->number % ADMIN_HISTORY_WHOLE_EVERY == 0;
+    bool is_whole = is_first || head->number % ADMIN_HISTORY_WHOLE_EVERY == 0 ||
+                    head->last_whole == head->number;
     bool is_complete = head->vnodes_missing == 0;
     head->changes_size = changes_size;
     head->last_whole = is_whole ? head->number : before->head.last_whole;

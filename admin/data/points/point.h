@@ -25,7 +25,7 @@ enum {
  * `after` has the next number. But if `before` is empty, any number will do: so a recorder can go on behind a
  * damaged point. `changes` is the packer of stream 0, or NULL if no row has changed. It has each key at most once.
  * The objects that were taken from it must be durable. The bytes that it still holds go into the point, and may be
- * at most ADMIN_HISTORY_INLINE_SIZE_MAX.
+ * at most ADMIN_HISTORY_INLINE_SIZE_MAX. To make any point whole, set its `last_whole` to its number.
  */
 void admin_history_point_write(const struct admin_history_state *before,
                                struct admin_history_state *after,

@@ -127,18 +127,40 @@ static const char *work_text(const struct tool *tool, char text[TEXT_SIZE])
     return text;
 }
 
+static uint64_t verified_age_ms(const struct tool *tool)
+{
+    return tool->report == NULL || tool->report->verified_age_ms == 0
+               ? 0
+               : tool->report->verified_age_ms + tool->silent_ms;
+}
+
+static const char *verified_text(const struct tool *tool, char text[TEXT_SIZE])
+{
+    char age[ADMIN_NUMBER_SIZE];
+    if (verified_age_ms(tool) == 0)
+        return "not verified yet";
+    (void)snprintf(text, TEXT_SIZE, "verified %s ago", admin_duration(verified_age_ms(tool), age));
+    return text;
+}
+
 static void history_show(const struct tool *tool, const char *archive, struct admin_screen *screen)
 {
-    char oldest[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
+    char oldest[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE], verified[TEXT_SIZE];
     if (tool->report == NULL)
         admin_screen_text(screen, "history:  no report from a recorder; archive %s", archive);
+    else if (tool->report->is_damaged || tool->report->is_unreadable)
+        admin_screen_text(screen, "history:  %s; archive %s",
+                          tool->report->is_damaged ? "the newest points are damaged"
+                                                   : "the recorder cannot read its points",
+                          archive);
     else if (!tool->has_point)
         admin_screen_text(screen, "history:  no complete point yet%s; archive %s",
                           work_text(tool, work), archive);
-    else
-        admin_screen_text(screen, "history:  restorable from %s until %s ago%s; archive %s",
-                          admin_date(tool->report->oldest_ms, "?", oldest),
-                          admin_duration(tool->lag_ms, lag), work_text(tool, work), archive);
+    else /* The oldest time is rounded up, since `--at` takes the last point before a time. */
+        admin_screen_text(screen, "history:  restorable from %s until %s ago%s; %s; archive %s",
+                          admin_date((tool->report->oldest_ms + 999) / 1000 * 1000, "?", oldest),
+                          admin_duration(tool->lag_ms, lag), work_text(tool, work),
+                          verified_text(tool, verified), archive);
 }
 
 static void standby_show(const struct tool *tool, bool paused, struct admin_screen *screen)
@@ -233,6 +255,16 @@ static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
     json_object_set_new(json, "oldest_ms",
                         tool.has_point ? admin_json_number(true, tool.report->oldest_ms)
                                        : json_null());
+    uint64_t keep_ms = tool.report != NULL ? tool.report->keep_ms : 0;
+    uint64_t damaged_count = tool.report != NULL ? tool.report->damaged_objects : 0;
+    bool is_verified = verified_age_ms(&tool) != 0;
+    json_object_set_new(json, "verified_age_ms",
+                        admin_json_number(is_verified, verified_age_ms(&tool)));
+    json_object_set_new(json, "damaged_objects",
+                        admin_json_number(is_verified || damaged_count > 0, damaged_count));
+    json_object_set_new(json, "keep_ms",
+                        keep_ms == UINT64_MAX ? json_integer(-1)
+                                              : admin_json_number(keep_ms != 0, keep_ms));
     json_object_set_new(json, "journal_bytes",
                         admin_json_number(true, fullest_journal(status).bytes));
     json_object_set_new(json, "journal_size_max",
@@ -307,10 +339,38 @@ static const char *silence_text(const struct tool *tool, char text[TEXT_SIZE])
     return text;
 }
 
+/* Returns whether it has added a problem. An archive that takes no points either is the recorder's problem. */
+static bool archive_judge(const struct tool *tool, const char *archive, struct admin_health *health)
+{
+    const Torc__Wire__ToolReport *report = tool->report;
+    if (report == NULL || state_of(tool) == MISSING)
+        return false;
+    if (report->is_damaged) {
+        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
+                         "the archive is damaged, and new points cannot be restored until the "
+                         "recorder has stored new images: %s",
+                         tool->trouble);
+        return true;
+    }
+    if (report->is_unreadable && state_of(tool) != STUCK) {
+        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
+                         "the recorder cannot read its archive back: %s", tool->trouble);
+        return true;
+    }
+    if (report->damaged_objects > 0)
+        admin_health_note(health,
+                          "earlier points of the history are damaged; `torc-admin history "
+                          "check %s` lists the times that can be restored",
+                          archive);
+    return false;
+}
+
 static void recorder_judge(const struct tool *tool, const char *archive,
                            struct admin_health *health)
 {
     char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
+    if (archive_judge(tool, archive, health))
+        return;
     switch (state_of(tool)) {
     case MISSING:
         admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_MISSING),

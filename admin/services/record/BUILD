@@ -2,12 +2,10 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 
 DRIVER = [
     "commands.c",
-    "needs.c",
-    "needs.h",
-    "pruning.c",
-    "pruning.h",
     "service.c",
     "service.h",
+    "upkeep.c",
+    "upkeep.h",
     "workers.c",
     "workers.h",
 ]
@@ -29,6 +27,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//admin/data/cut:instant",
+        "//admin/data/history/check:finding",
         "//admin/data/objects",
         "//admin/data/points",
         "//admin/services/frame:report",
@@ -59,6 +58,7 @@ cc_library(
         "//admin/client",
         "//admin/configure/settings",
         "//admin/data/cut",
+        "//admin/data/history/check",
         "//admin/data/history/prune",
         "//admin/data/history/read",
         "//admin/data/objects:open",

@@ -3,6 +3,7 @@
 #include "admin/services/record/names.h"
 #include "admin/services/record/upload.h"
 #include "admin/services/record/values.h"
+#include "lib/base/assert.h"
 #include "ring/token.h"
 
 enum {
@@ -73,6 +74,8 @@ struct recorder_burst *recorder_burst_new(struct recorder_context *context,
                                           struct recorder_survey *survey, uint64_t point,
                                           const bool *wanted)
 {
+    TORC_ASSERT(point > 0);
+    TORC_ASSERT(survey->views.count > 0);
     struct recorder_burst *burst = base_alloc_zero(context->allocator, sizeof(*burst));
     burst->context = context;
     burst->views = survey->views;
@@ -137,6 +140,7 @@ static struct base_bytes bound_write(uint8_t at[SHARD_KEY_DATA_SIZE], const stru
 static void part_begin(const struct recorder_burst *burst, struct lane *lane, int part)
 {
     uint8_t first[SHARD_KEY_DATA_SIZE];
+    TORC_ASSERT(lane->task != NULL);
     lane->part = part;
     lane->sum = (struct shard_sum){0};
     lane->awaits_rows = lane->is_joining = false;
@@ -163,6 +167,8 @@ static enum recorder_step row_take(struct lane *lane, struct base_bytes key,
 
 static void image_finish(struct recorder_burst *burst, struct lane *lane)
 {
+    TORC_ASSERT(lane->part == RECORDER_KEYS);
+    TORC_ASSERT(!lane->is_joining);
     lane->image.size = lane->upload.packer.size - lane->image.offset;
     lane->image.rows = lane->upload.packer.rows - lane->image.rows;
     lane->finished =
@@ -219,6 +225,9 @@ static enum recorder_step image_step(struct recorder_burst *burst, struct lane *
 /* False: the lane has no further task. */
 static bool image_begin(struct recorder_burst *burst, struct lane *lane)
 {
+    TORC_ASSERT(lane->task == NULL);
+    TORC_ASSERT(lane->next_task <= lane->end_task);
+    TORC_ASSERT(lane->end_task <= burst->task_count);
     if (burst->context->now_us > burst->until_us)
         return false;
     if (lane->next_task == lane->end_task) {
@@ -273,6 +282,8 @@ bool recorder_burst_read(struct recorder_burst *burst)
     bool has_ended = true;
     for (struct lane *lane = burst->lanes; lane < burst->lanes + LANES; lane++) {
         lane_run(burst, lane);
+        TORC_ASSERT(!lane->has_ended || lane->task == NULL);
+        TORC_ASSERT(lane->listed_count <= lane->finished_count);
         has_ended &= lane->has_ended;
     }
     if (has_ended)
@@ -293,6 +304,7 @@ void recorder_burst_leave(struct recorder_burst *burst)
 
 uint32_t recorder_burst_list(struct recorder_burst *burst, struct admin_history_state *after)
 {
+    TORC_ASSERT(burst->point < after->head.number);
     uint32_t count = 0;
     for (struct lane *lane = burst->lanes; lane < burst->lanes + LANES; lane++) {
         while (lane->listed_count < lane->finished_count &&

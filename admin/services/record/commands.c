@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/cut/budget.h"
+#include "admin/data/history/check/scrub.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/log.h"
 #include "admin/services/frame/nodes.h"
@@ -12,8 +13,14 @@
 #include "admin/services/record/service.h"
 #include "ring/cluster/settings.h"
 
-enum { INTERVAL_MS = 1000, INTERVAL_MS_MAX = 3600000, KEEP_MS_MIN = 1000 };
+enum {
+    INTERVAL_MS = 1000,
+    INTERVAL_MS_MAX = 3600000,
+    KEEP_MS_MIN = 1000,
+    VERIFY_RATE_MIN = 64 << 10
+};
 
+#define VERIFY_RATE_MAX  (UINT64_C(1) << 40)
 #define JOURNAL_SIZE     (UINT64_C(4) << 30)
 #define JOURNAL_SIZE_MAX (UINT64_C(1) << 40)
 
@@ -71,9 +78,13 @@ static int record_preview(const struct recorder_order *order,
         return code;
     printf("The recorder adds a point to %s every %s. A dry run does not check that archive.\n",
            order->location, admin_duration(order->interval_ms, text));
-    if (order->keep_ms < now_ms)
-        printf("The recorder begins to delete the points before %s.\n",
-               admin_date(now_ms - order->keep_ms, "", text));
+    if (order->keep_ms == 0)
+        puts("The recorder deletes the points that are older than the archive's retention, or else "
+             "7 days.");
+    else if (order->keep_ms < now_ms)
+        printf("The recorder begins to delete the points before %s%s.\n",
+               admin_date(now_ms - order->keep_ms, "", text),
+               order->may_shorten ? "" : ", unless the archive has a longer retention");
     return admin_dry_run_stops();
 }
 
@@ -87,6 +98,9 @@ static const struct admin_usage record_usage = {
     "A second recorder on the same archive stands by, and takes over when the first one stops.\n"
     "No write of a client waits for the recorder.\n"
     "\n"
+    "The archive stores --keep, and all its recorders obey the longest time that any was given.\n"
+    "The recorder also reads the archive back, and takes new images where objects are damaged.\n"
+    "\n"
     "Exit status: 0, SIGTERM or SIGINT, or the history was stopped; 1, this cluster cannot be\n"
     "recorded into this archive; 2, the command line is wrong.\n",
     "  torc-admin history record /var/lib/torc/history --profile prod\n"
@@ -97,14 +111,19 @@ int admin_history_record_main(int argc, char **argv)
 {
     struct admin_target_options where = {NULL, NULL};
     struct recorder_order order = {
-        .interval_ms = INTERVAL_MS, .keep_ms = UINT64_MAX, .journal_size = JOURNAL_SIZE};
-    const char *keep = "7d";
+        .interval_ms = INTERVAL_MS, .journal_size = JOURNAL_SIZE, .verify_rate = ADMIN_SCRUB_RATE};
+    const char *keep = NULL;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--every", ADMIN_OPTION_DURATION, "DURATION", "between two points, from 100ms to 1h (1s)",
          &order.interval_ms, ADMIN_CUT_INTERVAL_MS_MIN, INTERVAL_MS_MAX},
         {"--keep", ADMIN_OPTION_TEXT, "DURATION",
-         "delete older points, unless it is `forever` (7d)", &keep, 0, 0},
+         "delete older points, unless it is `forever` (as before, or 7d)", &keep, 0, 0},
+        {"--shorten-keep", ADMIN_OPTION_FLAG, NULL,
+         "let --keep shorten the time that the archive has stored", &order.may_shorten, 0, 0},
+        {"--verify-rate", ADMIN_OPTION_RATE, "RATE",
+         "read the archive back at most so fast (16MiB/s)", &order.verify_rate, VERIFY_RATE_MIN,
+         VERIFY_RATE_MAX},
         {"--journal-size", ADMIN_OPTION_SIZE, "SIZE",
          "disk space on each node for changes that are not recorded yet (4GiB)",
          &order.journal_size, CLUSTER_JOURNAL_LIMIT_MIN, JOURNAL_SIZE_MAX},
@@ -120,7 +139,10 @@ int admin_history_record_main(int argc, char **argv)
                                              .target = &order.keep_ms,
                                              .min = KEEP_MS_MIN,
                                              .max = ADMIN_DURATION_MS_MAX};
-    if (strcmp(keep, "forever") != 0 &&
+    if (keep == NULL && order.may_shorten)
+        return admin_refuse("--shorten-keep needs --keep, which names the new time");
+    order.keep_ms = keep != NULL ? UINT64_MAX : 0;
+    if (keep != NULL && strcmp(keep, "forever") != 0 &&
         admin_option_read_amount(&keep_option, "forever", keep) != 0)
         return 2;
     order.location = argv[1];
@@ -135,7 +157,6 @@ int admin_history_record_once(struct admin_view *view, const char *archive,
         .objects = admin_objects_open(archive, true /* may_create */, failure),
         .location = archive,
         .interval_ms = ADMIN_CUT_INTERVAL_MS,
-        .keep_ms = UINT64_MAX,
         .journal_size = JOURNAL_SIZE,
         .ret_single = ret_head};
     if (order.objects == NULL)
@@ -167,6 +188,7 @@ static int stop(struct admin_view *view, bool json)
     char archive[CLUSTER_SOURCE_SIZE];
     bool was_on = view->map.settings.history.id != 0;
     memcpy(archive, view->map.settings.archive, sizeof(archive));
+    admin_json_plan(json_pack("{s:s?}", "archive", was_on ? archive : NULL));
     if (was_on && admin_dry_run_stops()) {
         fprintf(json ? stderr : stdout,
                 "The history in %s ends, and the shards drop their journals. The archive stays.\n",

@@ -1,16 +1,22 @@
 #include "admin/services/record/commit.h"
 
+#include "lib/base/assert.h"
+
 enum recorder_step recorder_commit_store(struct recorder_commit *commit,
                                          struct recorder_context *context, uint64_t number,
                                          struct recorder_failure *failure)
 {
     struct base_bytes bytes = base_builder_bytes(&commit->bytes);
+    TORC_ASSERT(bytes.size > 0);
+    TORC_ASSERT(context->status.end == ADMIN_RECORDER_RUNS);
     if (commit->job == NULL)
         commit->job = recorder_job_begin(context, ADMIN_RECORD_PUT_NEW,
                                          admin_history_point_name(number), bytes);
     struct recorder_job *last = commit->job;
     const struct admin_record_job *job = &last->job;
     enum recorder_step step = RECORDER_DONE;
+    TORC_ASSERT(job->kind == ADMIN_RECORD_PUT_NEW || job->kind == ADMIN_RECORD_GET);
+    TORC_ASSERT(!last->is_dropped);
     if (!last->is_done)
         return RECORDER_WAITS;
     commit->job = NULL;

@@ -18,6 +18,18 @@ void recorder_images_fini(struct recorder_images *images)
     recorder_burst_free(images->burst, false /* discards */);
 }
 
+void recorder_images_check(const struct recorder_images *images, uint64_t newest)
+{
+    TORC_ASSERT(images->owed_ms <= images->context->config.round_ms);
+    TORC_ASSERT(images->point <= newest);
+    if (images->burst == NULL) {
+        TORC_ASSERT(!images->has_read);
+        return;
+    }
+    TORC_ASSERT(images->point > 0);
+    TORC_ASSERT(!images->context->config.is_for_switch);
+}
+
 void recorder_images_read(struct recorder_images *images)
 {
     struct recorder_context *context = images->context;
@@ -102,6 +114,8 @@ void recorder_images_plan(struct recorder_images *images, struct recorder_survey
     struct recorder_context *context = images->context;
     uint64_t round_ms = context->config.round_ms;
     uint64_t due_count = images->owed_ms * state->vnode_count / round_ms;
+    bool is_urgent = state->head.vnodes_missing > 0 || images->damage->harmed_count > 0;
+    TORC_ASSERT(state->head.number > images->point);
     /* Images from before a gap are of no use for it, and no point is complete until it has its own. */
     if (images->burst != NULL && state->head.last_gap > images->point)
         recorder_burst_cut_short(images->burst);
@@ -112,15 +126,16 @@ void recorder_images_plan(struct recorder_images *images, struct recorder_survey
     images->last_gap = state->head.last_gap;
     if (images->burst != NULL || context->config.is_for_switch || survey->views.count == 0 ||
         context->now_us < images->rest_until_us ||
-        (state->head.vnodes_missing == 0 &&
-         (due_count == 0 || images->owed_ms < round_ms / BURSTS_PER_ROUND)))
+        (!is_urgent && (due_count == 0 || images->owed_ms < round_ms / BURSTS_PER_ROUND)))
         return;
     bool *wanted = base_alloc_zero(context->allocator, state->vnode_count);
-    if (state->head.vnodes_missing == 0)
+    TORC_ASSERT(survey->views.cut == state->head.cut);
+    if (!is_urgent)
         oldest_choose(state, due_count, wanted);
     /* The changes of a point go on top of its images. After a mismatch they may be wrong, so that vnode waits. */
     for (uint32_t vnode = 0; vnode < state->vnode_count; vnode++)
-        wanted[vnode] |= !admin_history_vnode_is_complete(&state->vnodes[vnode]) &&
+        wanted[vnode] |= (!admin_history_vnode_is_complete(&state->vnodes[vnode]) ||
+                          recorder_damage_harms(images->damage, state, vnode)) &&
                          !survey->vnodes[vnode].has_mismatch;
     images->point = state->head.number;
     images->began_us = survey->views.taken_us;

@@ -6,9 +6,11 @@
 #define TORC_ADMIN_SERVICES_RECORD_IMAGES_H
 
 #include "admin/services/record/burst.h"
+#include "admin/services/record/damage.h"
 
-struct recorder_images { /* Set `context` and `owed_ms`, and all else to zero. */
+struct recorder_images { /* Set `context`, `damage` and `owed_ms`, and all else to zero. */
     struct recorder_context *context;
+    const struct recorder_damage *damage;
     /* The part of a round that is due. Time and changes add to it, and each image pays its share. */
     uint64_t owed_ms;
     struct recorder_burst *burst; /* NULL: there is none, and all images are listed. */
@@ -20,6 +22,8 @@ struct recorder_images { /* Set `context` and `owed_ms`, and all else to zero. *
 };
 
 void recorder_images_fini(struct recorder_images *images);
+/* Asserts the states of README.md. `newest` is the newest durable point. */
+void recorder_images_check(const struct recorder_images *images, uint64_t newest);
 
 /* Lets the burst go on. Call it in each tick. */
 void recorder_images_read(struct recorder_images *images);

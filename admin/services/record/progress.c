@@ -72,10 +72,11 @@ void recorder_progress_recorded(struct recorder_progress *progress,
                       "point %" PRIu64 " is recorded, after %" PRIu64 " s without one",
                       head->number, (context->now_us - progress->failing_us) / 1000000);
     gaps_tell(progress, head, gaps);
-    if (head->vnodes_missing == 0 && !progress->is_known_complete)
+    bool is_restorable = head->vnodes_missing == 0 && !progress->damage->is_healing;
+    if (is_restorable && !progress->is_known_complete)
         recorder_note(context, "history_complete", false,
                       "point %" PRIu64 " and the following ones can be restored", head->number);
-    progress->is_known_complete |= head->vnodes_missing == 0;
+    progress->is_known_complete |= is_restorable;
     if (progress->oldest_ms == 0 && head->last_complete == head->number &&
         gaps->before->head.last_complete == 0)
         progress->oldest_ms = head->time_ms;
@@ -103,7 +104,7 @@ static const char *trouble_of(const struct recorder_progress *progress,
         return progress->context->status.failure;
     if (progress->has_lasting_gaps)
         return progress->gap_reason;
-    return head->vnodes_missing > 0 ? images->failure.text : NULL;
+    return head->vnodes_missing > 0 || progress->damage->is_healing ? images->failure.text : NULL;
 }
 
 void recorder_progress_report(struct recorder_progress *progress,
@@ -125,6 +126,8 @@ void recorder_progress_report(struct recorder_progress *progress,
         report.oldest_ms = progress->oldest_ms;
         report.vnodes_missing =
             head->number == 0 ? UINT32_C(1) << map->vnode_bits : head->vnodes_missing;
+        report.keep_ms = progress->keep_ms;
+        recorder_damage_report(progress->damage, &report);
         Torc__Wire__Backup step = admin_service_report_step(&report);
         for (uint32_t i = 0; i < map->node_count; i++)
             recorder_tell(context, map->nodes[i].id, &step);

@@ -8,14 +8,15 @@
 #include "admin/services/record/gaps.h"
 #include "admin/services/record/images.h"
 
-struct recorder_progress { /* Set `context` and `failing_us`, and all else to zero. */
+struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all else to zero. */
     struct recorder_context *context;
+    const struct recorder_damage *damage;
     uint64_t failing_us; /* All tries have failed since then. BASE_NEVER: the last one has not. */
     bool is_of_archive;
     uint64_t warned_us; /* When the operator was last told of that. 0: not yet. */
     char warned[ADMIN_RECORDER_TEXT_SIZE];
     uint64_t report_at_us;
-    uint64_t oldest_ms;
+    uint64_t oldest_ms, keep_ms;
     /* Set by the recorder: what a try does that takes long. NULL: none does. */
     const char *slow_phase;
     const char *gap_reason; /* That of the last point. NULL: it has no gap. */

@@ -60,6 +60,7 @@ struct admin_recorder {
     struct recorder_survey survey;
     struct recorder_times times;
     struct recorder_users users;
+    struct recorder_damage damage;
     struct recorder_images images;
     struct recorder_progress progress;
 };
@@ -212,6 +213,8 @@ static void point_make(struct admin_recorder *recorder)
     if (after->vnodes == NULL)
         admin_history_state_begin(after, recorder->context.map->vnode_bits);
     after->head = head_make(recorder);
+    if (recorder_damage_breaks(&recorder->damage, &before->head))
+        after->head.last_whole = after->head.number;
     recorder->gaps = *recorder_changes_gaps(recorder->changes);
     recorder_gaps_apply(&recorder->gaps, after);
     recorder_images_list(&recorder->images, &recorder->survey, before, after, packer->size);
@@ -291,6 +294,8 @@ static enum stage commit(struct admin_recorder *recorder)
     }
     if (step != RECORDER_DONE)
         return COMMITS;
+    TORC_ASSERT(recorder->after.head.previous == recorder->state.checksum);
+    recorder_damage_recorded(&recorder->damage, &recorder->after);
     recorder_progress_recorded(&recorder->progress, &recorder->after.head, &recorder->gaps);
     const struct admin_history_state before = recorder->state;
     recorder->state = recorder->after;
@@ -332,8 +337,20 @@ static void stage_set(struct admin_recorder *recorder, enum stage next)
     if (next != READS &&
         next != COMMITS) /* A forgotten view would keep a node from freeing space. */
         TORC_ASSERT(recorder->survey.views.count == 0);
-    if (next != RESTS && next != LOOKS)
+    if (next != RESTS && next != LOOKS) {
         TORC_ASSERT(!recorder->waits_for_map);
+        TORC_ASSERT(recorder->context.status.has_history);
+    }
+    if (next == READS)
+        TORC_ASSERT(recorder->survey.views.cut == recorder->cut);
+    if (next == COMMITS) {
+        TORC_ASSERT(recorder->after.head.cut == recorder->cut);
+        TORC_ASSERT(recorder->after.head.history == recorder->claim.history);
+    }
+    if (next != CUTS)
+        TORC_ASSERT(!admin_instant_holds(recorder->instant));
+    TORC_ASSERT(recorder->damage.healed_point <= recorder->newest);
+    recorder_images_check(&recorder->images, recorder->newest);
 }
 
 static const char *slow_phase(const struct admin_recorder *recorder)
@@ -412,9 +429,39 @@ void admin_recorder_leave(struct admin_recorder *recorder)
         recorder_burst_leave(recorder->images.burst);
 }
 
-void admin_recorder_set_oldest(struct admin_recorder *recorder, uint64_t oldest_ms)
+void admin_recorder_set_kept(struct admin_recorder *recorder, uint64_t oldest_ms, uint64_t keep_ms)
 {
-    recorder->progress.oldest_ms = oldest_ms;
+    if (oldest_ms != 0)
+        recorder->progress.oldest_ms = oldest_ms;
+    if (keep_ms == 0)
+        return;
+    /* Pruning must keep all points since the oldest image, so a longer round would defeat the retention. */
+    uint64_t round_ms = base_earlier(keep_ms, ADMIN_RECORDER_ROUND_MS_MAX);
+    recorder->context.config.round_ms = round_ms;
+    recorder->images.owed_ms = base_earlier(recorder->images.owed_ms, round_ms);
+    recorder->progress.keep_ms = keep_ms;
+}
+
+struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,
+                                                    struct admin_history_kept kept)
+{
+    struct admin_history_written written = {.head = recorder->state.head, .kept = kept};
+    if (recorder->state.objects.count > 0)
+        written.image = recorder->state.objects.at[0];
+    return written;
+}
+
+void admin_recorder_found(struct admin_recorder *recorder,
+                          const struct admin_history_finding *finding, uint64_t now_us)
+{
+    TORC_ASSERT(recorder->context.status.has_history);
+    TORC_ASSERT(!recorder->context.config.is_for_switch);
+    bool was_healing = recorder->damage.is_healing;
+    recorder->context.now_us = now_us;
+    recorder_damage_take(&recorder->damage, &recorder->state, finding);
+    if (finding->kind != ADMIN_FOUND_DAMAGE || recorder->damage.is_healing != was_healing)
+        recorder->progress.report_at_us = 0;
+    recorder->progress.is_known_complete &= !recorder->damage.is_healing;
 }
 
 const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder)
@@ -474,8 +521,10 @@ struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *co
     recorder->claim.history = base_prng_next(&recorder->prng) | 1;
     recorder_survey_init(&recorder->survey, allocator, config->map->vnode_bits);
     recorder->users.encoded = recorder->commit.bytes = base_builder_empty(allocator);
-    recorder->images.context = context;
-    recorder->progress = (struct recorder_progress){.context = context, .failing_us = BASE_NEVER};
+    recorder->images.context = recorder->damage.context = context;
+    recorder->images.damage = &recorder->damage;
+    recorder->progress = (struct recorder_progress){
+        .context = context, .damage = &recorder->damage, .failing_us = BASE_NEVER};
     notes_read(recorder);
     return recorder;
 }
@@ -486,6 +535,7 @@ void admin_recorder_free(struct admin_recorder *recorder)
         return;
     recorder_changes_free(recorder->changes, false /* discards */);
     recorder_images_fini(&recorder->images);
+    recorder_damage_fini(&recorder->damage);
     recorder_jobs_free(&recorder->context);
     recorder_survey_fini(&recorder->survey);
     base_builder_fini(&recorder->users.encoded);

@@ -8,6 +8,7 @@
 #define TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 
 #include "admin/data/cut/instant.h"
+#include "admin/data/history/check/finding.h"
 #include "admin/data/points/names.h"
 #include "admin/data/points/point.h"
 #include "admin/data/objects/objects.h"
@@ -104,8 +105,14 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
 /* Tells the nodes to drop the recorder's views. Only admin_recorder_free may follow. */
 void admin_recorder_leave(struct admin_recorder *recorder);
 
-/* For the reports to the nodes: the Unix time of the oldest point that pruning has left. */
-void admin_recorder_set_oldest(struct admin_recorder *recorder, uint64_t oldest_ms);
+/* Takes the Unix time of the oldest point that pruning has left, and the archive's retention. 0: not known. */
+void admin_recorder_set_kept(struct admin_recorder *recorder, uint64_t oldest_ms, uint64_t keep_ms);
+/* For the scrubber. `kept` is the pruner's. */
+struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,
+                                                    struct admin_history_kept kept);
+/* Takes a finding about what this recorder has called written. */
+void admin_recorder_found(struct admin_recorder *recorder,
+                          const struct admin_history_finding *finding, uint64_t now_us);
 
 /* These stay at their addresses. */
 const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder);

@@ -13,8 +13,7 @@
 #include "admin/services/frame/log.h"
 #include "admin/services/frame/nodes.h"
 #include "admin/services/frame/service.h"
-#include "admin/services/record/needs.h"
-#include "admin/services/record/pruning.h"
+#include "admin/services/record/upkeep.h"
 #include "admin/services/record/workers.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -28,7 +27,10 @@ enum {
     RIVAL_INTERVALS = 2,
 };
 
+enum stage { READS_ARCHIVE, RECORDS, STANDS_BY };
+
 struct service {
+    enum stage stage;
     const struct recorder_order *order;
     char name[CLUSTER_SOURCE_SIZE];
     uint64_t deadline_ms;
@@ -37,13 +39,28 @@ struct service {
     struct admin_history_reader *reader;
     struct admin_history_state state;
     uint64_t newest;
+    struct admin_history_retention retention;
     bool has_seen_history, has_single_point;
     char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     /* Only while a recorder runs: */
     struct admin_recorder *recorder;
     struct recorder_workers *workers;
-    struct recorder_pruning *pruning;
+    struct recorder_upkeep *upkeep;
 };
+
+/* Only this function changes the stage. Between two stages, nothing writes to the archive or deletes from it. */
+static void stage_set(struct service *service, enum stage next)
+{
+    TORC_ASSERT(next != RECORDS || service->stage == READS_ARCHIVE);
+    TORC_ASSERT(next != STANDS_BY || service->stage == RECORDS);
+    TORC_ASSERT(next != STANDS_BY || service->order->ret_single == NULL);
+    TORC_ASSERT(next != STANDS_BY || service->has_seen_history);
+    TORC_ASSERT(service->recorder == NULL);
+    TORC_ASSERT(service->workers == NULL);
+    TORC_ASSERT(service->upkeep == NULL);
+    TORC_ASSERT(!service->has_single_point);
+    service->stage = next;
+}
 
 /* ---- Stopping ---- */
 
@@ -116,17 +133,6 @@ static int damage_accept(struct service *service, uint64_t oldest)
     return 0;
 }
 
-/* A switch has no time for new images, and its standby needs only the changes. */
-static int loss_accept(struct service *service, uint64_t oldest)
-{
-    struct admin_objects *objects = service->order->objects;
-    const struct recorder_needs needs = recorder_needs_of(&service->state);
-    if (service->order->ret_single != NULL || !recorder_needs_are_lost(&needs, objects))
-        return 0;
-    memcpy(service->failure, objects->failure, sizeof(service->failure));
-    return damage_accept(service, oldest);
-}
-
 /* Returns 0, the exit status, or GOES_ON with `failure`. */
 static int archive_try(struct service *service)
 {
@@ -146,7 +152,7 @@ static int archive_try(struct service *service)
     if (status == TORC_OK)
         status = admin_history_read_state(service->reader, span.newest, &service->state);
     if (status == TORC_OK)
-        return loss_accept(service, span.kept.floor);
+        return 0;
     snprintf(service->failure, sizeof(service->failure), "%s",
              admin_history_reader_failure(service->reader));
     if (status == TORC_NEWER)
@@ -169,7 +175,7 @@ static void trouble_report(struct service *service)
 /* Reads the state of the newest point. Returns 0, also if the service must end, or the exit status. */
 static int archive_read(struct service *service)
 {
-    TORC_ASSERT(service->recorder == NULL);
+    stage_set(service, READS_ARCHIVE);
     for (uint64_t warned_ms = 0; !must_end(service); pause_for(service, RETRY_MS)) {
         int code = archive_try(service);
         if (code != GOES_ON)
@@ -182,17 +188,32 @@ static int archive_read(struct service *service)
     return 0;
 }
 
+static void retention_warn(struct service *service)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    struct admin_history_retention stored = service->retention;
+    if (stored.wish_ms != 0 && admin_history_retention_read(service->order->objects, &stored) &&
+        admin_history_retention_choose(&stored) != stored.wish_ms)
+        admin_service_log(BASE_LOG_WARN, "history_keeps_longer",
+                          "the archive keeps its points for %s, so the shorter --keep is ignored. "
+                          "To delete older points, run the recorder once with --shorten-keep",
+                          stored.keep_ms == UINT64_MAX ? "ever"
+                                                       : admin_duration(stored.keep_ms, text));
+}
+
 /* Returns when the other recorder has missed some points. If it was only slow, one of the two loses the next put. */
 static void stand_by(struct service *service)
 {
-    TORC_ASSERT(service->recorder == NULL);
-    TORC_ASSERT(service->order->ret_single == NULL);
+    stage_set(service, STANDS_BY);
     struct admin_history_head head = {.number = service->newest,
                                       .interval_ms = service->order->interval_ms};
     admin_service_log(
         BASE_LOG_WARN, "history_stands_by",
         "another recorder writes to this archive; this one takes over if that one stops");
     for (uint64_t newest; !must_end(service);) {
+        /* The other recorder must learn of this one's --keep. */
+        if (service->retention.wish_ms != 0)
+            (void)admin_history_retention_settle(service->order->objects, &service->retention);
         if (admin_history_read_newest(service->reader, head.number, &newest) != TORC_OK ||
             newest == head.number ||
             admin_history_read_head(service->reader, newest, &head) != TORC_OK)
@@ -255,8 +276,7 @@ static struct admin_recorder *recorder_make(struct service *service)
         .is_for_switch = is_single,
         .interval_ms = is_single && head->interval_ms > order->interval_ms ? head->interval_ms
                                                                            : order->interval_ms,
-        /* Pruning must keep all points since the oldest image, so a longer round would defeat `--keep`. */
-        .round_ms = base_earlier(order->keep_ms, ADMIN_RECORDER_ROUND_MS_MAX),
+        .round_ms = ADMIN_RECORDER_ROUND_MS_MAX,
         .journal_size = order->journal_size,
         .seed = random_number(),
         .send = on_send,
@@ -268,15 +288,17 @@ static struct admin_recorder *recorder_make(struct service *service)
 }
 
 /* Nothing is deleted before the recorder has found that the archive is that of this cluster's history. */
-static void pruning_follow(struct service *service)
+static void upkeep_follow(struct service *service)
 {
     const struct recorder_order *order = service->order;
+    TORC_ASSERT(service->stage == RECORDS);
     if (!admin_recorder_status(service->recorder)->has_history || order->ret_single != NULL)
         return;
-    if (service->pruning == NULL)
-        service->pruning = recorder_pruning_start(order->objects, order->keep_ms);
-    if (service->pruning != NULL && recorder_pruning_oldest_ms(service->pruning) != 0)
-        admin_recorder_set_oldest(service->recorder, recorder_pruning_oldest_ms(service->pruning));
+    if (service->upkeep == NULL)
+        service->upkeep = recorder_upkeep_start(order->objects, service->lines, &service->retention,
+                                                order->verify_rate);
+    if (service->upkeep != NULL)
+        recorder_upkeep_exchange(service->upkeep, service->recorder);
 }
 
 static void recorder_drive(struct service *service)
@@ -285,10 +307,7 @@ static void recorder_drive(struct service *service)
         struct timespec unix_time;
         for (struct admin_record_job *job; (job = recorder_workers_take(service->workers)) != NULL;)
             admin_recorder_job_done(service->recorder, job);
-        pruning_follow(service);
-        if (service->pruning != NULL &&
-            !recorder_pruning_watch(service->pruning, admin_recorder_state(service->recorder)))
-            return; /* The next recorder reads the archive anew. */
+        upkeep_follow(service);
         clock_gettime(CLOCK_REALTIME, &unix_time);
         uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(),
                                              (uint64_t)unix_time.tv_sec * 1000000 +
@@ -303,10 +322,7 @@ static void recorder_drive(struct service *service)
 /* Returns the recorder's last status. */
 static struct admin_recorder_status recorder_run(struct service *service)
 {
-    TORC_ASSERT(service->recorder == NULL);
-    TORC_ASSERT(service->workers == NULL);
-    TORC_ASSERT(service->pruning == NULL);
-    TORC_ASSERT(!service->has_single_point);
+    stage_set(service, RECORDS);
     service->workers = recorder_workers_new(service->order->objects, service->lines);
     if (service->workers == NULL)
         return (struct admin_recorder_status){.end = ADMIN_RECORDER_REFUSED,
@@ -318,8 +334,8 @@ static struct admin_recorder_status recorder_run(struct service *service)
     admin_lines_wait(service->lines, FLUSH_US);
     recorder_workers_free(service->workers);
     service->workers = NULL;
-    recorder_pruning_stop(service->pruning);
-    service->pruning = NULL;
+    recorder_upkeep_stop(service->upkeep);
+    service->upkeep = NULL;
     struct admin_recorder_status status = *admin_recorder_status(recorder);
     service->has_seen_history |= status.has_history;
     service->newest = admin_recorder_state(recorder)->head.number;
@@ -338,6 +354,8 @@ static int serve(struct service *service)
             return code;
         if (must_end(service))
             break;
+        if (!is_single)
+            retention_warn(service);
         struct admin_recorder_status status = recorder_run(service);
         memcpy(service->failure, status.failure, sizeof(status.failure));
         if (service->has_single_point)
@@ -365,6 +383,8 @@ int recorder_service_run(const struct recorder_order *order, const struct cluste
     struct service *service = base_alloc_zero(allocator, sizeof(*service));
     int code = 1;
     service->order = order;
+    service->retention = (struct admin_history_retention){.wish_ms = order->keep_ms,
+                                                          .may_shorten = order->may_shorten};
     service->deadline_ms =
         order->ret_single != NULL ? admin_now_ms() + SINGLE_POINT_MS : BASE_NEVER;
     name_make(order, service->name);

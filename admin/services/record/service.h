@@ -10,7 +10,9 @@
 struct recorder_order {
     struct admin_objects *objects; /* Borrowed. */
     const char *location;          /* As the operator has named it. */
-    uint64_t interval_ms, keep_ms, journal_size;
+    uint64_t interval_ms, journal_size, verify_rate;
+    uint64_t keep_ms; /* 0: the archive's retention stays. */
+    bool may_shorten;
     /* Not NULL: the service records one point for `standby switch`, and gives its head. */
     struct admin_history_head *ret_single;
 };

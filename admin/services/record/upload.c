@@ -2,6 +2,21 @@
 
 #include "lib/base/assert.h"
 
+enum { IMAGE_OBJECT_SIZE_MIN = 64 << 10, IMAGE_OBJECT_SHARE = 4 };
+
+/* One flipped bit costs all rows of its object. So the objects of images grow with their stream, and a small cluster does
+ * not have all its keys in one. */
+static void object_size_choose(struct recorder_upload *upload)
+{
+    struct admin_history_packer *packer = &upload->packer;
+    size_t most =
+        (upload->context->config.sizes.object_size + upload->jobs_max - 1) / upload->jobs_max;
+    packer->object_size =
+        packer->stream == ADMIN_HISTORY_CHANGES
+            ? most
+            : base_earlier(most, IMAGE_OBJECT_SIZE_MIN + packer->taken_size / IMAGE_OBJECT_SHARE);
+}
+
 void recorder_upload_init(struct recorder_upload *upload, struct recorder_context *context,
                           uint64_t point, uint64_t cut, uint64_t stream)
 {
@@ -9,8 +24,7 @@ void recorder_upload_init(struct recorder_upload *upload, struct recorder_contex
         .context = context,
         .jobs_max = stream == ADMIN_HISTORY_CHANGES ? RECORDER_UPLOAD_JOBS_MAX : 1};
     admin_history_packer_init(&upload->packer, context->allocator, point, cut, stream);
-    upload->packer.object_size =
-        (context->config.sizes.object_size + upload->jobs_max - 1) / upload->jobs_max;
+    object_size_choose(upload);
 }
 
 void recorder_upload_fini(struct recorder_upload *upload, uint64_t used_size)
@@ -50,9 +64,12 @@ static enum recorder_step store(struct recorder_upload *upload, size_t keep_size
             upload->jobs[i] = upload->jobs[i + 1];
     }
     while (upload->job_count < upload->jobs_max &&
-           admin_history_packer_take(packer, keep_size, &object, &bytes))
+           admin_history_packer_take(packer, keep_size, &object, &bytes)) {
         upload->jobs[upload->job_count++] = recorder_job_begin(
             upload->context, ADMIN_RECORD_PUT, admin_history_object_name(&object), bytes);
+        object_size_choose(upload);
+    }
+    TORC_ASSERT(upload->durable_size <= packer->taken_size);
     return packer->size - packer->taken_size <= keep_size ? RECORDER_GOES_ON : RECORDER_WAITS;
 }
 

@@ -27,6 +27,11 @@ struct walk {
     enum torc_status failure; /* Why a visitor has ended the walk. */
 };
 
+static uint64_t points_shown(const struct admin_history_check *check)
+{
+    return check->is_quiet ? 0 : check->points;
+}
+
 /* Images that several points list may share an object. */
 static void damage_report(struct walk *walk)
 {
@@ -93,7 +98,7 @@ static bool image_row_take(void *context, uint32_t vnode, const struct move_row 
 {
     struct walk *walk = context;
     const struct seen *seen = &walk->seen[vnode];
-    admin_progress_show(&walk->progress, walk->check->points);
+    admin_progress_show(&walk->progress, points_shown(walk->check));
     return !sorts(walk, seen) ||
            admin_compare_row(&walk->sorter, vnode, seen->image.point, false /* is_change */, row);
 }
@@ -159,7 +164,8 @@ static bool point_begin(void *context, const struct admin_history_point *point)
     walk->number = point->head.number;
     walk->objects.size = 0;
     base_builder_append(&walk->objects, point->objects);
-    admin_progress_show(&walk->progress, check->points++);
+    admin_progress_show(&walk->progress, points_shown(check));
+    check->points++;
     if (walk->state.head.number == 0 && point->head.last_whole != walk->number)
         return true;
     if (admin_history_read_apply(check->reader, &walk->state, point) != TORC_OK) {
@@ -179,17 +185,30 @@ static bool change_take(void *context, uint32_t vnode, const struct move_row *ro
            admin_compare_row(&walk->sorter, vnode, walk->number, true /* is_change */, row);
 }
 
+static void point_lose(struct admin_history_check *check, uint64_t number)
+{
+    if (number < check->span.kept.oldest)
+        return;
+    check->last_lost = number;
+    check->sound_from_ms = 0;
+}
+
 static bool point_end(void *context, const struct admin_history_point *point)
 {
     struct walk *walk = context;
     const struct admin_history_head *head = &point->head;
     walk->check->bytes += head->number >= walk->check->span.kept.floor ? head->changes_size : 0;
-    if (walk->state.head.number != 0 && head->number >= walk->check->span.kept.oldest &&
-        head->vnodes_missing == 0 && walk->bad_images == 0 &&
-        !admin_ranges_meet(&walk->bad_points,
-                           (struct admin_range){head->oldest_image, head->number}))
-        admin_ranges_add(&walk->check->restorable,
-                         (struct admin_range){head->number, head->number});
+    if (head->number < walk->check->span.kept.oldest || head->vnodes_missing > 0)
+        return true;
+    if (walk->state.head.number == 0 || walk->bad_images > 0 ||
+        admin_ranges_meet(&walk->bad_points,
+                          (struct admin_range){head->oldest_image, head->number})) {
+        point_lose(walk->check, head->number);
+        return true;
+    }
+    admin_ranges_add(&walk->check->restorable, (struct admin_range){head->number, head->number});
+    if (walk->check->sound_from_ms == 0)
+        walk->check->sound_from_ms = head->time_ms;
     return true;
 }
 
@@ -219,6 +238,7 @@ static enum torc_status damage_pass(struct walk *walk, enum torc_status damage, 
         check->problem(check->context, &(struct admin_history_object){.point = next - 1}, text);
     }
     admin_ranges_add(&walk->bad_points, (struct admin_range){culprit.point, next - 1});
+    point_lose(check, next - 1);
     *ret_next = next;
     return status;
 }
@@ -274,10 +294,11 @@ enum torc_status admin_history_check_run(struct admin_history_check *check)
                         .objects = base_builder_empty(base_allocator_system()),
                         .sorter.space = check->space};
     admin_history_state_init(&walk.state, base_allocator_system());
-    admin_progress_start(&walk.progress, stderr, "reading", "points",
-                         check->span.newest + 1 - admin_history_first_point(check->span.kept));
+    admin_progress_start(
+        &walk.progress, stderr, "reading", "points",
+        check->is_quiet ? 0 : check->span.newest + 1 - admin_history_first_point(check->span.kept));
     enum torc_status status = points_check(&walk);
-    admin_progress_end(&walk.progress, check->points);
+    admin_progress_end(&walk.progress, points_shown(check));
     if (status == TORC_OK && check->space != NULL) {
         admin_progress_start(&walk.progress, stderr, "comparing", "vnodes", walk.vnode_count);
         status = admin_compare_run(&walk.sorter, comparison_take, &walk) ? TORC_OK : TORC_CLOSED;

@@ -13,12 +13,16 @@ struct admin_history_check {
     struct admin_history_reader *reader;
     struct admin_history_span span;
     const struct admin_workspace *space; /* NULL: images are not compared. */
+    bool is_quiet;                       /* It shows no progress. */
     /* Takes a sentence without a full stop. `culprit` is NULL if images differ. */
     void (*problem)(void *context, const struct admin_history_object *culprit, const char *text);
     void *context;
     /* The results. The caller frees the ranges. */
     uint64_t points, images, compared_images, bytes;
     struct admin_ranges restorable;
+    uint64_t last_lost; /* The last point that a bad object keeps from being restored. 0: none. */
+    uint64_t
+        sound_from_ms; /* The time of the first restorable point behind it. 0: there is none. */
 };
 
 /* Shows its progress. It goes on after damage, and then still returns TORC_OK. TORC_CLOSED: it has printed what is

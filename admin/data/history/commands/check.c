@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "admin/cli/json.h"
@@ -12,7 +13,7 @@
 #include "admin/cli/report.h"
 #include "admin/data/history/commands/commands.h"
 #include "admin/data/history/commands/copy.h"
-#include "admin/data/history/extract/merge.h"
+#include "admin/data/history/extract/backup.h"
 
 enum { PROBLEMS_SHOWN_MAX = 1000, EXIT_DAMAGED = 3 };
 
@@ -134,6 +135,51 @@ static int span_narrow(struct run *run, const struct admin_history_moment *since
     return 0;
 }
 
+static void loss_take(void *context, const char *text)
+{
+    struct run *run = context;
+    const struct admin_ranges *ranges = &run->check.restorable;
+    char problem[ADMIN_SAID_SIZE];
+    snprintf(problem, sizeof(problem),
+             "at point %" PRIu64 ", %s. A restore brings back all other keys",
+             ranges->at[ranges->count - 1].last, text);
+    problem_take(run, NULL, problem);
+}
+
+static bool has_room(const char *dir, const struct admin_history_head *head)
+{
+    struct statvfs disk;
+    if (statvfs(dir, &disk) == 0 &&
+        (uint64_t)disk.f_bavail * disk.f_frsize / 2 >= head->images_size)
+        return true;
+    fprintf(stderr,
+            "warning: %s has no room to try a restore. --temp-dir names another directory.\n", dir);
+    return false;
+}
+
+/* Sound objects may have rows that make no key. So the check restores the last good point, and writes no backup. */
+static enum torc_status restore_try(struct run *run)
+{
+    const struct admin_history_check *check = &run->check;
+    struct admin_history_losses losses = {.tell = loss_take, .context = run};
+    struct admin_history_state state;
+    if (check->space == NULL || check->restorable.count == 0)
+        return TORC_OK;
+    admin_history_state_init(&state, base_allocator_system());
+    enum torc_status status = admin_history_read_state(
+        check->reader, check->restorable.at[check->restorable.count - 1].last, &state);
+    if (status == TORC_OK && state.head.vnodes_missing == 0 &&
+        has_room(check->space->dir, &state.head))
+        status = admin_history_backup_write(check->reader, &state, check->space, NULL /* salvage */,
+                                            &losses, NULL /* backup */);
+    admin_history_state_fini(&state);
+    if (!admin_history_is_damage(status))
+        return status;
+    const struct admin_history_object culprit = admin_history_reader_culprit(check->reader);
+    problem_take(run, &culprit, admin_history_reader_failure(check->reader));
+    return TORC_OK;
+}
+
 static int check(struct run *run, const struct admin_history_moment *since)
 {
     run->check.reader = run->source.reader;
@@ -146,6 +192,8 @@ static int check(struct run *run, const struct admin_history_moment *since)
     run->problems = json_array();
     run->restorable = json_array();
     enum torc_status status = admin_history_check_run(&run->check);
+    if (status == TORC_OK)
+        status = restore_try(run);
     code = status == TORC_OK ? report(run) : admin_history_source_fail(&run->source, status);
     admin_ranges_free(&run->check.restorable);
     json_decref(run->problems);
@@ -157,17 +205,18 @@ static const struct admin_usage usage = {
     "torc-admin history check ARCHIVE [OPTIONS]",
     "Reads every object of an archive, and names those that are missing or damaged. It also\n"
     "checks that each image of a vnode and the changes since give its next image, which takes\n"
-    "up to 88 bytes of temporary files for each row. Then it lists the times that can be\n"
+    "up to 88 bytes of temporary files for each row. It tries a restore of the last good point,\n"
+    "which takes twice the room of its collections. Then it lists the times that can be\n"
     "restored. It needs no cluster, and may run beside the recorder.\n"
     "\n"
     "Exit status:\n"
     "  0  the archive is sound\n"
     "  1  the check could not be finished\n"
     "  2  the command line is wrong, or there is no archive\n"
-    "  3  the archive is damaged\n"
+    "  3  the archive is damaged, or a restore would leave out a key\n"
     "\n"
     "Fields of --json: sound, points, images, compared_images, bytes, problem_count, and\n"
-    "  problems    the first 1,000, each with text and object (null if images differ)\n"
+    "  problems    the first 1,000, each with text and object (null if no object is at fault)\n"
     "  restorable  ranges of points: from and to, each with point, time (UTC) and time_ms\n",
     "  torc-admin history check /archive\n"
     "  torc-admin history check s3://bucket/prod --since '1d ago'\n",
@@ -183,8 +232,7 @@ int admin_history_check_main(int argc, char **argv)
     const struct admin_option options[] = {
         {"--since", ADMIN_OPTION_TEXT, "TIME", "only what the times from then on need", &since_text,
          0, 0},
-        {"--quick", ADMIN_OPTION_FLAG, NULL, "read every object, but do not compare images",
-         &is_quick, 0, 0},
+        {"--quick", ADMIN_OPTION_FLAG, NULL, "only read every object", &is_quick, 0, 0},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for sorting ($TMPDIR, or /var/tmp)", &space.dir,
          0, 0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &run.json, 0, 0},

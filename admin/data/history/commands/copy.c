@@ -1,11 +1,14 @@
 #include "admin/data/history/commands/copy.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
 #include "admin/cli/report.h"
 #include "admin/data/history/extract/backup.h"
+
+enum { LOSSES_SHOWN_MAX = 1000 };
 
 /* /tmp is often kept in memory. */
 const char *admin_history_temp_dir(void)
@@ -52,33 +55,83 @@ static int room_check(struct admin_history_source *source, const struct admin_hi
     return 0;
 }
 
-static int backup_fill(struct admin_history_source *source, uint64_t number, const char *temp_dir,
+static void loss_tell(void *texts, const char *text)
+{
+    if (json_array_size(texts) == LOSSES_SHOWN_MAX)
+        return;
+    json_t *string = json_string(text); /* NULL if a path is no UTF-8. */
+    json_array_append_new(texts, string != NULL ? string : json_null());
+    fprintf(stderr, "LOST: %s.\n", text);
+}
+
+static int backup_fill(struct admin_history_source *source, const struct admin_history_head *head,
+                       const struct admin_history_copying *how, struct admin_history_losses *losses,
                        struct admin_archive *backup)
 {
-    const struct admin_workspace space = {base_allocator_system(), temp_dir,
+    const struct admin_workspace space = {base_allocator_system(), how->temp_dir,
                                           ADMIN_HISTORY_SORT_MEMORY};
+    struct admin_history_salvage salvage = {
+        .reader = source->reader, .span = source->span, .losses = losses};
     struct admin_history_state state;
     admin_history_state_init(&state, space.allocator);
-    enum torc_status status = admin_history_read_state(source->reader, number, &state);
+    enum torc_status status = how->is_partial
+                                  ? admin_history_salvage_state(&salvage, head, &state)
+                                  : admin_history_read_state(source->reader, head->number, &state);
     int code = 0;
     if (status == TORC_OK && state.head.vnodes_missing > 0)
         code =
             admin_refuse("the points of %s contradict each other: they are from several archives",
                          source->location);
     else if (status == TORC_OK)
-        status = admin_history_backup_write(source->reader, &state, &space, backup);
+        status = admin_history_backup_write(source->reader, &state, &space,
+                                            how->is_partial ? &salvage : NULL, losses, backup);
+    admin_history_salvage_fini(&salvage);
     admin_history_state_fini(&state);
+    source->offers_partial = !how->is_partial;
     return status == TORC_OK ? code : admin_history_source_fail(source, status);
 }
 
+static json_t *losses_report(const struct admin_history_source *source,
+                             const struct admin_history_head *head,
+                             const struct admin_history_losses *losses,
+                             const struct admin_manifest *manifest)
+{
+    char copied[ADMIN_NUMBER_SIZE], all[ADMIN_NUMBER_SIZE];
+    if (json_array_size(losses->context) == LOSSES_SHOWN_MAX)
+        fprintf(stderr, "Only the first %d losses are shown.\n", LOSSES_SHOWN_MAX);
+    fprintf(stderr,
+            "warning: the copy is PARTIAL. It has %s of the %s keys of point %" PRIu64
+            ", each with its value of that time.\n",
+            admin_count(manifest->keys + manifest->code_rows, copied), admin_count(head->keys, all),
+            head->number);
+    if (losses->vnodes > 0)
+        fprintf(stderr,
+                "`restore --missing` can add the others from another point; `torc-admin history "
+                "check %s` lists the sound ones.\n",
+                source->word);
+    return json_pack("{s:I, s:I, s:I, s:O}", "objects", (json_int_t)losses->objects, "vnodes",
+                     (json_int_t)losses->vnodes, "keys", (json_int_t)losses->keys, "texts",
+                     losses->context);
+}
+
 int admin_history_copy(struct admin_history_source *source, const struct admin_history_head *head,
-                       const char *dir, const char *temp_dir, struct admin_manifest *ret_manifest)
+                       const struct admin_history_copying *how, struct admin_manifest *ret_manifest)
 {
     static struct admin_archive backup;
-    int code = admin_archive_create(&backup, dir) ? room_check(source, head, temp_dir) : 2;
+    struct admin_history_losses losses = {.tell = loss_tell, .context = json_array()};
+    int code =
+        admin_archive_create(&backup, how->dir) ? room_check(source, head, how->temp_dir) : 2;
     if (code == 0)
-        code = backup_fill(source, head->number, temp_dir, &backup);
+        code = backup_fill(source, head, how, &losses, &backup);
     *ret_manifest = backup.manifest;
     admin_archive_close(&backup);
+    if (code == 0 && (losses.vnodes + losses.keys > 0 || losses.has_old_users)) {
+        json_object_set_new(how->fields, "lost",
+                            losses_report(source, head, &losses, ret_manifest));
+        code = ADMIN_EXIT_PARTIAL;
+    } else if (code == 0 && losses.objects > 0) {
+        fputs("The other objects have all keys of the point, so the copy is whole.\n", stderr);
+    }
+    json_decref(losses.context);
     return code;
 }

@@ -24,20 +24,22 @@ static const struct admin_usage usage = {
     "  0  the backup is complete and verified\n"
     "  1  something did not work, and there is no backup\n"
     "  2  the command line is wrong, the archive has no such point, or it is damaged\n"
+    "  3  the backup has all sound keys, and the command has named what it lacks\n"
     "\n"
-    "Fields of --json: point, time (UTC), time_ms, and those of `backup`\n",
+    "Fields of --json: point, time (UTC), time_ms, and those of `backup`\n" ADMIN_LOST_FIELD_HELP,
     "  torc-admin history extract /archive --at '2026-01-12 14:02' /backups/before\n"
     "  torc-admin history extract s3://bucket/prod --point 81234 /backups/before\n",
     2, 2};
 
 static void report(const char *dir, const struct admin_history_head *head,
-                   const struct admin_manifest *manifest, bool json)
+                   const struct admin_manifest *manifest, json_t *fields, bool json)
 {
     char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     if (json) {
         json_t *result = admin_history_point_json(head->number, head->time_ms);
         json_t *backup = admin_manifest_json(manifest);
         json_object_update(result, backup);
+        json_object_update(result, fields);
         json_decref(backup);
         admin_json_print(result);
         return;
@@ -55,13 +57,14 @@ int admin_history_extract_main(int argc, char **argv)
 {
     const char *at = NULL, *temp_dir = NULL, *cluster;
     uint64_t point = 0;
-    bool json = false;
+    bool json = false, is_partial = false;
     const struct admin_option options[] = {
         {"--at", ADMIN_OPTION_TEXT, "TIME", "the time to go back to", &at, 0, 0},
         {"--point", ADMIN_OPTION_NUMBER, "N", "exactly this point", &point, 1,
          ADMIN_HISTORY_NUMBER_MAX},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for sorting (DIRECTORY, or else /var/tmp)",
          &temp_dir, 0, 0},
+        ADMIN_PARTIAL_OPTION(is_partial),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
@@ -79,16 +82,18 @@ int admin_history_extract_main(int argc, char **argv)
     const char *dir = argv[2];
     if (temp_dir == NULL)
         temp_dir = admin_objects_is_remote(dir) ? admin_history_temp_dir() : dir;
+    const struct admin_history_copying how = {dir, temp_dir, is_partial, json_object()};
     code = admin_history_source_open(&source, argv[1], false /* may_be_empty */);
     if (code == 0)
         code = admin_history_choose(&source, &moment, &head);
     if (code == 0) {
         fprintf(stderr, "Extracting %s.\n",
                 admin_history_point_text(head.number, head.time_ms).text);
-        code = admin_history_copy(&source, &head, dir, temp_dir, &manifest);
+        code = admin_history_copy(&source, &head, &how, &manifest);
+        if (code == 0 || code == ADMIN_EXIT_PARTIAL)
+            report(dir, &head, &manifest, how.fields, json);
     }
-    if (code == 0)
-        report(dir, &head, &manifest, json);
+    json_decref(how.fields);
     admin_history_source_close(&source);
     return code;
 }

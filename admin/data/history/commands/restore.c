@@ -15,6 +15,7 @@ static struct {
     struct admin_scratch scratch;
     struct admin_history_source source;
     struct admin_history_head head; /* Number 0: none was chosen. */
+    bool is_partial;
 } run;
 
 static int archive_refuse(const char *location)
@@ -33,6 +34,7 @@ static int archive_refuse(const char *location)
 
 static int archive_open(const struct admin_point_wish *wish)
 {
+    run.is_partial = wish->is_partial;
     if (admin_history_at_read(wish->at, wish->point, &run.moment) != 0 ||
         !admin_scratch_make(&run.scratch,
                             wish->temp_dir != NULL ? wish->temp_dir : admin_history_temp_dir()))
@@ -69,7 +71,7 @@ static int point_choose(struct admin_point_id unfinished, struct admin_point_id 
     return 0;
 }
 
-static int point_copy(const char **ret_dir, struct admin_manifest *ret_manifest)
+static int point_copy(json_t *fields, const char **ret_dir, struct admin_manifest *ret_manifest)
 {
     fprintf(stderr, "Extracting %s into %s, which is deleted afterwards.\n",
             admin_history_point_text(run.head.number, run.head.time_ms).text, run.scratch.dir);
@@ -78,8 +80,9 @@ static int point_copy(const char **ret_dir, struct admin_manifest *ret_manifest)
                 "To repeat the command with the same point, replace --at by --point %" PRIu64 ".\n",
                 run.head.number);
     *ret_dir = run.scratch.dir;
-    return admin_history_copy(&run.source, &run.head, run.scratch.dir, run.scratch.dir,
-                              ret_manifest);
+    const struct admin_history_copying how = {run.scratch.dir, run.scratch.dir, run.is_partial,
+                                              fields};
+    return admin_history_copy(&run.source, &run.head, &how, ret_manifest);
 }
 
 int admin_history_restore_main(int argc, char **argv)

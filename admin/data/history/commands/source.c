@@ -114,6 +114,8 @@ int admin_history_source_fail(struct admin_history_source *source, enum torc_sta
                           "--keep. Choose a later time, or raise --keep",
                           failure);
     unharmed_describe(source, culprit.point, unharmed);
+    if (source->offers_partial)
+        admin_text_add(unharmed, TEXT_SIZE, "--partial brings back the keys that are sound. ");
     return admin_refuse("%s. %s`torc-admin history check %s` lists all times that can be restored",
                         failure, unharmed, source->word);
 }

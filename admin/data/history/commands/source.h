@@ -31,6 +31,7 @@ struct admin_history_source {
     struct admin_objects *objects;
     struct admin_history_reader *reader;
     struct admin_history_span span;
+    bool offers_partial; /* After damage, the command advises --partial. */
 };
 
 /* Borrows `location`. An archive without points is refused, unless `may_be_empty`. Close the source in any case. */

@@ -14,6 +14,7 @@ cc_library(
         "//admin/client",
         "//admin/data/backup",
         "//admin/data/backup:archive",
+        "//admin/data/history/check:finding",
         "//admin/data/history/read",
         "//admin/data/points",
         "//admin/data/redis",

@@ -4,7 +4,7 @@
 #ifndef TORC_ADMIN_DATA_HISTORY_EXTRACT_MERGE_H
 #define TORC_ADMIN_DATA_HISTORY_EXTRACT_MERGE_H
 
-#include "admin/data/history/read/reader.h"
+#include "admin/data/history/extract/salvage.h"
 #include "admin/data/redis/sorter.h"
 
 enum { ADMIN_HISTORY_SORT_MEMORY = 64 << 20 };
@@ -23,5 +23,21 @@ enum torc_status admin_history_merge(struct admin_history_reader *reader,
                                      const struct admin_history_state *state,
                                      const struct admin_workspace *space,
                                      admin_history_row_taker take, void *context) TORC_MUST_CHECK;
+
+struct admin_history_merging {
+    const struct admin_workspace *space;
+    admin_history_row_taker take;
+    void *context;
+    /* Not NULL: it has given the state. The merge goes on after damage, and gives `doubt` the rows that may be outdated.
+     * `take` then gets only one table, for vnode 0. */
+    struct admin_history_salvage *salvage;
+    admin_history_row_taker doubt;
+    bool drops_strings; /* Strings come without their values, which saves room. */
+};
+
+/* The same with more options. */
+enum torc_status admin_history_merge_with(struct admin_history_reader *reader,
+                                          const struct admin_history_state *state,
+                                          const struct admin_history_merging *how) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_DATA_HISTORY_EXTRACT_MERGE_H */

@@ -272,3 +272,19 @@ struct admin_history_pruning admin_history_prune(struct admin_history_pruner *pr
     pruner->result.oldest_ms = pruner->oldest.time_ms;
     return pruner->result;
 }
+
+/* A longer time needs no new walks: the one behind waits until the distance has grown. */
+struct admin_history_pruning admin_history_prune_by(struct admin_history_pruner *pruner,
+                                                    struct admin_history_retention *retention)
+{
+    if (admin_history_retention_settle(pruner->objects, retention) == ADMIN_RETENTION_UNREAD) {
+        (void)has_worked(pruner, ADMIN_OBJECTS_FAILED);
+        pruner->result.has_more = false;
+        pruner->result.deleted = 0;
+        return pruner->result;
+    }
+    if (retention->keep_ms > pruner->keep_ms)
+        pruner->passed = 0;
+    pruner->keep_ms = retention->keep_ms;
+    return admin_history_prune(pruner);
+}

@@ -8,10 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "admin/data/history/prune/retention.h"
 #include "admin/data/points/names.h"
 #include "lib/base/status.h"
 
-struct admin_objects;
 struct admin_history_pruner;
 
 /* Borrows the handle, which no other thread may use. The archive stays restorable for `keep_ms` before its newest
@@ -33,5 +33,8 @@ struct admin_history_pruning {
 
 /* Blocks for at most some hundred requests, and prints nothing. */
 struct admin_history_pruning admin_history_prune(struct admin_history_pruner *pruner);
+/* The same, but first it settles the archive's retention, which replaces the pruner's `keep_ms`. */
+struct admin_history_pruning admin_history_prune_by(struct admin_history_pruner *pruner,
+                                                    struct admin_history_retention *retention);
 
 #endif /* TORC_ADMIN_DATA_HISTORY_PRUNE_PRUNE_H */

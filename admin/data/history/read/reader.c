@@ -33,6 +33,11 @@ struct admin_history_object admin_history_reader_culprit(const struct admin_hist
     return reader->culprit;
 }
 
+bool admin_history_reader_met_foreign(const struct admin_history_reader *reader)
+{
+    return reader->met_foreign;
+}
+
 enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum torc_status status,
                                     struct admin_history_object culprit, const char *format, ...)
 {
@@ -46,7 +51,8 @@ enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum to
     vsnprintf(reader->failure + size, sizeof(reader->failure) - size, format, arguments);
     va_end(arguments);
     reader->culprit = culprit;
-    return status;
+    reader->met_foreign = status == TORC_FOREIGN;
+    return reader->met_foreign ? TORC_DAMAGED : status;
 }
 
 enum torc_status admin_reader_store_failed(struct admin_history_reader *reader, const char *failure)

@@ -35,6 +35,9 @@ const char *admin_history_reader_failure(const struct admin_history_reader *read
 /* After TORC_NOT_FOUND, TORC_DAMAGED or TORC_NEWER: the object at fault. If that is a point, only `point` is set. */
 struct admin_history_object admin_history_reader_culprit(const struct admin_history_reader *reader);
 
+/* Whether that object is an intact point which does not follow the one before. Either may be the wrong one. */
+bool admin_history_reader_met_foreign(const struct admin_history_reader *reader);
+
 /* ---- Finding points ---- */
 
 struct admin_history_span {
@@ -42,6 +45,8 @@ struct admin_history_span {
     uint64_t newest;                /* 0: the archive has no point. */
 };
 
+enum torc_status admin_history_read_kept(struct admin_history_reader *reader,
+                                         struct admin_history_kept *ret_kept) TORC_MUST_CHECK;
 /* Takes a few requests, however many points there are. */
 enum torc_status admin_history_read_span(struct admin_history_reader *reader,
                                          struct admin_history_span *ret_span) TORC_MUST_CHECK;

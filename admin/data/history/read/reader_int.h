@@ -11,10 +11,12 @@ struct admin_history_reader {
     struct admin_objects *objects;
     struct admin_fetcher *fetcher;
     struct admin_history_object culprit;
+    bool met_foreign;
     char failure[ADMIN_OBJECTS_LOCATION_SIZE + ADMIN_OBJECTS_FAILURE_SIZE];
 };
 
-/* Sets the failure to the culprit's path and the text, and returns `status`. A culprit of size 0 is a point. */
+/* Sets the failure to the culprit's path and the text, and returns `status`, but TORC_DAMAGED for TORC_FOREIGN.
+ * A culprit of size 0 is a point. */
 enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum torc_status status,
                                     struct admin_history_object culprit, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

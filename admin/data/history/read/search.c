@@ -106,20 +106,29 @@ enum torc_status admin_history_read_next(struct admin_history_reader *reader, ui
     return status;
 }
 
+enum torc_status admin_history_read_kept(struct admin_history_reader *reader,
+                                         struct admin_history_kept *ret_kept)
+{
+    struct listing listing = {.kept = {1, 1}};
+    enum torc_status status = list(
+        reader, (struct admin_objects_query){.prefix = ADMIN_HISTORY_KEPT}, take_kept, &listing);
+    if (status == TORC_OK)
+        *ret_kept = listing.kept;
+    return status;
+}
+
 enum torc_status admin_history_read_span(struct admin_history_reader *reader,
                                          struct admin_history_span *ret_span)
 {
-    struct listing listing = {.kept = {1, 1}};
+    struct admin_history_kept kept;
     uint64_t newest;
-    enum torc_status status = list(
-        reader, (struct admin_objects_query){.prefix = ADMIN_HISTORY_KEPT}, take_kept, &listing);
+    enum torc_status status = admin_history_read_kept(reader, &kept);
     if (status != TORC_OK)
         return status;
     /* Pruning names only points that exist. If that point is gone, reading it will say so. */
-    status = admin_history_read_newest(reader, listing.kept.oldest > 1 ? listing.kept.oldest : 0,
-                                       &newest);
+    status = admin_history_read_newest(reader, kept.oldest > 1 ? kept.oldest : 0, &newest);
     if (status == TORC_OK)
-        *ret_span = (struct admin_history_span){listing.kept, newest};
+        *ret_span = (struct admin_history_span){kept, newest};
     return status;
 }
 

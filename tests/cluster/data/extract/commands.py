@@ -224,6 +224,11 @@ def damage(archive):
     assert [(part["from"]["point"], part["to"]["point"]) for part in result["restorable"]] == [(3, 10), (14, 99)]
     said = extract(copy, "--point", 210, expect=2)[0]["error"]
     assert f"{name} is damaged" in said and "up to point 99 " in said and not list((DIR / "out").glob("*")), said
+    assert "--partial" in said, said
+    result = extract(copy, "--point", 103, "--partial", expect=3)[0]
+    assert 0 < result["keys"] < len(archive.points[103]) and result["lost"]["objects"] == 1, result
+    assert any("key:" in text for text in result["lost"]["texts"]), result
+    assert extract(copy, "--point", 99, "--partial")[0] == extract(copy, "--point", 99)[0]
     assert name in refusal("history", "feed", copy, "--after", 90)
     (copy / "points/000000000/000000000220").write_bytes(b"")
     assert "000000000220 is damaged" in admin("history", "list", copy).stderr

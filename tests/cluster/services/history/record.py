@@ -148,14 +148,26 @@ def notices_lost_objects(cluster):
     cluster.create(count=1)
     cluster.client().flushall()
     cluster.client().mset({f"key{i}": i for i in range(100)})
-    record(cluster, "recorder", "--keep", "19s")  # It looks each second.
-    for count, folder in enumerate(["rows", "points"], 1):
-        wait_until(extracts, "the newest point can be restored")
-        (archive / folder).rename(cluster.dir / folder)
-        wait_until(lambda: cluster.log("recorder").count("event=history_begun") > count,  # noqa: B023
-                   "it begins again")
+    record(cluster, "recorder", "--keep", "forever")
+    cluster.wait_logged("recorder", "event=history_begun")
     wait_until(extracts, "the newest point can be restored")
-    assert "history_archive_damaged" in cluster.log("recorder")
+    cluster.stop("recorder")
+
+    # A file in the place of the images keeps the next recorder from healing the archive.
+    (archive / "rows").rename(cluster.dir / "rows")
+    (archive / "rows").touch()
+    record(cluster, "heir", "--keep", "2s", "--verify-rate", "1GiB/s")
+    cluster.wait_logged("heir", "(?s)event=history_keeps_longer.*event=history_archive_damaged")
+    cluster.wait_problem("history_damaged")
+    (archive / "rows").unlink()
+    cluster.wait_problem_ends("history_damaged")
+    wait_until(extracts, "the newest point can be restored")
+    wait_until(lambda: (cluster.status()["history"] or {}).get("keep_ms") == -1, "status has the retention")
+
+    (archive / "points").rename(cluster.dir / "points")
+    wait_until(extracts, "a running recorder has noticed the loss")
+    archive.rename(cluster.dir / "away")
+    cluster.wait_logged("heir", "event=history_not_verified")
 
 
 def logs_its_troubles(cluster):

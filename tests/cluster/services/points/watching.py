@@ -44,11 +44,13 @@ def damaged_point(cluster, standby):
     standby.running["loader"].send_signal(signal.SIGSTOP)
     cluster.wait_point()
     point = next(cluster.archive.glob(f"points/*/{cluster.history()['point']:012}"))
+    cluster.stop("recorder")  # It would heal the damage.
     faults.flip(point, 20)
     standby.running["loader"].send_signal(signal.SIGCONT)
     wait_until(lambda: point.name in (standby.status()["standby"]["trouble"] or ""), "status names the object")
     standby.wait_problem("standby_stuck")
     faults.flip(point, 20)
+    cluster.start_recorder("--journal-size", "64KiB")
     standby.wait_problem_ends("standby_stuck")
 
 

@@ -80,9 +80,8 @@ Test(admin_status_history, the_newest_report_counts)
 {
     cr_assert_str_eq(judge(), "");
     cr_assert_eq(admin_history_point_ms(&status), NOW_MS - 1500);
-    cr_assert_str_eq(
-        shown(),
-        "history:  restorable from 2026-01-01T03:04:05Z until 1.5 s ago; archive s3://a/b\n");
+    cr_assert_str_eq(shown(), "history:  restorable from 2026-01-01T03:04:05Z until 1.5 s ago; not "
+                              "verified yet; archive s3://a/b\n");
     settings.history = 0;
     reports[0].age_ms = 100000;
     cr_assert_str_eq(judge(), "");
@@ -181,4 +180,19 @@ Test(admin_status_history, json_takes_any_report)
         json_unpack(json, "{s:{s:n, s:n, s:n}}", "history", "point", "oldest_ms", "report_age_ms"),
         0);
     json_decref(json);
+}
+
+/* The line has the word "restorable" only while no known damage harms the newest point. */
+Test(admin_status_history, the_state_of_the_archive_is_shown)
+{
+    reports[0].verified_age_ms = 5000 - reports[0].age_ms;
+    reports[0].damaged_objects = 1;
+    cr_assert_not_null(strstr(shown(), "; verified 5"), "%s", shown());
+    cr_assert_str_eq(judge(), "");
+    for (int i = 0; i < 2; i++) {
+        reports[0].is_damaged = i == 0;
+        reports[0].is_unreadable = i == 1;
+        cr_assert_null(strstr(shown(), "restorable"));
+        cr_assert_str_eq(judge(), "history_damaged");
+    }
 }

@@ -30,7 +30,7 @@ Test(problems, released_codes_stay)
         "clock_wrong cluster_id_shared cluster_unreachable commands_failing copy_differs disk_full "
         "disk_low group_clock_wrong group_degraded group_leaderless "
         "group_misplaced group_overloaded group_unreachable "
-        "history_behind history_incomplete import_stopped "
+        "history_behind history_damaged history_incomplete import_stopped "
         "journal_full link_down log_contradicted no_router "
         "node_address_wrong node_copying node_inactive "
         "node_mapless node_removed node_silent node_slow recorder_missing recorder_stuck "

@@ -23,6 +23,7 @@ cc_library(
     )
     for name in [
         "archive_faults_test",
+        "damage_test",
         "gaps_test",
         "recorder_test",
     ]

@@ -11,6 +11,7 @@ TestSuite(admin_history_copy, .init = fixture_start, .fini = fixture_finish);
 Test(admin_history_copy, a_point_that_cannot_fit_is_refused_before_it_is_read)
 {
     struct admin_manifest manifest;
+    const struct admin_history_copying how = {.dir = space.dir, .temp_dir = space.dir};
     archive_begin(1, 0);
     model_step(&model, (struct model_wish){.writes = 20, .reads = ALL, .lists = true});
     struct admin_history_source source = {
@@ -18,10 +19,9 @@ Test(admin_history_copy, a_point_that_cannot_fit_is_refused_before_it_is_read)
     struct admin_history_head huge = model.state.head;
     huge.images_size = UINT64_C(1) << 60;
     spy.requests = 0;
-    cr_assert_eq(admin_history_copy(&source, &huge, space.dir, space.dir, &manifest), 2);
+    cr_assert_eq(admin_history_copy(&source, &huge, &how, &manifest), 2);
     cr_assert(strstr(admin_said(), "has only") && spy.requests == 1 &&
               !admin_archive_exists(space.dir));
-    cr_assert_eq(admin_history_copy(&source, &model.state.head, space.dir, space.dir, &manifest),
-                 0);
+    cr_assert_eq(admin_history_copy(&source, &model.state.head, &how, &manifest), 0);
     cr_assert_eq(manifest.keys, huge.keys);
 }

@@ -31,7 +31,9 @@ Test(admin_history_backup, the_backup_has_the_values_expiries_and_time_of_the_po
                                                .reads = i == 0 ? ALL : 0,
                                                .lists = true});
     cr_assert(admin_archive_create(&backup, space.dir));
-    cr_assert_eq(admin_history_backup_write(reader, &model.state, &space, &backup), TORC_OK);
+    cr_assert_eq(admin_history_backup_write(reader, &model.state, &space, NULL /* salvage */,
+                                            &(struct admin_history_losses){.tell = NULL}, &backup),
+                 TORC_OK);
     admin_archive_close(&backup);
     cr_assert(admin_archive_manifest(space.dir, &manifest) &&
               manifest.keys == model.state.head.keys);

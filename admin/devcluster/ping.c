@@ -6,12 +6,18 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-static bool answers_pong(int fd)
+/* A router that is still starting may answer LOADING too, but with another text. */
+static bool answers(int fd)
 {
-    static const char ping[] = "PING\r\n", pong[] = "+PONG\r\n";
-    char reply[sizeof(pong)] = "";
-    return send(fd, ping, strlen(ping), MSG_NOSIGNAL) == (ssize_t)strlen(ping) &&
-           recv(fd, reply, strlen(pong), MSG_WAITALL) > 0 && strcmp(reply, pong) == 0;
+    static const char ping[] = "PING\r\n", standby[] = "-LOADING this cluster is a standby";
+    char reply[sizeof(standby)] = "";
+    if (send(fd, ping, strlen(ping), MSG_NOSIGNAL) != (ssize_t)strlen(ping))
+        return false;
+    for (size_t size = 0; size < strlen(standby) && strchr(reply, '\n') == NULL; size++) {
+        if (recv(fd, reply + size, 1, 0) != 1)
+            return false;
+    }
+    return strcmp(reply, "+PONG\r\n") == 0 || strcmp(reply, standby) == 0;
 }
 
 bool admin_ping(uint16_t port, unsigned timeout_ms)
@@ -26,8 +32,7 @@ bool admin_ping(uint16_t port, unsigned timeout_ms)
     /* The timeout for sending also limits connect. */
     bool good = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &bound, sizeof(bound)) == 0 &&
                 setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &bound, sizeof(bound)) == 0 &&
-                connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
-                answers_pong(fd);
+                connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0 && answers(fd);
     close(fd);
     return good;
 }

@@ -38,8 +38,10 @@ static bool ping_answered_with(const char *text)
     return good;
 }
 
-Test(ping, hears_a_pong_and_nothing_else)
+Test(ping, hears_a_pong_or_a_standby_and_nothing_else)
 {
+    cr_assert(ping_answered_with("-LOADING this cluster is a standby, and serves no clients\r\n"));
+    cr_assert_not(ping_answered_with("-LOADING the access key is not admitted yet\r\n"));
     cr_assert(ping_answered_with("+PONG\r\n"));
     cr_assert_not(ping_answered_with("-ERR max number of clients reached\r\n"));
     cr_assert_not(ping_answered_with("+OK\r\n"));

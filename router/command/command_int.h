@@ -112,6 +112,12 @@ static inline bool router_is_loading(const struct router *router)
     const struct router_map *map = router_courier_map(router->courier);
     return map != NULL && map->is_loading && map->mark != WIRE_MARK_PAUSED;
 }
+/* Whether the cluster is a standby that is not paused, so that its clients belong to another cluster. */
+static inline bool router_is_standby(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->mark == WIRE_MARK_STANDBY;
+}
 /* The deadline of a command that begins now. */
 static inline uint64_t router_deadline_us(const struct router *router)
 {

@@ -44,8 +44,11 @@ static bool is_paused(const struct router *router, const struct router_connectio
  * a shard knows the slot at which the mark begins and ends, and the router's map may be old. */
 static bool is_kept_out(const struct router *router, const struct router_command *command)
 {
-    return command->local != NULL && (command->flags & ROUTER_FLAG_LOADING) == 0 &&
-           router_is_loading(router);
+    if (command->local == NULL)
+        return false;
+    if ((command->flags & ROUTER_FLAG_LOADING) == 0)
+        return router_is_loading(router);
+    return command->channels != ROUTER_NO_CHANNELS && router_is_standby(router);
 }
 
 /* Whether the command waits for all earlier ones of the connection. A LOCAL command must not overtake

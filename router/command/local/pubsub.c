@@ -211,10 +211,28 @@ static void waiting_resume(struct router *router)
     }
 }
 
+/* A subscriber sends no command that could get LOADING, so only a closed connection makes it move to the open site.
+ * Returns whether it has found any. */
+static bool subscribers_close(struct router *router)
+{
+    bool has_found = false;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->state != ROUTER_CONNECTION_OPEN || router_subscriber_count(&at->subscriber) == 0)
+            continue;
+        at->state = ROUTER_CONNECTION_KILLED;
+        router_connection_touch(router, at);
+        has_found = true;
+    }
+    return has_found;
+}
+
 uint64_t router_pubsub_send(struct router *router)
 {
-    if (router->subscribers_wait || router->subscriptions.entries.count > 0)
+    if (router->subscribers_wait || router->subscriptions.entries.count > 0) {
+        if (router_is_standby(router) && subscribers_close(router))
+            return router->now_us;
         router_relay_listen(router->relay);
+    }
     uint64_t at_us = router_relay_send(router->relay);
     if ((router->subscribers_wait && router_relay_is_listening(router->relay)) ||
         (router->publishers_wait && router_relay_has_room(router->relay))) {

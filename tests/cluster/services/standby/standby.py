@@ -163,6 +163,9 @@ def switches_there_and_back(first):
             load.wait_for(10)
             blocked = redis.Connection(host=f"{source.net}.200", port=source.port, socket_timeout=60)
             blocked.send_command("BLPOP", "never", 0)
+            subscriber = source.client().pubsub()
+            subscriber.subscribe("news")
+            assert subscriber.get_message(timeout=60)
             if turn % 2 == 0:
                 print(run_json(target, *switch_words(source, target)))
             else:
@@ -172,6 +175,10 @@ def switches_there_and_back(first):
             assert (target.wait_exit("follower"), source.wait_exit("recorder")) == (0, 0)
             assert source.error_of("GET", ACCOUNTS[0]).startswith("LOADING")
             assert blocked._sock.recv(100).startswith(b"-LOADING"), "a blocked client must learn that it has to move"
+            with contextlib.suppress(ConnectionResetError):
+                assert subscriber.connection._sock.recv(100) == b"", "and so must a subscriber"
+            assert source.error_of("SUBSCRIBE", "news").startswith("LOADING")
+            assert source.error_of("PUBLISH", "news", "lost").startswith("LOADING")
             source, target = target, source
 
             # No recorder has stored an image yet, so the old source must do without.

@@ -79,6 +79,15 @@ static void sweep_drafts(const struct admin_objects *objects)
     closedir(listing);
 }
 
+/* Only the owner can read a file or a folder. So root gives what it makes to the owner of the top directory, whose
+ * services would otherwise be locked out. A file system without owners refuses that, and locks nobody out. */
+static void give_to_owner(const struct admin_objects *objects, int fd, const char *path)
+{
+    struct stat top;
+    if (geteuid() == 0 && stat(objects->location, &top) == 0 && top.st_uid != 0)
+        (void)!fchownat(fd, path, top.st_uid, top.st_gid, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);
+}
+
 /* Returns the descriptor of a new draft, or -1. Where locks do not work, no writer sweeps either. */
 static int open_draft(const struct admin_objects *objects, char draft[PATH_MAX])
 {
@@ -109,7 +118,10 @@ static bool make_folders(const struct admin_objects *objects, char *path)
     bool good = true;
     for (char *at = path + strlen(objects->location); good && (at = strchr(at + 1, '/')) != NULL;) {
         *at = '\0';
-        good = mkdir(path, 0700) == 0 || errno == EEXIST;
+        if (mkdir(path, 0700) == 0)
+            give_to_owner(objects, AT_FDCWD, path);
+        else
+            good = errno == EEXIST;
         *at = '/';
     }
     return good;
@@ -166,6 +178,7 @@ static enum admin_objects_status put(struct admin_objects *objects, const char *
     int fd = open_draft(objects, draft);
     if (fd < 0)
         return fail(objects, name, "written");
+    give_to_owner(objects, fd, "");
     path_of(objects, name, path);
     if (!write_synced(fd, bytes) || !publish(objects, draft, path, must_be_new))
         status = !must_be_new || errno != EEXIST ? fail(objects, name, "written")

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdlib.h>
 
 #include "admin/data/history/time/times.h"
 #include "lib/collection/head.h"
@@ -76,6 +77,21 @@ void admin_event_swaps_write(FILE *out, uint64_t point, struct shard_database_ta
 void admin_event_point_write(FILE *out, const char *event, const struct admin_history_head *head)
 {
     event_begin(out, event, head->number);
-    fprintf(out, ",\"time\":\"%s\",\"time_ms\":%" PRIu64 "}\n",
+    fprintf(out, ",\"time\":\"%s\",\"time_ms\":%" PRIu64,
             admin_history_utc_text(head->time_ms).text, head->time_ms);
+    fprintf(out, ",\"cursor\":\"%" PRIu64 "_%016" PRIx64 "\"}\n", head->number, head->cut);
+}
+
+bool admin_event_cursor_read(const char *text, uint64_t *ret_point, uint64_t *ret_cut)
+{
+    enum { POINT_DIGITS_MAX = 12, CUT_DIGITS = 16 };
+    size_t digits = strspn(text, "0123456789");
+    if (digits == 0 || digits > POINT_DIGITS_MAX || text[0] == '0' || text[digits] != '_')
+        return false;
+    const char *cut = text + digits + 1;
+    if (strspn(cut, "0123456789abcdef") != CUT_DIGITS || cut[CUT_DIGITS] != '\0')
+        return false;
+    *ret_point = strtoull(text, NULL, 10);
+    *ret_cut = strtoull(cut, NULL, 16);
+    return true;
 }

@@ -17,5 +17,8 @@ void admin_event_swaps_write(FILE *out, uint64_t point, struct shard_database_ta
                              const struct shard_database_table *to);
 /* `end` or `resync`. */
 void admin_event_point_write(FILE *out, const char *event, const struct admin_history_head *head);
+/* Reads the field `cursor` of those events. The random id of its cut tells a point from one with the same number in
+ * another archive. False: the text is no cursor. */
+bool admin_event_cursor_read(const char *text, uint64_t *ret_point, uint64_t *ret_cut);
 
 #endif /* TORC_ADMIN_DATA_HISTORY_COMMANDS_EVENTS_H */

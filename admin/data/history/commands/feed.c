@@ -22,6 +22,8 @@ struct feed {
     uint64_t number; /* The last point that was printed or passed over. */
     /* False: the program lacks changes before that point, so the next complete one is a `resync`. */
     bool is_in_step;
+    bool has_cut; /* `cut` is that of the point at which the program has begun, or begun anew. */
+    uint64_t cut;
     bool has_table; /* `table` is that of the point. */
     struct shard_database_table table, next_table;
     uint64_t checksum; /* That of the point. It is known whenever the table is. */
@@ -66,7 +68,9 @@ static enum torc_status position_load(struct feed *feed)
     struct admin_history_state state;
     admin_history_state_init(&state, base_allocator_system());
     enum torc_status status = admin_history_read_state(feed->source.reader, feed->number, &state);
-    if (status == TORC_OK && state.head.vnodes_missing > 0)
+    if (status == TORC_OK && feed->has_cut && state.head.cut != feed->cut)
+        feed->is_replaced = true;
+    else if (status == TORC_OK && state.head.vnodes_missing > 0)
         feed->is_in_step = false;
     else if (status == TORC_OK)
         status = table_read(feed, &state);
@@ -132,6 +136,8 @@ static enum torc_status resync(struct feed *feed)
         return status;
     admin_event_point_write(stdout, "resync", &head);
     feed->number = head.number;
+    feed->cut = head.cut;
+    feed->has_cut = true;
     feed->is_in_step = true;
     feed->has_table = false;
     return fflush(stdout) == 0 ? TORC_OK : TORC_CLOSED;
@@ -205,7 +211,7 @@ static enum torc_status points_await(struct feed *feed)
     feed->interval_ms = status == TORC_OK ? head.interval_ms : feed->interval_ms;
     feed->listed_ms = admin_now_ms();
     if (status == TORC_OK)
-        return admin_history_read_newest(feed->source.reader, span->newest, &span->newest);
+        return admin_history_poll_newest(feed->source.reader, span->newest + 1, &span->newest);
     struct admin_history_span now;
     status = admin_history_read_span(feed->source.reader, &now);
     if (status == TORC_OK && now.newest > 0) { /* An empty directory may only lack its disk. */
@@ -245,18 +251,25 @@ static int start_find(struct feed *feed, const struct admin_history_moment *afte
     int code = admin_history_locate(&feed->source, after, &number);
     if (code != 0 || (after->kind == ADMIN_MOMENT_POINT && number == 0))
         return code;
-    if (number > span->newest)
+    if (number > span->newest && !feed->has_cut)
         return admin_refuse("there is no point %" PRIu64 ": the newest one is %" PRIu64
                             ". Is this the archive that the number came from?",
                             number, span->newest);
     /* The oldest point would be pruned too before the program has extracted it. */
-    if (after->kind == ADMIN_MOMENT_LATEST ||
+    if (after->kind == ADMIN_MOMENT_LATEST || number > span->newest ||
         (number < span->kept.oldest && span->kept.oldest > 1)) {
         enum torc_status status = newest_seek(feed);
         return status == TORC_OK ? 0 : admin_history_source_fail(&feed->source, status);
     }
     feed->number = number;
     feed->is_in_step = number > 0;
+    if (!feed->has_cut)
+        return 0;
+    struct admin_history_head head;
+    enum torc_status status = admin_history_read_head(feed->source.reader, number, &head);
+    if (status != TORC_OK)
+        return admin_history_source_fail(&feed->source, status);
+    feed->is_replaced = head.cut != feed->cut;
     return 0;
 }
 
@@ -266,8 +279,8 @@ static const struct admin_usage usage = {
     "  set     database, key, type, expiry_ms, and for a string its value\n"
     "  delete  database, key\n"
     "  swap    databases: these two have changed places\n"
-    "  end     time, time_ms: the point is whole. Store its number for --after\n"
-    "  resync  time, time_ms: changes are lacking. Begin anew from an extract of this point\n"
+    "  end     time, time_ms, cursor: the point is whole. Store the cursor for --after\n"
+    "  resync  the same fields: changes are lacking. Begin anew from an extract of this point\n"
     "Each line also has `point`. A key or value that is not UTF-8 text, or has a zero byte, comes\n"
     "as key_base64 or value_base64. docs/use/feed.md has the details.\n"
     "\n"
@@ -282,7 +295,7 @@ int admin_history_feed_main(int argc, char **argv)
     const char *after_text = "0", *cluster;
     bool json;
     const struct admin_option options[] = {
-        {"--after", ADMIN_OPTION_TEXT, "N", "begin behind this point, or a TIME, or at latest",
+        {"--after", ADMIN_OPTION_TEXT, "N", "begin behind this cursor, point or TIME, or at latest",
          &after_text, 0, 0},
         {"--follow", ADMIN_OPTION_FLAG, NULL, "wait for new points", &feed.follows, 0, 0},
         {"--match", ADMIN_OPTION_TEXTS, "PATTERN",
@@ -291,13 +304,14 @@ int admin_history_feed_main(int argc, char **argv)
          0},
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
-    struct admin_history_moment after;
+    struct admin_history_moment after = {.kind = ADMIN_MOMENT_POINT};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &count);
     if (code >= 0)
         return code;
-    if (admin_history_option_read("--after", after_text, &after) != 0)
+    feed.has_cut = admin_event_cursor_read(after_text, &after.point, &feed.cut);
+    if (!feed.has_cut && admin_history_option_read("--after", after_text, &after) != 0)
         return 2;
     code = admin_history_source_open(&feed.source, argv[1], feed.follows /* may_be_empty */);
     if (code == 0)

@@ -39,3 +39,20 @@ Test(admin_history_events, swaps_lead_to_the_new_table)
     cr_assert_str_eq(text, "{\"event\":\"swap\",\"point\":7,\"databases\":[0,1]}\n"
                            "{\"event\":\"swap\",\"point\":7,\"databases\":[1,255]}\n");
 }
+
+/* Any other text is left to the reader of numbers and times. */
+Test(admin_history_events, only_a_whole_cursor_is_one)
+{
+    uint64_t point, cut;
+    cr_assert(admin_event_cursor_read("81_f0000000000000a1", &point, &cut));
+    cr_assert(point == 81 && cut == 0xf0000000000000a1);
+    const char *others[] = {"",
+                            "81",
+                            "81_",
+                            "81_f0",
+                            "0_f0000000000000a1",
+                            "81_f0000000000000a1x",
+                            "1000000000000_f0000000000000a1"};
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+        cr_assert_not(admin_event_cursor_read(others[i], &point, &cut), "%s", others[i]);
+}

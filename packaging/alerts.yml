@@ -101,6 +101,13 @@ groups:
           summary: "A transaction on {{ $labels.instance }} has not ended for {{ $value | humanizeDuration }}"
           runbook_url: docs/reference/alerts.md#torctransactionold
 
+      - alert: TorcStandbyPromoted
+        expr: max by (job) (torc_standby_promoted) == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }} still runs, though its standby was promoted"
+          runbook_url: docs/reference/alerts.md#torcstandbypromoted
+
   - name: torc-ticket
     rules:
       # A job with another name is recognised by its metrics of the last day.
@@ -249,3 +256,11 @@ groups:
         annotations:
           summary: "The standby {{ $labels.job }} has no recent point of its source"
           runbook_url: docs/reference/alerts.md#torcstandbybehind
+
+      - alert: TorcStandbyNotPromotable
+        expr: max by (job) (torc_standby_not_promotable) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The standby {{ $labels.job }} could not take over now"
+          runbook_url: docs/reference/alerts.md#torcstandbynotpromotable

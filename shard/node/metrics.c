@@ -349,6 +349,9 @@ static void write_history(const struct shard_node *node, struct monitor_page *pa
     write_ms(page, MONITOR_history_interval_seconds, recorder->interval_ms);
     monitor_page_add(page, MONITOR_standby_on, is_standby);
     monitor_page_add(page, MONITOR_standby_paused, is_paused);
+    monitor_page_add(page, MONITOR_standby_not_promotable,
+                     loader->promotion > TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE);
+    monitor_page_add(page, MONITOR_standby_promoted, recorder->is_superseded != 0);
     write_ms(page, MONITOR_standby_point_timestamp_seconds, loader->point_ms);
     write_ms(page, MONITOR_standby_interval_seconds, loader->interval_ms);
 }

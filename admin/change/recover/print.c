@@ -275,8 +275,15 @@ void admin_recover_advice_print(const struct cluster_map *map,
     fprintf(out,
             "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
             map->next_group);
+    if (map->settings.history.id != 0)
+        fprintf(out, "* The history may have the lost writes, and so may a standby, which now "
+                     "waits for you.\n");
     if (plan->groups[0].fate == ADMIN_RECOVER_KEEPS_MAJORITY)
         return;
+    if (map->settings.history.id == 0)
+        fprintf(out, "* The recovered map has no history. If the cluster had one, make sure that "
+                     "its recorder\n"
+                     "  runs: the recorder turns the history on again.\n");
     if (access != NULL && access->n_keys + access->n_users > 0)
         access_print(access, out);
     fprintf(out,

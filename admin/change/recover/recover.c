@@ -220,7 +220,7 @@ static int recover(struct command *command)
     if (code >= 0)
         return code;
     const struct admin_recover_plan *plan = admin_recover_run_plan(command->driver.run);
-    if (command->plan_id == NULL && command->json) {
+    if ((command->plan_id == NULL || admin_is_dry_run) && command->json) {
         admin_json_print(admin_recover_plan_json(plan));
         return 0;
     }

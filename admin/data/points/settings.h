@@ -10,7 +10,7 @@
 #include "admin/data/points/state.h"
 #include "ring/cluster/map.h"
 
-enum { ADMIN_HISTORY_SETTINGS_AT = 16 }; /* Where the settings begin in a point's notes. */
+enum { ADMIN_HISTORY_SETTINGS_AT = 24 }; /* Where the settings begin in a point's notes. */
 
 struct admin_saved_list {
     uint32_t count;

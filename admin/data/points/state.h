@@ -19,7 +19,7 @@ struct admin_history_head {
     uint64_t time_ms;    /* Unix time. No write in the point is later. It never falls. */
     uint64_t interval_ms;
     uint64_t clock;    /* The highest hybrid clock of any shard. */
-    uint64_t recovery; /* The number of the cluster's last recovery. */
+    uint64_t recovery; /* It rises whenever the cluster may have lost writes (lineage.h). */
     uint32_t feature_level, vnode_bits;
     struct wire_limits limits;
     uint64_t keys; /* With stored scripts and functions, but without the tables of databases. */

@@ -12,6 +12,7 @@ enum {
     SILENT_MS = 30000, /* The tools report every few seconds. */
     LATE_INTERVALS = 3,
     LATE_MS = 30000,
+    AHEAD_MS = 120000,
     /* One failed try, as during an election, is no problem yet. */
     TROUBLE_MS = 5000,
     IMPORT_FRESH_MS = 3000, /* A follower reports each second. */
@@ -163,19 +164,63 @@ static void history_show(const struct tool *tool, const char *archive, struct ad
                           verified_text(tool, verified), archive);
 }
 
-static void standby_show(const struct tool *tool, bool paused, struct admin_screen *screen)
+struct promotion {
+    bool is_known;
+    char obstacle[TEXT_SIZE]; /* "": there is none. */
+};
+
+/* The loader notices a shard without a leader only after some time. Loaders before version 0.20 report nothing. */
+static struct promotion promotion_of(const struct admin_status *status, const struct tool *tool)
 {
+    char lag[ADMIN_NUMBER_SIZE];
+    struct promotion promotion = {.is_known = true};
+    for (size_t i = 0, node; i < status->map->n_groups; i++) {
+        if (admin_status_leader(status, status->map->groups[i]->id, &node) == NULL) {
+            admin_text_add(promotion.obstacle, TEXT_SIZE, "shard %u has no leader",
+                           status->map->groups[i]->id);
+            return promotion;
+        }
+    }
+    if (tool->report == NULL || tool->silent_ms >= SILENT_MS)
+        return (struct promotion){.is_known = false};
+    switch (tool->report->promotion) {
+    case TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE:
+        return promotion;
+    case TORC__WIRE__TOOL_REPORT__PROMOTION__NO_POINT:
+        return (struct promotion){true, "it has no point"};
+    case TORC__WIRE__TOOL_REPORT__PROMOTION__LOADS_IMAGES:
+        return (struct promotion){true, "it is loading images"};
+    case TORC__WIRE__TOOL_REPORT__PROMOTION__BETWEEN_POINTS:
+        return (struct promotion){true, "it is between two points"};
+    case TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND:
+        admin_text_add(promotion.obstacle, TEXT_SIZE,
+                       "the clocks of the source's shards are %s ahead of its own",
+                       admin_duration(tool->report->promotion_wait_ms, lag));
+        return promotion;
+    default:
+        return (struct promotion){.is_known = false};
+    }
+}
+
+static void standby_show(const struct admin_status *status, const struct tool *tool,
+                         struct admin_screen *screen)
+{
+    const struct promotion promotion = promotion_of(status, tool);
+    const char *verdict = !promotion.is_known             ? ""
+                          : promotion.obstacle[0] == '\0' ? "; can be promoted"
+                                                          : "; cannot be promoted now: ";
     char date[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
-    const char *state = paused ? "paused, clients may read" : "following";
+    const char *state = is_paused(status->map) ? "paused, clients may read" : "following";
     if (tool->report == NULL)
         admin_screen_text(screen, "standby:  %s; no report from a loader", state);
     else if (!tool->has_point)
         admin_screen_text(screen, "standby:  %s; no complete point yet%s", state,
                           work_text(tool, work));
     else
-        admin_screen_text(screen, "standby:  %s; at point %" PRIu64 " of %s, %s behind%s", state,
-                          tool->report->point, admin_date(tool->report->point_ms, "?", date),
-                          admin_duration(tool->lag_ms, lag), work_text(tool, work));
+        admin_screen_text(screen, "standby:  %s; at point %" PRIu64 " of %s, %s behind%s%s%s",
+                          state, tool->report->point, admin_date(tool->report->point_ms, "?", date),
+                          admin_duration(tool->lag_ms, lag), work_text(tool, work), verdict,
+                          promotion.obstacle);
 }
 
 /* The source may have been written since the report. */
@@ -214,7 +259,7 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
     }
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
-        standby_show(&tool, is_paused(status->map), screen);
+        standby_show(status, &tool, screen);
     }
     if (admin_map_follows_redis(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
@@ -276,6 +321,11 @@ static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
 {
     const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
     json_t *json = tool_json(&tool);
+    const struct promotion promotion = promotion_of(status, &tool);
+    json_object_set_new(json, "promotable",
+                        promotion.is_known ? json_boolean(promotion.obstacle[0] == '\0')
+                                           : json_null());
+    json_object_set_new(json, "promotion_obstacle", admin_json_label(promotion.obstacle));
     json_object_set_new(json, "paused", json_boolean(is_paused(status->map)));
     return json;
 }
@@ -417,8 +467,30 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
                          admin_bytes(size_max, sizes[1]));
 }
 
-static void standby_judge(const struct tool *tool, bool paused, struct admin_health *health)
+static void lineage_judge(const struct tool *tool, const char *archive, uint64_t unix_ms,
+                          struct admin_health *health)
 {
+    char lead[ADMIN_NUMBER_SIZE];
+    if (tool->report != NULL && tool->report->is_superseded)
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+                         "a standby of this cluster was promoted, so two clusters may take writes "
+                         "and grant the same locks: " ADMIN_ADVICE
+                         "stop this cluster's routers, and make it a standby of the other one. If "
+                         "the promotion was a test, delete %s/promoted",
+                         archive);
+    if (tool->has_point && tool->report->point_ms > unix_ms + AHEAD_MS)
+        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
+                         "the time of the history's newest point is %s in the future, so --at does "
+                         "not find recent points: " ADMIN_ADVICE
+                         "check the clocks. Restore with --point, or begin a new archive",
+                         admin_duration(tool->report->point_ms - unix_ms, lead));
+}
+
+static void standby_judge(const struct admin_status *status, const struct tool *tool,
+                          struct admin_health *health)
+{
+    const struct promotion promotion = promotion_of(status, tool);
+    bool paused = is_paused(status->map);
     char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
     enum state state = state_of(tool);
     if (paused)
@@ -436,6 +508,9 @@ static void standby_judge(const struct tool *tool, bool paused, struct admin_hea
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
                          "the standby has no complete point yet, so it cannot take over%s",
                          work_text(tool, text));
+    else if (promotion.obstacle[0] != '\0')
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_NOT_PROMOTABLE),
+                         "the standby cannot be promoted now: %s", promotion.obstacle);
     else if (state == LATE && !paused)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
                          "the standby is %s behind its source%s", admin_duration(tool->lag_ms, lag),
@@ -468,9 +543,10 @@ void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
         recorder_judge(&tool, status->map->settings->archive, health);
         journals_judge(status, health);
+        lineage_judge(&tool, status->map->settings->archive, unix_ms, health);
     }
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
-        standby_judge(&tool, is_paused(status->map), health);
+        standby_judge(status, &tool, health);
     }
 }

@@ -18,7 +18,8 @@
     "              complete point), journal_bytes (of the fullest replica), journal_size_max,\n"   \
     "              verified_age_ms (since all of the archive was read back), damaged_objects,\n"   \
     "              keep_ms (the archive's retention; -1: for ever)\n"                              \
-    "  standby     null if the cluster is no standby. Else paused\n"                               \
+    "  standby     null if the cluster is no standby. Else paused, promotion_obstacle,\n"          \
+    "              promotable (null: not known)\n"                                                 \
     "    Both also have what the recorder or the standby's loader has last reported, or null:\n"   \
     "    point, point_ms     the newest complete point, or the standby's; and its Unix time\n"     \
     "    lag_ms              the age of that point\n"                                              \

@@ -20,10 +20,16 @@ cc_library(
         ],
         exclude = DRIVER + [
             "commands.h",
+            "context.h",
             "recorder.h",
+            "times.h",
         ],
     ),
-    hdrs = ["recorder.h"],
+    hdrs = [
+        "context.h",
+        "recorder.h",
+        "times.h",
+    ],
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//admin/data/cut:instant",

@@ -1,5 +1,6 @@
 #include "admin/services/record/claim.h"
 
+#include "admin/data/points/lineage.h"
 #include "ring/cluster/settings.h"
 #include "shard/node/backup/steps.h"
 
@@ -63,7 +64,7 @@ static bool cluster_fits(const struct cluster_map *map, const struct admin_histo
                                    head->vnode_bits != map->vnode_bits))
         (void)recorder_fail(failure, "the archive has the history of another cluster. Give each "
                                      "cluster an archive of its own");
-    else if (head->recovery > map->recovery.ended)
+    else if (admin_history_recoveries(head->recovery) > map->recovery.ended)
         (void)recorder_fail(failure,
                             "the archive has points from after a recovery that these nodes have "
                             "missed. Name the nodes of the recovered cluster");
@@ -82,18 +83,29 @@ static enum recorder_step wait_for(struct recorder_failure *failure, const char 
     return RECORDER_WAITS;
 }
 
+/* A recovery may go back to a map from before the history, which must not look like `history stop`. The map shows
+ * that loss as soon as the recovery has begun. */
+static bool has_recovered(const struct recorder_claim *claim,
+                          const struct recorder_context *context,
+                          const struct admin_history_head *head)
+{
+    uint32_t begun = context->map->recovery.begun;
+    return context->status.has_history ? claim->recovery != begun
+                                       : admin_history_recoveries(head->recovery) != begun;
+}
+
 static enum recorder_step history_begin(struct recorder_claim *claim,
-                                        struct recorder_context *context,
+                                        struct recorder_context *context, bool is_lost,
                                         struct recorder_failure *failure)
 {
     const struct cluster_map *map = context->map;
     const struct admin_recorder_config *config = &context->config;
-    /* A recovery may go back to a map from before the history. */
-    bool is_lost = context->status.has_history && claim->recovery != map->recovery.ended;
     if (!is_lost && (context->status.has_history || !config->may_begin)) {
         (void)recorder_fail(failure, "the history was stopped");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
+    if (map->recovery.begun != map->recovery.ended)
+        return wait_for(failure, "a recovery has not ended");
     if (cluster_map_is_loading(map) && !config->is_for_switch)
         return wait_for(failure, "the history begins when the cluster is open to clients. It is a "
                                  "standby, or a restore or an import has not ended");
@@ -111,9 +123,10 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     uint64_t history = settings->history.id;
     if (!cluster_fits(map, head, failure))
         return end_with(context, ADMIN_RECORDER_REFUSED);
+    bool is_lost = has_recovered(claim, context, head);
     if (history == 0)
-        return history_begin(claim, context, failure);
-    if (history != claim->history && context->status.has_history) {
+        return history_begin(claim, context, is_lost, failure);
+    if (history != claim->history && context->status.has_history && !is_lost) {
         (void)recorder_fail(failure, "the history was stopped, and another one has begun");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }

@@ -1,5 +1,6 @@
 #include "admin/services/record/gaps.h"
 
+#include "admin/data/points/lineage.h"
 #include "lib/base/mutant.h"
 
 static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, const char *reason)
@@ -54,6 +55,7 @@ static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
         struct recorder_shard *shard = &survey->shards[i];
         shard->is_covered =
             shard_journal_covers(&shard->journal, before->head.history, shard->position);
+        gaps->has_shorter_journal |= shard->journal.end < shard->position;
         added_count += shard->id >= next_group;
     }
     /* Shards get their ids in order, so one that has come and gone leaves a hole. */
@@ -72,13 +74,17 @@ void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *sur
                                    .is_first = before->head.number == 0 ||
                                                before->head.history != map->settings.history.id};
     /* A recovery can take a journal back, and lose a commit that a point has laid over the rows. */
-    bool has_recovered = before->head.recovery != map->recovery.ended;
+    bool has_recovered = admin_history_recoveries(before->head.recovery) != map->recovery.ended;
     if (gaps->is_first || (has_recovered && !TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER))) {
         for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++)
             gap_add(gaps, vnode, "the cluster was recovered from a lost majority");
         return;
     }
     positions_find(gaps, next_group, map);
+    if (gaps->has_shorter_journal && !has_recovered) {
+        for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++)
+            gap_add(gaps, vnode, "the cluster has gone back in time");
+    }
     journals_judge(gaps);
 }
 

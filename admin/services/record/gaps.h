@@ -10,8 +10,9 @@
 struct recorder_gaps {
     struct recorder_survey *survey;
     const struct admin_history_state *before;
-    bool is_first;         /* The point is the first of its history, so all vnodes have a gap. */
-    bool has_lost_journal; /* A shard has been removed since the point before. */
+    bool is_first;            /* The point is the first of its history, so all vnodes have a gap. */
+    bool has_shorter_journal; /* A journal ends before the position of the last point. */
+    bool has_lost_journal;    /* A shard has been removed since the point before. */
     uint32_t count, mismatch_count;
     const char *reason; /* That of the first gap. */
 };

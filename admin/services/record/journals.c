@@ -96,6 +96,7 @@ enum recorder_step recorder_journals_take(struct recorder_changes *changes,
         recorder_survey_find(changes->try.survey, base_get_be32(key.data + 1));
     if (shard->is_covered && !row_take(changes, lane, shard, key, value)) {
         shard->is_covered = false;
+        shard->is_unreadable = true;
         recorder_note(changes->try.context, "history_journal_damaged", true,
                       "the journal of shard %u on node %u cannot be read; run `torc-admin verify`",
                       shard->id, lane->reader.node);

@@ -24,6 +24,7 @@ void recorder_progress_failed(struct recorder_progress *progress,
     struct recorder_context *context = progress->context;
     memcpy(context->status.failure, failure->text, sizeof(failure->text));
     context->status.failed_tries++;
+    context->status.archive_failures += failure->is_of_archive;
     progress->is_of_archive = failure->is_of_archive;
     progress->failing_us = base_earlier(progress->failing_us, began_us);
     uint64_t pause_us = strcmp(progress->warned, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
@@ -128,6 +129,7 @@ void recorder_progress_report(struct recorder_progress *progress,
             head->number == 0 ? UINT32_C(1) << map->vnode_bits : head->vnodes_missing;
         report.keep_ms = progress->keep_ms;
         recorder_damage_report(progress->damage, &report);
+        report.is_superseded = context->status.is_superseded;
         Torc__Wire__Backup step = admin_service_report_step(&report);
         for (uint32_t i = 0; i < map->node_count; i++)
             recorder_tell(context, map->nodes[i].id, &step);

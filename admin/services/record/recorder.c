@@ -7,6 +7,7 @@
 #include "admin/services/record/changes.h"
 #include "admin/services/record/claim.h"
 #include "admin/services/record/commit.h"
+#include "admin/services/record/forks.h"
 #include "admin/services/record/progress.h"
 #include "admin/services/record/reader.h"
 #include "admin/services/record/times.h"
@@ -26,7 +27,9 @@ enum {
     /* Between two points, the recorder looks whether its history was stopped. */
     LOOK_US = 5000000,
     SLOW_TRY_US = 3000000,
-    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images, and then the settings. */
+    /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images, u64 version of the map's settings,
+     * and then the stored settings. Before version 0.20 they had only the first two. */
+    OLD_NOTES_SIZE = 16,
     NOTES_SIZE = ADMIN_HISTORY_SETTINGS_AT,
 };
 
@@ -57,6 +60,7 @@ struct admin_recorder {
     struct recorder_commit commit;
 
     struct recorder_claim claim;
+    struct recorder_forks forks;
     struct recorder_survey survey;
     struct recorder_times times;
     struct recorder_users users;
@@ -64,6 +68,12 @@ struct admin_recorder {
     struct recorder_images images;
     struct recorder_progress progress;
 };
+
+static const struct admin_history_head *last_head(const struct admin_recorder *recorder)
+{
+    return recorder->state.head.number != 0 ? &recorder->state.head
+                                            : &recorder->context.config.last_head;
+}
 
 /* ---- Failures ---- */
 
@@ -134,7 +144,7 @@ static bool map_admits(struct admin_recorder *recorder)
 {
     recorder->look_at_us = recorder->context.now_us + LOOK_US;
     recorder->waits_for_map =
-        recorder_claim_check(&recorder->claim, &recorder->context, &recorder->state.head,
+        recorder_claim_check(&recorder->claim, &recorder->context, last_head(recorder),
                              &recorder->failure) != RECORDER_DONE;
     if (recorder->waits_for_map)
         retry_later(recorder);
@@ -170,7 +180,8 @@ static enum stage cut(struct admin_recorder *recorder)
         (void)recorder_fail(&recorder->failure, "%s", result->failure);
         return try_drop(recorder);
     }
-    recorder->time_ms = recorder_times_unix_ms(&recorder->times, context, result->instant_us);
+    recorder->time_ms = recorder_times_unix_ms(&recorder->times, context, result->instant_us,
+                                               last_head(recorder)->time_ms);
     recorder->changes =
         recorder_changes_new(&(struct recorder_try){.context = context,
                                                     .survey = &recorder->survey,
@@ -193,7 +204,6 @@ static struct admin_history_head head_make(const struct admin_recorder *recorder
                                           recorder->time_ms > last_ms ? recorder->time_ms : last_ms,
                                       .interval_ms = recorder->context.config.interval_ms,
                                       .clock = recorder->survey.clock,
-                                      .recovery = map->recovery.ended,
                                       .feature_level = map->feature_level,
                                       .vnode_bits = map->vnode_bits,
                                       .limits = map->limits,
@@ -216,6 +226,9 @@ static void point_make(struct admin_recorder *recorder)
     if (recorder_damage_breaks(&recorder->damage, &before->head))
         after->head.last_whole = after->head.number;
     recorder->gaps = *recorder_changes_gaps(recorder->changes);
+    after->head.recovery = recorder_forks_lineage(&recorder->forks, &recorder->context,
+                                                  last_head(recorder), &recorder->gaps);
+    recorder->forks.cut_us = recorder->survey.views.taken_us;
     recorder_gaps_apply(&recorder->gaps, after);
     recorder_images_list(&recorder->images, &recorder->survey, before, after, packer->size);
     after->users.size = 0;
@@ -223,6 +236,7 @@ static void point_make(struct admin_recorder *recorder)
     uint8_t *notes = base_builder_resize(&after->notes, NOTES_SIZE);
     base_put_le64(notes, recorder->context.map->next_group);
     base_put_le64(notes + 8, recorder->images.owed_ms);
+    base_put_le64(notes + 16, recorder->context.map->settings.version);
     admin_history_settings_write(recorder->context.map, &after->notes);
     admin_history_point_write(before, after, packer, &recorder->commit.bytes);
 }
@@ -268,8 +282,10 @@ static void journals_trim(struct admin_recorder *recorder, const struct recorder
 static void notes_read(struct admin_recorder *recorder)
 {
     const struct base_builder *notes = &recorder->state.notes;
-    if (notes->size < NOTES_SIZE)
+    if (notes->size < OLD_NOTES_SIZE)
         return;
+    if (notes->size >= NOTES_SIZE)
+        recorder->forks.settings_version = base_get_le64(notes->data + 16);
     recorder->next_group = base_get_le64(notes->data);
     recorder->images.owed_ms =
         base_earlier(base_get_le64(notes->data + 8), recorder->context.config.round_ms);
@@ -381,6 +397,7 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     /* The whole cluster waits for the recorder while the nodes hold, so no other work may come between. */
     if (!admin_instant_holds(recorder->instant)) {
         recorder_images_read(&recorder->images);
+        recorder_forks_watch(&recorder->forks, context, recorder->claim.history);
         recorder_views_keep(context, &recorder->survey.views);
         recorder->progress.slow_phase = slow_phase(recorder);
         recorder_progress_report(&recorder->progress, &recorder->state.head, &recorder->images);
@@ -462,6 +479,11 @@ void admin_recorder_found(struct admin_recorder *recorder,
     if (finding->kind != ADMIN_FOUND_DAMAGE || recorder->damage.is_healing != was_healing)
         recorder->progress.report_at_us = 0;
     recorder->progress.is_known_complete &= !recorder->damage.is_healing;
+}
+
+void admin_recorder_set_suspended(struct admin_recorder *recorder, int64_t suspended_ms)
+{
+    recorder->times.suspended_ms = suspended_ms;
 }
 
 const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder)

@@ -47,12 +47,15 @@ struct admin_recorder_config {
      * cannot be read. */
     const struct admin_history_state *state;
     uint64_t newest; /* The number of that point. 0: there is none. */
+    /* If the state is empty: the newest head that can be read, or all zero. The next point continues its lineage. */
+    struct admin_history_head last_head;
     const char *
         archive; /* Names the archive in the cluster map. It fits cluster_source_fits, and is copied. */
     /* False: if the cluster has no history, somebody has stopped it, and the recorder ends. */
     bool may_begin;
     /* For `standby switch`: the recorder reads no images, sends no reports, and may begin under a loading mark. */
     bool is_for_switch;
+    bool watches_promotion; /* It polls the archive for the notice of `standby promote`. */
     uint64_t interval_ms;
     uint64_t round_ms;     /* Each vnode gets a new image at least so often. */
     uint64_t journal_size; /* The limit for all journals of a node. */
@@ -81,8 +84,10 @@ enum admin_recorder_end {
 struct admin_recorder_status {
     enum admin_recorder_end end;
     char failure[ADMIN_RECORDER_TEXT_SIZE]; /* Why the last try has failed. "": it has not. */
-    bool has_history; /* The recorder has seen its history in the cluster map. */
+    bool has_history;   /* The recorder has seen its history in the cluster map. */
+    bool is_superseded; /* A standby of that history was promoted. */
     uint64_t points, failed_tries, images;
+    uint64_t archive_failures; /* The failed tries that the archive has caused. */
     /* The gaps of single vnodes, apart from those of a history's first point, and the gaps from a wrong checksum. */
     uint64_t gaps, mismatches;
     uint64_t passes; /* The passes over the journals. */
@@ -113,6 +118,9 @@ struct admin_history_written admin_recorder_written(const struct admin_recorder 
 /* Takes a finding about what this recorder has called written. */
 void admin_recorder_found(struct admin_recorder *recorder,
                           const struct admin_history_finding *finding, uint64_t now_us);
+
+/* Tells for how long the machine has been suspended so far. The monotonic clock leaves that time out. */
+void admin_recorder_set_suspended(struct admin_recorder *recorder, int64_t suspended_ms);
 
 /* These stay at their addresses. */
 const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder);

@@ -21,6 +21,7 @@
 enum {
     GOES_ON = -1, /* In the place of an exit status. */
     SINGLE_POINT_MS = 60000,
+    SINGLE_FAILURES_MAX = 6, /* Both sites are closed while a switch tries the archive. */
     RETRY_MS = 1000,
     FLUSH_US = 20000,
     /* A recorder that stands by takes over when the other has missed so many points. */
@@ -38,6 +39,7 @@ struct service {
     struct admin_lines *lines;
     struct admin_history_reader *reader;
     struct admin_history_state state;
+    struct admin_history_head last_head; /* The newest that was ever read or written. */
     uint64_t newest;
     struct admin_history_retention retention;
     bool has_seen_history, has_single_point;
@@ -73,6 +75,12 @@ static bool must_end(void *context)
 {
     const struct service *service = context;
     return admin_service_is_stopping() || admin_now_ms() >= service->deadline_ms;
+}
+
+static void failures_limit(struct service *service, uint64_t failures)
+{
+    if (service->order->ret_single != NULL && failures >= SINGLE_FAILURES_MAX)
+        service->deadline_ms = 0;
 }
 
 /* Waits in the loop of the connections, so that late answers do not pile up. */
@@ -127,6 +135,8 @@ static int damage_accept(struct service *service, uint64_t oldest)
                           "archive of its own");
     if (status != TORC_OK && status != TORC_DAMAGED && status != TORC_NOT_FOUND)
         return GOES_ON;
+    if (status == TORC_OK && head.recovery >= service->last_head.recovery)
+        service->last_head = head;
     admin_service_log(BASE_LOG_WARN, "history_archive_damaged",
                       "%s. The history continues with new images of all vnodes", service->failure);
     admin_history_state_fini(&service->state);
@@ -176,7 +186,7 @@ static void trouble_report(struct service *service)
 static int archive_read(struct service *service)
 {
     stage_set(service, READS_ARCHIVE);
-    for (uint64_t warned_ms = 0; !must_end(service); pause_for(service, RETRY_MS)) {
+    for (uint64_t warned_ms = 0, failures = 0; !must_end(service); pause_for(service, RETRY_MS)) {
         int code = archive_try(service);
         if (code != GOES_ON)
             return code;
@@ -184,6 +194,7 @@ static int archive_read(struct service *service)
             admin_service_log(BASE_LOG_WARN, "history_waits", "waiting for the archive: %s",
                               service->failure);
         trouble_report(service);
+        failures_limit(service, ++failures);
     }
     return 0;
 }
@@ -249,6 +260,7 @@ static void on_store(void *context, struct admin_record_job *job)
 static void on_recorded(void *context, const struct admin_history_state *state)
 {
     struct service *service = context;
+    service->last_head = state->head;
     service->has_single_point = service->order->ret_single != NULL;
     if (service->has_single_point)
         *service->order->ret_single = state->head;
@@ -259,6 +271,13 @@ static void on_note(void *context, const char *event, bool is_warning, const cha
     enum base_log_level level = is_warning ? BASE_LOG_WARN : BASE_LOG_INFO;
     if (is_warning || ((struct service *)context)->order->ret_single == NULL)
         admin_service_log(level, event, "%s", text);
+}
+
+static int64_t suspended_ms(void)
+{
+    struct timespec up;
+    clock_gettime(CLOCK_BOOTTIME, &up);
+    return up.tv_sec * 1000 + up.tv_nsec / 1000000 - (int64_t)(admin_cut_now_us() / 1000);
 }
 
 static struct admin_recorder *recorder_make(struct service *service)
@@ -274,6 +293,8 @@ static struct admin_recorder *recorder_make(struct service *service)
         .archive = service->name,
         .may_begin = !service->has_seen_history,
         .is_for_switch = is_single,
+        .watches_promotion = !is_single,
+        .last_head = service->last_head,
         .interval_ms = is_single && head->interval_ms > order->interval_ms ? head->interval_ms
                                                                            : order->interval_ms,
         .round_ms = ADMIN_RECORDER_ROUND_MS_MAX,
@@ -308,11 +329,13 @@ static void recorder_drive(struct service *service)
         for (struct admin_record_job *job; (job = recorder_workers_take(service->workers)) != NULL;)
             admin_recorder_job_done(service->recorder, job);
         upkeep_follow(service);
+        admin_recorder_set_suspended(service->recorder, suspended_ms());
         clock_gettime(CLOCK_REALTIME, &unix_time);
         uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(),
                                              (uint64_t)unix_time.tv_sec * 1000000 +
                                                  (uint64_t)unix_time.tv_nsec / 1000);
-        if (at_us == BASE_NEVER || service->has_single_point)
+        failures_limit(service, admin_recorder_status(service->recorder)->archive_failures);
+        if (at_us == BASE_NEVER || must_end(service) || service->has_single_point)
             return;
         uint64_t now_us = admin_cut_now_us();
         admin_lines_wait(service->lines, at_us > now_us ? at_us - now_us : 0);
@@ -372,8 +395,9 @@ static int serve(struct service *service)
             stand_by(service);
     }
     if (is_single)
-        return admin_fail("no point was recorded into %s within a minute: %s", service->name,
-                          service->failure[0] != '\0' ? service->failure : "the try has not ended");
+        return admin_fail("no point was recorded into %s: %s", service->name,
+                          service->failure[0] != '\0' ? service->failure
+                                                      : "the try has not ended within a minute");
     return 0;
 }
 

@@ -17,8 +17,9 @@ struct recorder_shard {
     struct base_builder vnodes, prepared; /* As in the summary. */
     uint64_t digest;                      /* That of `vnodes`. 0: they are not known. */
     /* gaps.h sets these. */
-    uint64_t position; /* The last point has the journal up to here. */
-    bool is_covered;   /* The journal has all changes from there on. */
+    uint64_t position;  /* The last point has the journal up to here. */
+    bool is_covered;    /* The journal has all changes from there on. */
+    bool is_unreadable; /* It has no valid records from there on. */
 };
 
 enum { RECORDER_PAGES, RECORDER_KEYS, RECORDER_PARTS }; /* In the order of their rows. */

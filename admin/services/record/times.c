@@ -5,7 +5,10 @@
 
 #include "lib/base/hlc.h"
 
-enum { DIFFERENCE_MS_MAX = 60000 };
+enum {
+    DIFFERENCE_MS_MAX = 60000,
+    SLIP_US_MAX = 300000000, /* A jump of the wall clocks that lasts longer was a correction. */
+};
 
 void recorder_times_hear(struct recorder_times *times, const struct recorder_context *context,
                          const struct wire_envelope *envelope)
@@ -42,16 +45,41 @@ static int64_t difference_ms(struct recorder_times *times, uint32_t node_count)
                                                     : 0;
 }
 
-uint64_t recorder_times_unix_ms(struct recorder_times *times,
-                                const struct recorder_context *context, uint64_t at_us)
+static bool agree(int64_t a_ms, int64_t b_ms)
 {
-    int64_t shift_ms = difference_ms(times, context->map->node_count);
-    int64_t unix_ms = (int64_t)((at_us + times->ahead_us) / 1000) + shift_ms;
-    if (shift_ms != 0 && !times->is_wrong)
+    return imaxabs(a_ms - b_ms) <= DIFFERENCE_MS_MAX;
+}
+
+uint64_t recorder_times_unix_ms(struct recorder_times *times,
+                                const struct recorder_context *context, uint64_t at_us,
+                                uint64_t last_ms)
+{
+    int64_t up_ms = (int64_t)(at_us / 1000) + times->suspended_ms;
+    int64_t own_ms = (int64_t)((at_us + times->ahead_us) / 1000);
+    int64_t nodes_ms = own_ms + difference_ms(times, context->map->node_count);
+    int64_t unix_ms = up_ms + times->steady_ahead_ms,
+            floor_ms = (int64_t)last_ms - DIFFERENCE_MS_MAX;
+    if (!times->has_steady || unix_ms < floor_ms) {
+        /* A time that is too early spoils only its own point, so the earlier clock counts if it can be right. */
+        int64_t earlier_ms = own_ms < nodes_ms ? own_ms : nodes_ms;
+        unix_ms = earlier_ms >= floor_ms ? earlier_ms : own_ms + nodes_ms - earlier_ms;
+        times->has_steady = true;
+    }
+    bool trusts_own = times->is_confirmed && agree(unix_ms, own_ms);
+    if (times->doubt_until_us == 0)
+        times->doubt_until_us = at_us + SLIP_US_MAX;
+    if (trusts_own || agree(unix_ms, nodes_ms) || at_us >= times->doubt_until_us) {
+        unix_ms = trusts_own ? own_ms : nodes_ms;
+        times->is_confirmed |= own_ms == nodes_ms;
+        times->doubt_until_us = 0;
+    }
+    times->steady_ahead_ms = unix_ms - up_ms;
+    bool is_wrong = unix_ms != own_ms || unix_ms != nodes_ms;
+    if (is_wrong && !times->is_wrong)
         recorder_note(context, "history_clock_wrong", true,
-                      "the clock of this machine is %" PRId64 " s %s the nodes' clocks, so points "
-                      "get the nodes' time",
-                      imaxabs(shift_ms) / 1000, shift_ms < 0 ? "ahead of" : "behind");
-    times->is_wrong = shift_ms != 0;
+                      "the clock of this machine differs by %+" PRId64
+                      " s from the time that points get, and the nodes' clocks by %+" PRId64 " s",
+                      (own_ms - unix_ms) / 1000, (nodes_ms - unix_ms) / 1000);
+    times->is_wrong = is_wrong;
     return unix_ms < 0 ? 0 : base_earlier((uint64_t)unix_ms, BASE_HLC_MS_MAX);
 }

@@ -40,7 +40,9 @@ static bool spool_load(struct admin_loader *loader, struct admin_standby_spool *
 {
     for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++)
         loader->shards[at] = (struct loader_shard){.base = position->base};
-    if (!loader_begin(loader, position))
+    if (!loader_begin(loader,
+                      loader->standby.is_whole ? ADMIN_STANDBY_ADVANCES : ADMIN_STANDBY_MIXED,
+                      position))
         return false;
     for (uint64_t part = 0; part <= spool->part_count; part++) {
         struct base_bytes items;
@@ -75,7 +77,7 @@ bool loader_finish_spool(struct admin_loader *loader, const struct admin_loader_
         struct admin_position position;
         admin_standby_spool_init(&spool, loader->config.allocator, stores[i], 0 /* id */);
         is_found = stores[i] != NULL && spool_has_target(loader, &spool, &position);
-        is_reached = is_found && spool_load(loader, &spool, &position);
+        is_reached = is_found && (loader->rehearses || spool_load(loader, &spool, &position));
         admin_standby_spool_fini(&spool);
     }
     return is_reached;

@@ -20,7 +20,8 @@ enum {
     GOES_ON = -1, /* In the place of an exit status. */
     POLL_MIN_MS = 100,
     POLL_MAX_MS = 1000,
-    POLLS_PER_INTERVAL = 10,
+    POLLS_PER_INTERVAL = 5,
+    LOOK_MS = 5000, /* So often the follower checks that the shards still have their point. */
     RETRY_MIN_MS = 500,
     IMAGES_LOG_MS = 5000,
 };
@@ -30,7 +31,8 @@ struct follower {
     char archive[ADMIN_POSITION_TEXT_SIZE];
     bool agreed, json;
     bool was_standby;
-    bool has_checked; /* The archive fits the cluster, and the cluster's keys may go. */
+    uint32_t recovery; /* The last one of this cluster that the follower has seen. */
+    bool has_checked;  /* The archive fits the cluster, and the cluster's keys may go. */
     uint64_t version; /* The settings keep it until another loader takes the standby. 0: unknown. */
     struct admin_wait retry;
     char trouble[ADMIN_LOADER_TEXT_SIZE];
@@ -126,6 +128,7 @@ static int ask(struct follower *follower, const struct admin_history_head *head,
     if (settings->history.id != 0)
         fprintf(stderr, "Its own history in %s ends.\n", settings->archive);
     fputs("Its clients get the error LOADING from now on.\n", stderr);
+    admin_json_plan(json_pack("{s:s, s:I}", "source", source, "deleted_keys", (json_int_t)keys));
     if (admin_agree(follower->agreed, "Make it a standby of that cluster?"))
         return GOES_ON;
     if (follower->was_standby)
@@ -164,6 +167,7 @@ static int check(struct follower *follower)
         site->input.may_replace = true;
     }
     if (follower->was_standby) {
+        site->input.has_own_keys = keys > 0;
         follower->has_checked = site->input.may_replace = true;
         return GOES_ON;
     }
@@ -182,6 +186,10 @@ static int load(struct follower *follower)
     TORC_ASSERT(follower->site.view.map.settings.history.id == 0);
     struct admin_site *site = &follower->site;
     const struct admin_standby *standby = site->standby;
+    if (admin_now_ms() - standby->looked_ms >= LOOK_MS)
+        return admin_loader_look(site->loader) == ADMIN_LOADER_FAILED
+                   ? retry(follower, admin_loader_failure(site->loader))
+                   : GOES_ON;
     if (standby->is_blank && !follower->has_checked)
         return check(follower);
     enum admin_loader_status status = admin_loader_step(site->loader, &site->input, UINT64_MAX);
@@ -255,7 +263,13 @@ static int turn(struct follower *follower)
     TORC_ASSERT(follower->site.input.may_replace || !follower->has_checked);
     struct admin_site *site = &follower->site;
     const struct cluster_map_settings *settings = &site->view.map.settings;
+    bool has_recovered = follower->recovery != site->view.map.recovery.begun;
+    follower->recovery = site->view.map.recovery.begun;
     if (!cluster_map_is_standby(&site->view.map) && follower->was_standby) {
+        if (has_recovered)
+            return admin_refuse(
+                "the cluster is no standby since its recovery, and may have the keys of several "
+                "points. Unless you have promoted it, run `torc-admin standby follow` by hand");
         show(follower, "promoted", "");
         admin_site_delete_spool(site);
         return 0;
@@ -351,6 +365,8 @@ static int preview(struct follower *follower, const struct admin_target_options 
         return admin_refuse("%s", admin_loader_failure(site->loader));
     if (cluster_map_is_standby(map)) {
         fputs("This cluster is a standby already. Its keys become those of the archive.\n", stderr);
+        admin_json_plan(
+            admin_standby_point_json((struct admin_standby_point){head.number, head.time_ms}));
         return admin_dry_run_stops();
     }
     uint64_t keys = admin_site_key_count(site);

@@ -153,17 +153,18 @@ static bool on_changed_row(void *context, uint32_t vnode, const struct move_row 
 
 static bool was_read(struct plan *plan, enum torc_status status)
 {
-    if (admin_history_is_damage(status))
+    if (admin_history_is_damage(status)) {
         plan->loader->unreachable = plan->loader->state.head.number;
+        plan->loader->culprit = admin_history_reader_culprit(plan->input->reader);
+    }
     return status == TORC_OK || loader_fail_reading(plan->loader, plan->input);
 }
 
-/* Without `loads`, it only checks that the points are there. */
-static bool changes_read(struct plan *plan, bool loads)
+/* Without `row`, it only checks that the points are there. */
+static bool changes_read(struct plan *plan, bool (*row)(void *, uint32_t, const struct move_row *))
 {
     uint64_t last = plan->loader->state.head.number;
-    const struct admin_history_visitor visitor = {
-        .begin = on_point, .row = loads ? on_changed_row : NULL, .context = plan};
+    const struct admin_history_visitor visitor = {.begin = on_point, .row = row, .context = plan};
     return plan->first > last ||
            was_read(plan,
                     admin_history_read_changes(plan->input->reader, plan->first, last, &visitor));
@@ -175,7 +176,7 @@ static bool plan_load(struct plan *plan, const struct admin_position *position)
     const struct admin_history_state *state = &loader->state;
     const struct admin_history_visitor visitor = {
         .row = row_add, .image_end = on_image_end, .context = plan};
-    bool goes_on = loader_begin(loader, position);
+    bool goes_on = loader_begin(loader, ADMIN_STANDBY_REBUILDS, position);
     for (uint32_t vnode = 0; goes_on && vnode < state->vnode_count; vnode++)
         goes_on = !plan->needs_image[vnode] ||
                   loader_add(loader, vnode,
@@ -183,7 +184,7 @@ static bool plan_load(struct plan *plan, const struct admin_position *position)
     goes_on = goes_on &&
               was_read(plan, admin_history_read_images(plan->input->reader, state,
                                                        plan->needs_image, &visitor)) &&
-              changes_read(plan, true /* loads */);
+              changes_read(plan, on_changed_row);
     for (uint32_t vnode = 0; goes_on && vnode < state->vnode_count; vnode++)
         goes_on = loader_add(loader, vnode,
                              &(struct shard_load_item){.kind = SHARD_LOAD_COUNT,
@@ -193,7 +194,48 @@ static bool plan_load(struct plan *plan, const struct admin_position *position)
     return goes_on && loader_end(loader);
 }
 
-/* The standby loses its present point here, so first the archive must show that it has all for the next one. */
+/* ---- Checking ---- */
+
+static bool row_skip(void *context, uint32_t vnode, const struct move_row *row)
+{
+    (void)vnode, (void)row;
+    return loader_breathe(((struct plan *)context)->loader);
+}
+
+/* Whether the plan reads the object of rows that an earlier try could not. */
+static bool needs_culprit(const struct plan *plan)
+{
+    const struct admin_history_state *state = &plan->loader->state;
+    const struct admin_history_object *culprit = &plan->loader->culprit;
+    for (uint32_t vnode = 0; culprit->size > 0 && vnode < state->vnode_count; vnode++) {
+        size_t first,
+            count = admin_history_image_objects(state, &state->vnodes[vnode].image, &first);
+        for (size_t i = 0; plan->needs_image[vnode] && i < count; i++) {
+            if (state->objects.at[first + i].cut == culprit->cut &&
+                state->objects.at[first + i].checksum == culprit->checksum)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A standby that has something to lose reads every byte of the plan before it empties a vnode. The last damaged image
+ * comes first, so that a standby that waits for its repair does not fetch all the others in each try. */
+static bool plan_check(struct plan *plan)
+{
+    struct admin_loader *loader = plan->loader;
+    struct admin_history_reader *reader = plan->input->reader;
+    const struct admin_history_visitor visitor = {.row = row_skip, .context = plan};
+    bool reads_all = loader->rehearses || loader->standby.is_whole ||
+                     (loader->standby.is_blank && plan->input->has_own_keys);
+    return (!needs_culprit(plan) ||
+            was_read(plan, admin_history_read_object(reader, &loader->culprit))) &&
+           was_read(plan, admin_history_find_images(reader, &loader->state, plan->needs_image)) &&
+           changes_read(plan, reads_all ? row_skip : NULL) &&
+           (!reads_all || was_read(plan, admin_history_read_images(reader, &loader->state,
+                                                                   plan->needs_image, &visitor)));
+}
+
 static bool plan_run(struct plan *plan, bool continues, uint64_t floor)
 {
     struct admin_loader *loader = plan->loader;
@@ -202,10 +244,11 @@ static bool plan_run(struct plan *plan, bool continues, uint64_t floor)
     struct admin_standby_point base = bases_choose(loader, continues, floor);
     loader->is_loading = true; /* loader->shards is no longer what the shards have stored. */
     vnodes_plan(plan);
-    if (!was_read(plan, admin_history_find_images(plan->input->reader, &loader->state,
-                                                  plan->needs_image)) ||
-        !changes_read(plan, false /* loads */) ||
-        !loader_aim(loader, plan->input, origin, &position))
+    if (!plan_check(plan))
+        return false;
+    if (loader->rehearses)
+        return true;
+    if (!loader_aim(loader, plan->input, origin, &position))
         return false;
     position.base = base;
     return plan_load(plan, &position);

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/data/points/lineage.h"
 #include "admin/services/standby/loader_int.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
@@ -76,8 +77,52 @@ bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_
                        admin_history_reader_failure(input->reader));
 }
 
+static bool is_in_step(const struct admin_standby *standby)
+{
+    return standby->stage == ADMIN_STANDBY_ADVANCES || standby->stage == ADMIN_STANDBY_REBUILDS;
+}
+
+/* Only this function changes the stage. It asserts what holds in each stage. */
+static void stage_set(struct admin_loader *loader, enum admin_standby_stage next)
+{
+    enum {
+        UNREAD = 1 << ADMIN_STANDBY_UNREAD,
+        BLANK = 1 << ADMIN_STANDBY_BLANK,
+        WHOLE = 1 << ADMIN_STANDBY_WHOLE,
+        ADVANCES = 1 << ADMIN_STANDBY_ADVANCES,
+        REBUILDS = 1 << ADMIN_STANDBY_REBUILDS,
+        MIXED = 1 << ADMIN_STANDBY_MIXED,
+    };
+    static const unsigned may_follow[] = {
+        [ADMIN_STANDBY_UNREAD] = UNREAD | BLANK | WHOLE | MIXED,
+        [ADMIN_STANDBY_BLANK] = UNREAD | REBUILDS,
+        [ADMIN_STANDBY_WHOLE] = UNREAD | ADVANCES | REBUILDS,
+        [ADMIN_STANDBY_ADVANCES] = WHOLE | MIXED,
+        [ADMIN_STANDBY_REBUILDS] = WHOLE | MIXED,
+        [ADMIN_STANDBY_MIXED] = UNREAD | MIXED | WHOLE | REBUILDS,
+    };
+    struct admin_standby *standby = &loader->standby;
+    const struct admin_position *position = &standby->position;
+    TORC_ASSERT((may_follow[standby->stage] >> next & 1) != 0);
+    standby->stage = next;
+    standby->is_blank = next == ADMIN_STANDBY_BLANK;
+    standby->is_whole = standby->position.is_reached = next == ADMIN_STANDBY_WHOLE;
+    if (standby->is_blank)
+        TORC_ASSERT(position->target.number == 0);
+    if (standby->is_whole)
+        TORC_ASSERT(position->base.number == position->target.number);
+    if (is_in_step(standby))
+        TORC_ASSERT(loader->feeder != NULL);
+    if (next == ADMIN_STANDBY_ADVANCES) {
+        TORC_ASSERT(position->base.number != 0);
+        TORC_ASSERT(position->base.number < position->target.number);
+    }
+}
+
 void loader_abandon(struct admin_loader *loader)
 {
+    if (is_in_step(&loader->standby))
+        stage_set(loader, ADMIN_STANDBY_MIXED);
     admin_feeder_free(loader->feeder);
     loader->feeder = NULL;
     loader->version = 0;
@@ -130,6 +175,9 @@ static bool drive(struct admin_loader *loader, size_t shard_at)
 
 static bool add(struct admin_loader *loader, size_t shard_at, const struct shard_load_item *item)
 {
+    TORC_ASSERT(loader->version != 0);
+    TORC_ASSERT(!loader->rehearses);
+    TORC_ASSERT(is_in_step(&loader->standby) || loader->standby.stage == ADMIN_STANDBY_MIXED);
     return !admin_feeder_add(loader->feeder, shard_at, item) || drive(loader, shard_at);
 }
 
@@ -153,11 +201,12 @@ static bool position_of(struct admin_loader *loader, size_t at, struct admin_pos
                        shard.group);
 }
 
-static bool latest_find(struct admin_loader *loader)
+static bool latest_find(struct admin_loader *loader, bool *ret_is_blank)
 {
     struct admin_standby *standby = &loader->standby;
     struct admin_position position;
-    standby->is_blank = true;
+    *ret_is_blank = true;
+    standby->looked_ms = now_ms(loader);
     standby->position = (struct admin_position){0};
     standby->clock = UINT64_MAX;
     for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++) {
@@ -166,9 +215,9 @@ static bool latest_find(struct admin_loader *loader)
         if (!position_of(loader, at, &position))
             return false;
         if (shard.position.size > 0 &&
-            (standby->is_blank || position.target.number > standby->position.target.number)) {
+            (*ret_is_blank || position.target.number > standby->position.target.number)) {
             standby->position = position;
-            standby->is_blank = false;
+            *ret_is_blank = false;
         }
     }
     return true;
@@ -178,9 +227,9 @@ static bool positions_take(struct admin_loader *loader)
 {
     struct admin_position *latest = &loader->standby.position, position;
     size_t count = admin_feeder_shard_count(loader->feeder);
-    bool is_whole = true;
-    loader->standby.is_whole = false;
-    if (!latest_find(loader))
+    bool is_whole = true, is_blank;
+    stage_set(loader, ADMIN_STANDBY_UNREAD);
+    if (!latest_find(loader, &is_blank))
         return false;
     loader->shards = base_array_reserve(loader->config.allocator, loader->shards,
                                         &loader->shard_capacity, count, sizeof(*loader->shards));
@@ -197,7 +246,9 @@ static bool positions_take(struct admin_loader *loader)
         if (position.base.number < latest->base.number)
             latest->base = position.base;
     }
-    loader->standby.is_whole = latest->is_reached = is_whole;
+    stage_set(loader, is_blank   ? ADMIN_STANDBY_BLANK
+                      : is_whole ? ADMIN_STANDBY_WHOLE
+                                 : ADMIN_STANDBY_MIXED);
     return true;
 }
 
@@ -216,7 +267,8 @@ enum admin_loader_status admin_loader_look(struct admin_loader *loader)
             .send = config->send,
             .context = config->context});
     admin_feeder_ask(loader->feeder);
-    if (!drive(loader, SIZE_MAX) || !positions_take(loader))
+    loader->has_answers = drive(loader, SIZE_MAX) && positions_take(loader);
+    if (!loader->has_answers)
         loader_abandon(loader);
     return loader->status;
 }
@@ -229,6 +281,7 @@ static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
 {
     char source[] = CLUSTER_STANDBY_SOURCE;
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    TORC_ASSERT(!is_in_step(&loader->standby));
     change.source = source;
     change.begins = change.renews = begins;
     change.mark = mark;
@@ -252,6 +305,7 @@ enum admin_loader_status admin_loader_take(struct admin_loader *loader)
         loader_fail(loader, ADMIN_LOADER_REPLACED, "another command has promoted the standby");
     } else if (mark_set(loader, version, true /* begins */, settings->mark)) {
         loader->version = version + 1; /* The map may already have that of a later loader. */
+        loader->recovery = loader->config.map->recovery.begun;
         loader->has_counted = false;
         loader->standby.images_awaited = 0;
         return admin_loader_look(loader);
@@ -261,7 +315,9 @@ enum admin_loader_status admin_loader_take(struct admin_loader *loader)
 
 bool admin_loader_has_taken(const struct admin_loader *loader)
 {
-    return loader->version != 0 && loader->version >= loader->config.map->settings.version;
+    /* A recovery of the standby may take its shards back, so their positions must be read again. */
+    return loader->version != 0 && loader->version >= loader->config.map->settings.version &&
+           loader->recovery == loader->config.map->recovery.begun;
 }
 
 static bool must_be_whole(struct admin_loader *loader)
@@ -270,20 +326,43 @@ static bool must_be_whole(struct admin_loader *loader)
            loader_fail(loader, ADMIN_LOADER_FAILED, "the standby has not reached a point");
 }
 
-enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader)
+uint64_t admin_loader_clock_lag_ms(const struct admin_loader *loader, uint64_t clock)
 {
     const struct admin_standby *standby = &loader->standby;
-    uint64_t source_ms = base_hlc_to_ms(standby->position.clock),
-             own_ms = base_hlc_to_ms(standby->clock);
+    uint64_t source_ms = base_hlc_to_ms(clock);
+    uint64_t own_ms = base_hlc_to_ms(standby->clock) + (now_ms(loader) - standby->looked_ms);
+    return source_ms > own_ms ? source_ms - own_ms : 0;
+}
+
+enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader, uint64_t clock)
+{
+    uint64_t lag_ms = admin_loader_clock_lag_ms(loader, clock);
     loader->status = ADMIN_LOADER_OK;
-    if (source_ms > own_ms + ADMIN_LOADER_CLOCK_WAIT_MAX_MS)
+    if (lag_ms > ADMIN_LOADER_CLOCK_WAIT_MAX_MS)
         loader_fail(
             loader, ADMIN_LOADER_FAILED,
             "the source's clocks were %" PRIu64 " s ahead of the standby's present ones, so a "
             "new collection could get the id of an old one. Wait for so long, or restore the "
             "archive into another cluster",
-            (source_ms - own_ms) / 1000);
+            lag_ms / 1000);
     return loader->status;
+}
+
+Torc__Wire__ToolReport__Promotion admin_loader_promotion(const struct admin_loader *loader)
+{
+    const struct admin_standby *standby = &loader->standby;
+    if (!loader->has_answers)
+        return TORC__WIRE__TOOL_REPORT__PROMOTION__UNKNOWN;
+    if (standby->position.target.number == 0)
+        return TORC__WIRE__TOOL_REPORT__PROMOTION__NO_POINT;
+    if (standby->stage == ADMIN_STANDBY_REBUILDS)
+        return TORC__WIRE__TOOL_REPORT__PROMOTION__LOADS_IMAGES;
+    if (standby->stage == ADMIN_STANDBY_MIXED)
+        return TORC__WIRE__TOOL_REPORT__PROMOTION__BETWEEN_POINTS;
+    return admin_loader_clock_lag_ms(loader, standby->position.clock) >
+                   ADMIN_LOADER_CLOCK_WAIT_MAX_MS
+               ? TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND
+               : TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE;
 }
 
 enum admin_loader_status admin_loader_await_clocks(struct admin_loader *loader)
@@ -291,7 +370,7 @@ enum admin_loader_status admin_loader_await_clocks(struct admin_loader *loader)
     const struct admin_standby *standby = &loader->standby;
     TORC_ASSERT(loader->version != 0);
     while (admin_loader_look(loader) == ADMIN_LOADER_OK &&
-           admin_loader_check_clocks(loader) == ADMIN_LOADER_OK &&
+           admin_loader_check_clocks(loader, standby->position.clock) == ADMIN_LOADER_OK &&
            standby->clock <= standby->position.clock && !TORC_MUTANT(STANDBY_ID_REUSED)) {
         for (uint64_t end_ms = now_ms(loader) + CLOCK_LOOK_MS; now_ms(loader) < end_ms;) {
             if (!wait_for(loader, CLOCK_LOOK_MS))
@@ -369,9 +448,13 @@ bool loader_admits(struct admin_loader *loader, const struct admin_loader_input 
                            "the standby has the keys of another cluster than the archive");
     return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
            loader_fail(loader, ADMIN_LOADER_FAILED,
-                       "the source has had a recovery, so the standby may have writes that the "
+                       "the source %s, so the standby may have writes that the "
                        "source has lost. Promote the standby to keep them, or follow with "
                        "--accept-recovery %" PRIu64 " to drop them",
+                       admin_history_rewinds(head->recovery) >
+                               admin_history_rewinds(position->recovery)
+                           ? "has gone back in time, as after a start from old disks"
+                           : "has had a recovery",
                        head->recovery);
 }
 
@@ -400,16 +483,15 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
 {
     const struct admin_history_state *state = &loader->state;
     struct base_bytes users = base_builder_bytes(&state->users);
-    *ret_position = (struct admin_position){
-        .base = loader->standby.position.base,
-        .target = {state->head.number, state->head.time_ms},
-        .origin = origin,
-        .checksum = state->checksum,
-        .clock = state->head.clock,
-        .recovery = state->head.recovery,
-        .interval_ms = state->head.interval_ms,
-        .users = input->keeps_users || users.size == 0 ? 0 : base_hash(users) | 1,
-        .keeps_users = input->keeps_users};
+    *ret_position = (struct admin_position){.base = loader->standby.position.base,
+                                            .target = {state->head.number, state->head.time_ms},
+                                            .origin = origin,
+                                            .checksum = state->checksum,
+                                            .clock = state->head.clock,
+                                            .recovery = state->head.recovery,
+                                            .interval_ms = state->head.interval_ms,
+                                            .users = input->keeps_users ? 0 : base_hash(users) | 1,
+                                            .keeps_users = input->keeps_users};
     memcpy(ret_position->source.bytes, state->head.cluster, WIRE_ID_SIZE);
     snprintf(ret_position->archive, sizeof(ret_position->archive), "%s", input->archive_name);
     snprintf(ret_position->spool, sizeof(ret_position->spool), "%s", input->spool_name);
@@ -432,13 +514,14 @@ bool loader_note(struct admin_loader *loader, size_t shard_at)
                                          .position = base_builder_bytes(&loader->bytes)});
 }
 
-bool loader_begin(struct admin_loader *loader, const struct admin_position *position)
+bool loader_begin(struct admin_loader *loader, enum admin_standby_stage stage,
+                  const struct admin_position *position)
 {
     struct admin_standby *standby = &loader->standby;
     TORC_ASSERT(loader->version != 0);
     loader->is_loading = true;
     standby->position = *position;
-    standby->position.is_reached = standby->is_whole = standby->is_blank = false;
+    stage_set(loader, stage);
     for (size_t at = 0; at < admin_feeder_shard_count(loader->feeder); at++) {
         loader->shards[at].checksum = position->checksum;
         if (!loader_note(loader, at))
@@ -461,7 +544,7 @@ bool loader_end(struct admin_loader *loader)
     if (!drive(loader, SIZE_MAX))
         return false;
     position->base = position->target;
-    loader->standby.is_whole = true;
+    stage_set(loader, ADMIN_STANDBY_WHOLE);
     return true;
 }
 
@@ -471,7 +554,7 @@ enum admin_loader_status admin_loader_declare(struct admin_loader *loader,
     TORC_ASSERT(loader->version != 0 && position->is_reached);
     loader->status = ADMIN_LOADER_OK;
     loader->standby.position = *position;
-    loader->standby.is_whole = loader->standby.is_blank = false;
+    stage_set(loader, ADMIN_STANDBY_REBUILDS);
     if (!loader_end(loader))
         loader_abandon(loader);
     return loader->status;
@@ -481,7 +564,7 @@ enum admin_loader_status admin_loader_empty(struct admin_loader *loader)
 {
     loader->status = ADMIN_LOADER_OK;
     memset(loader->shards, 0, admin_feeder_shard_count(loader->feeder) * sizeof(*loader->shards));
-    bool goes_on = loader_begin(loader, &(struct admin_position){0});
+    bool goes_on = loader_begin(loader, ADMIN_STANDBY_REBUILDS, &(struct admin_position){0});
     for (uint32_t vnode = 0; goes_on && vnode >> loader->config.map->vnode_bits == 0; vnode++)
         goes_on = loader_add(loader, vnode,
                              &(struct shard_load_item){.kind = SHARD_LOAD_EMPTY, .vnode = vnode});

@@ -46,6 +46,7 @@ struct admin_loader_input {
     struct admin_objects *earlier_spool; /* That of the last loader, or NULL. It is only read. */
     const char *archive_name, *spool_name;
     bool keeps_users;
+    bool has_own_keys;          /* A blank standby has keys to lose. */
     bool may_replace;           /* The standby may have the rows of another source. */
     uint64_t accepted_recovery; /* The source may have had this recovery. */
 };
@@ -59,13 +60,24 @@ enum admin_loader_status {
     ADMIN_LOADER_FAILED,   /* Another try may succeed. */
 };
 
+/* README.md has the transitions. */
+enum admin_standby_stage {
+    ADMIN_STANDBY_UNREAD,
+    ADMIN_STANDBY_BLANK, /* No shard has a position, so no row has changed since the mark was set. */
+    ADMIN_STANDBY_WHOLE,    /* All shards have exactly the rows of `position.target`. */
+    ADMIN_STANDBY_ADVANCES, /* It was whole, and this loader sends it the changes in the spool. */
+    ADMIN_STANDBY_REBUILDS, /* This loader replaces its rows or its positions. */
+    ADMIN_STANDBY_MIXED,    /* A step was interrupted, or another loader is in the middle of one. */
+};
+
 /* The standby as the loader knows it. */
 struct admin_standby {
-    bool is_blank; /* No shard has a position, so no row has changed since the mark was set. */
-    bool is_whole; /* All shards have exactly the rows of `position.target`. */
+    enum admin_standby_stage stage;
+    bool is_blank, is_whole; /* They follow from the stage. */
     /* That of the shard with the latest target, with the earliest base of any shard. All zero if blank. */
     struct admin_position position;
-    uint64_t clock; /* The lowest clock of any shard at the last look. */
+    uint64_t clock;     /* The lowest clock of any shard at the last look. */
+    uint64_t looked_ms; /* The time of that look. */
 
     uint64_t newest;                    /* The newest point that was seen in the archive. */
     uint32_t images_awaited;            /* After a gap, the archive lacks so many images. */
@@ -94,8 +106,18 @@ bool admin_loader_has_taken(const struct admin_loader *loader);
 enum admin_loader_status admin_loader_check(struct admin_loader *loader,
                                             const struct admin_history_head *head) TORC_MUST_CHECK;
 
-/* Fails if admin_loader_await_clocks would, according to the last look. */
-enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader) TORC_MUST_CHECK;
+/* By how much the standby's clocks are now behind this clock of the source, according to the last look. */
+uint64_t admin_loader_clock_lag_ms(const struct admin_loader *loader, uint64_t clock);
+/* Fails if admin_loader_await_clocks would at a point with this clock. */
+enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader,
+                                                   uint64_t clock) TORC_MUST_CHECK;
+/* Whether the standby could be promoted now, even if the archive were lost. It asks no shard. */
+Torc__Wire__ToolReport__Promotion admin_loader_promotion(const struct admin_loader *loader);
+/* For a dry run: reads and checks all that the steps up to `last` would load, and changes nothing. It needs a look
+ * before it. It fails where those steps would, unless the shards cause their failure. */
+enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
+                                               const struct admin_loader_input *input,
+                                               uint64_t last) TORC_MUST_CHECK;
 
 /* ---- These need a standby that is taken. ---- */
 

@@ -16,17 +16,21 @@ struct admin_loader {
     struct admin_loader_config config;
     struct admin_feeder *feeder; /* NULL: the last one has failed. */
     uint64_t feeder_count;
-    uint64_t version; /* That of the settings while the standby is taken. Otherwise 0. */
+    uint64_t version;  /* That of the settings while the standby is taken. Otherwise 0. */
+    uint32_t recovery; /* The standby's own last recovery when it was taken. */
+    bool has_answers;  /* All shards have answered the last look. */
+    bool rehearses;
     struct admin_standby standby;
     struct loader_shard *shards; /* In the feeder's order. */
     size_t shard_capacity;
-    uint32_t miscounted_group; /* Its rows differ from its position. 0: none. */
-    bool is_loading;           /* The step under way has begun to change the shards. */
-    uint64_t unreachable;      /* The archive lacks something for this target. */
-    bool has_counted;          /* All vnodes were counted since the standby was taken. */
+    uint32_t miscounted_group;           /* Its rows differ from its position. 0: none. */
+    bool is_loading;                     /* The step under way has begun to change the shards. */
+    uint64_t unreachable;                /* The archive lacks something for this target. */
+    struct admin_history_object culprit; /* The object that it lacks. */
+    bool has_counted;                    /* All vnodes were counted since the standby was taken. */
 
     struct admin_history_state state; /* That of the target, unless a step has failed. */
-    uint64_t listed_ms;  /* When the archive's newest point was last found by a listing. */
+    uint64_t list_at_ms;              /* When the archive is listed again. */
     uint64_t awaited_at; /* The newest point when standby.images_awaited was counted. */
     uint64_t waited_ms;
 
@@ -56,7 +60,8 @@ bool loader_add(struct admin_loader *loader, uint32_t vnode, const struct shard_
 bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *input,
                 uint64_t origin, struct admin_position *ret_position);
 /* Each shard stores the position with its own `base` and `last_image` of loader->shards, before any further item. */
-bool loader_begin(struct admin_loader *loader, const struct admin_position *position);
+bool loader_begin(struct admin_loader *loader, enum admin_standby_stage stage,
+                  const struct admin_position *position);
 /* Stores it again for one shard. */
 bool loader_note(struct admin_loader *loader, size_t shard_at);
 /* Has the shards store that the target is reached, and waits for them. */

@@ -30,7 +30,8 @@ struct admin_position {
 
     /* Facts of the target, for a promotion without the archive: */
     uint64_t checksum, clock, recovery, interval_ms;
-    uint64_t users; /* A hash of the users that were copied last. 0: none were. */
+    uint64_t
+        users; /* A hash of the users that were copied last, even of an empty list. 0: unknown. */
 
     /* How the loader was started, so that other commands need no options: */
     bool keeps_users;

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/backup/settings.h"
+#include "admin/data/points/lineage.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
 #include "ring/cluster/settings.h"
@@ -14,6 +15,7 @@ struct promotion {
     struct admin_site site;
     const char *archive;
     bool is_as_is, empties, agreed, json;
+    bool has_told; /* The archive has the notice of the promotion. */
     FILE *out;
     struct admin_history_head newest; /* Number 0: the archive has no point, or does not answer. */
 };
@@ -21,6 +23,41 @@ struct promotion {
 static const char old_source_text[] =
     "This does not stop the old source or its recorder. If they still run, keep clients away from "
     "them.\n";
+
+/* Leaves the notice for the old source's recorder. No failure of the archive may keep the standby closed. */
+static void source_tell(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    const char *failure = site->input.reader == NULL ? site->archive_failure
+                                                     : "the archive has no point of the source";
+    if (site->input.reader != NULL && promotion->newest.history != 0) {
+        const struct admin_history_notice notice =
+            admin_history_notice_of(promotion->newest.history);
+        site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
+        promotion->has_told = admin_objects_put(site->archive, ADMIN_HISTORY_PROMOTED,
+                                                base_bytes_text(notice.text)) == ADMIN_OBJECTS_OK;
+        site->asked_ms = 0;
+        failure = site->archive->failure;
+    }
+    if (!promotion->has_told)
+        admin_print(stderr,
+                    "warning: the old source will not learn of the promotion: %s. When the archive "
+                    "takes writes, run `torc-admin standby promote --archive %s --yes`.\n",
+                    failure, site->archive_name);
+}
+
+/* An open cluster has forgotten its source, so the operator must name the archive. */
+static void source_tell_late(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    if (promotion->archive == NULL || !promotion->agreed || promotion->empties || admin_is_dry_run)
+        return;
+    if (admin_site_open_archive(site, promotion->archive) &&
+        admin_site_newest(site, &promotion->newest) &&
+        memcmp(promotion->newest.cluster, site->view.map.cluster.bytes, WIRE_ID_SIZE) == 0)
+        return;
+    source_tell(promotion);
+}
 
 /* ---- Without a point ---- */
 
@@ -72,14 +109,32 @@ static json_t *settings_show(struct promotion *promotion, uint64_t point)
     return comparison;
 }
 
-static void dry_run_show(struct promotion *promotion)
+static int dry_run_show(struct promotion *promotion, struct admin_standby_point point)
 {
-    const struct admin_history_head *newest = &promotion->newest;
-    struct admin_standby_point point = promotion->site.standby->position.target;
-    if (!promotion->is_as_is && newest->number > point.number)
-        point = (struct admin_standby_point){newest->number, newest->time_ms};
     admin_json_plan(admin_standby_point_json(point));
     admin_json_plan(json_pack("{s:o}", "settings", settings_show(promotion, point.number)));
+    return 0;
+}
+
+/* Like the real run, the dry run falls back on the standby's own point. */
+static int rehearse(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    const struct admin_history_head *newest = &promotion->newest;
+    if (!promotion->is_as_is && newest->number > site->standby->position.target.number) {
+        if (admin_loader_rehearse(site->loader, &site->input, newest->number) == ADMIN_LOADER_OK)
+            return dry_run_show(promotion,
+                                (struct admin_standby_point){newest->number, newest->time_ms});
+        admin_print(promotion->out,
+                    "The standby cannot reach that point, so it opens at an earlier one: %s.\n",
+                    admin_loader_failure(site->loader));
+        if (admin_site_look(site) != 0)
+            return 1;
+    }
+    if (admin_loader_rehearse(site->loader, &site->input, 0 /* any point */) != ADMIN_LOADER_OK)
+        return admin_fail("the standby is between two points, so it cannot be promoted: %s",
+                          admin_loader_failure(site->loader));
+    return dry_run_show(promotion, site->standby->position.target);
 }
 
 static void plan_print(const struct promotion *promotion)
@@ -109,8 +164,8 @@ static int reach(struct promotion *promotion)
     struct admin_site *site = &promotion->site;
     char text[ADMIN_POINT_TEXT_SIZE];
     plan_print(promotion);
-    if (admin_is_dry_run)
-        dry_run_show(promotion);
+    if (admin_is_dry_run && rehearse(promotion) != 0)
+        return 1;
     if (!admin_agree(promotion->agreed, "Promote the standby?"))
         return 1;
     if (site->input.reader != NULL && !admin_site_newest(site, &promotion->newest))
@@ -151,6 +206,7 @@ static void result_print(struct promotion *promotion, bool was_standby,
         json_object_set_new(
             result, "archive_point",
             admin_json_number(promotion->newest.number != 0, promotion->newest.number));
+        json_object_set_new(result, "source_notified", json_boolean(promotion->has_told));
         json_object_set(result, "settings", settings);
         admin_json_print(result);
     } else if (!was_standby) {
@@ -173,6 +229,7 @@ static int promote(struct promotion *promotion)
     const struct cluster_map *map = &site->view.map;
     const struct admin_standby *standby = site->standby;
     if (!cluster_map_is_loading(map)) {
+        source_tell_late(promotion);
         result_print(promotion, false /* was_standby */, (struct admin_standby_point){0});
         return 0;
     }
@@ -190,14 +247,25 @@ static int promote(struct promotion *promotion)
     if (loads && has_no_point)
         return admin_fail("the standby has loaded no point. Run `torc-admin standby follow` first, "
                           "or add --as-is to open it with the keys that it had before");
-    if (!promotion->empties && admin_loader_check_clocks(site->loader) != ADMIN_LOADER_OK)
+    if (!promotion->empties &&
+        admin_loader_check_clocks(site->loader, standby->position.clock) != ADMIN_LOADER_OK)
         return admin_fail("%s", admin_loader_failure(site->loader));
-    site->phase = "promoting";
+    if (loads && !promotion->is_as_is &&
+        admin_loader_check_clocks(site->loader, promotion->newest.clock) != ADMIN_LOADER_OK)
+        return admin_fail(
+            "at the newest point, %s. --as-is promotes the standby at its present point",
+            admin_loader_failure(site->loader));
+    site->phase = admin_is_dry_run ? NULL : "promoting";
     code = loads ? reach(promotion) : open_unloaded(promotion);
     if (code == 0)
         code = admin_site_conclude(site, admin_loader_open);
     if (code != 0)
         return code;
+    site->phase = NULL;
+    if (memcmp(promotion->newest.cluster, standby->position.source.bytes, WIRE_ID_SIZE) != 0)
+        promotion->newest.history = 0;
+    if (loads)
+        source_tell(promotion);
     admin_site_delete_spool(site);
     result_print(promotion, true /* was_standby */,
                  loads ? standby->position.target : (struct admin_standby_point){0});
@@ -233,6 +301,7 @@ int admin_standby_promote_main(int argc, char **argv)
         "\n"
         "Fields of --json:\n"
         "  promoted        false: the cluster was open already\n"
+        "  source_notified this run has told the old source, through the archive\n"
         "  point, time_ms  the point that it has, and its Unix time\n"
         "  archive_point   the newest one in the archive; null: the archive was not "
         "read\n" ADMIN_SETTINGS_FIELD_HELP,

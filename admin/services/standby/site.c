@@ -47,6 +47,9 @@ static Torc__Wire__ToolReport report_of(const struct admin_site *site)
     report.point = standby->position.base.number;
     report.point_ms = standby->position.base.time_ms;
     report.vnodes_missing = standby->images_awaited + standby->images_total - standby->images_done;
+    report.promotion = admin_loader_promotion(site->loader);
+    if (report.promotion == TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND)
+        report.promotion_wait_ms = admin_loader_clock_lag_ms(site->loader, standby->position.clock);
     return report;
 }
 
@@ -396,16 +399,27 @@ int admin_site_equip(struct admin_site *site, const char *archive,
 
 /* ---- Taking the standby ---- */
 
-int admin_site_mark(struct admin_site *site)
+static int mark_change(struct admin_site *site, bool begins)
 {
     char source[] = CLUSTER_STANDBY_SOURCE;
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
     change.source = source;
-    change.begins = true;
+    change.begins = begins;
     change.mark = WIRE_MARK_STANDBY;
     change.settings_version = site->view.map.settings.version;
     const char *failure = on_set_mark(site, &change);
     return failure == NULL ? 0 : admin_fail("%s", failure);
+}
+
+int admin_site_mark(struct admin_site *site)
+{
+    return mark_change(site, true /* begins */);
+}
+
+int admin_site_reopen(struct admin_site *site)
+{
+    TORC_ASSERT(site->view.map.settings.history.id != 0);
+    return mark_change(site, false /* begins */);
 }
 
 int admin_site_look(struct admin_site *site)

@@ -67,6 +67,9 @@ uint64_t admin_site_key_count(const struct admin_site *site);
 
 /* Gives the cluster the mark of a standby that is not paused. */
 int admin_site_mark(struct admin_site *site);
+/* Ends the mark of a cluster that has a history, and whose shards have therefore taken no rows. It fails if the
+ * settings are no longer those of the view. */
+int admin_site_reopen(struct admin_site *site);
 /* Reads the positions. Fails if the cluster is no standby. */
 int admin_site_look(struct admin_site *site);
 /* For a command that may have to load: opens the spools, and the archive if it answers. */

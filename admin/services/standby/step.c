@@ -3,23 +3,26 @@
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 
-/* Polling asks only for the next point, which an archive that has begun again lacks for a long time. */
-enum { LIST_INTERVAL_MS = 30000 };
+/* Polling asks only for the next point, since S3 charges far more for a listing. But that point may be lost, or the
+ * archive may have begun again. */
+enum { LIST_INTERVAL_MS = 10000 };
 
-static bool newest_find(struct admin_loader *loader, const struct admin_loader_input *input)
+static bool newest_find(struct admin_loader *loader, const struct admin_loader_input *input,
+                        uint64_t last)
 {
     uint64_t now_ms = loader->config.now_ms(loader->config.context);
     uint64_t *newest = &loader->standby.newest;
     struct admin_history_span span;
-    if (*newest != 0 && now_ms - loader->listed_ms < LIST_INTERVAL_MS)
-        return admin_history_read_newest(input->reader, *newest, newest) == TORC_OK ||
+    bool is_surely_later = last != UINT64_MAX && last > *newest;
+    if (now_ms < loader->list_at_ms && !is_surely_later)
+        return admin_history_poll_newest(input->reader, *newest, newest) == TORC_OK ||
                loader_fail_reading(loader, input);
     if (admin_history_read_span(input->reader, &span) != TORC_OK)
         return loader_fail_reading(loader, input);
     if (span.newest < *newest)
         admin_history_state_fini(&loader->state);
     *newest = span.newest;
-    loader->listed_ms = now_ms;
+    loader->list_at_ms = now_ms + LIST_INTERVAL_MS;
     return true;
 }
 
@@ -36,7 +39,7 @@ static bool step(struct admin_loader *loader, const struct admin_loader_input *i
     if (input->reader == NULL)
         return loader_fail(loader, ADMIN_LOADER_FAILED,
                            "the standby needs the archive to reach a point");
-    if (!newest_find(loader, input) || !loader_find_target(loader, input, &continues))
+    if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;
     last = base_earlier(last, standby->newest);
     if (standby->newest == 0 || (continues && standby->is_whole && last <= position->target.number))
@@ -59,8 +62,65 @@ enum admin_loader_status admin_loader_step(struct admin_loader *loader,
     loader->is_loading = false;
     bool is_reached = step(loader, input, last);
     TORC_ASSERT(is_reached == (loader->status == ADMIN_LOADER_OK));
+    TORC_ASSERT(!is_reached || standby->is_whole);
     standby->images_total = standby->images_done = 0;
     if (!is_reached && loader->is_loading)
         loader_abandon(loader);
+    return loader->status;
+}
+
+/* ---- A dry run ---- */
+
+static bool row_skip(void *loader, uint32_t vnode, const struct move_row *row)
+{
+    (void)vnode, (void)row;
+    return loader_breathe(loader);
+}
+
+static bool rehearse(struct admin_loader *loader, const struct admin_loader_input *input,
+                     uint64_t last)
+{
+    const struct admin_position *position = &loader->standby.position;
+    const struct admin_history_visitor visitor = {.row = row_skip, .context = loader};
+    uint64_t base = position->base.number, unreadable = 0;
+    struct admin_history_head head;
+    bool continues;
+    if (last <= position->target.number &&
+        (loader->standby.is_whole || (base != 0 && loader_finish_spool(loader, input))))
+        return true;
+    if (input->reader == NULL)
+        return loader_fail(loader, ADMIN_LOADER_FAILED,
+                           "the standby needs the archive to reach a point");
+    last = last > position->target.number ? last : position->target.number;
+    if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
+        return false;
+    if (admin_history_read_head(input->reader, last, &head) != TORC_OK)
+        return loader_fail_reading(loader, input);
+    if (!loader_admits(loader, input, &head))
+        return false;
+    if (continues && base != 0 && base < last && head.last_gap <= base) {
+        enum torc_status status =
+            admin_history_read_changes(input->reader, base + 1, last, &visitor);
+        if (!admin_history_is_damage(status))
+            return status == TORC_OK || loader_fail_reading(loader, input);
+        unreadable = admin_history_reader_culprit(input->reader).point;
+    }
+    return loader_load_images(loader, input, continues, unreadable) &&
+           (head.vnodes_missing == 0 ||
+            loader_fail(loader, ADMIN_LOADER_IDLE, "the recorder has still to store images"));
+}
+
+enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
+                                               const struct admin_loader_input *input,
+                                               uint64_t last)
+{
+    TORC_ASSERT(loader->feeder != NULL);
+    loader->status = ADMIN_LOADER_OK;
+    loader->rehearses = true;
+    bool is_reachable = rehearse(loader, input, last);
+    TORC_ASSERT(is_reachable == (loader->status == ADMIN_LOADER_OK));
+    loader->rehearses = false;
+    loader->standby.images_total = 0;
+    loader_abandon(loader); /* The plan has changed loader->shards. */
     return loader->status;
 }

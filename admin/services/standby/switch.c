@@ -2,6 +2,7 @@
  * The command `standby switch`. README.md has its steps. The two clusters hold all its state, and it opens the standby
  * last. So it can be killed and repeated, and at most one cluster is open.
  */
+#include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/random.h>
@@ -12,12 +13,16 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/data/backup/settings.h"
+#include "admin/data/history/prune/retention.h"
+#include "admin/data/points/lineage.h"
 #include "admin/services/record/commands.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/settings.h"
+
+#define PROBE "probe-of-switch"
 
 struct end {
     struct admin_site site;
@@ -27,13 +32,20 @@ struct end {
     struct admin_target_options where;
 };
 
+/* README.md says what each stage leaves behind if it fails. */
+enum stage { CHECKS, CATCHES_UP, CLOSES, LOADS, BEGINS_HISTORY, RETIRES, OPENS };
+
 struct handover {
+    enum stage stage;
+    uint64_t history;  /* That of the source. */
+    bool is_overtaken; /* Another command has taken the closed source. */
     struct end from, to;
     const char *archive, *new_archive;
     char new_name[ADMIN_POSITION_TEXT_SIZE];
     bool agreed, json;
-    uint64_t closed_ms; /* When this run began to close the source. 0: it has not. */
-    struct admin_standby_point point;
+    uint64_t closed_ms;               /* When this run began to close the source. 0: it has not. */
+    struct admin_standby_point point; /* The standby has reached it. */
+    struct admin_history_head last;   /* The source's newest point. */
 };
 
 /* ---- Two clusters in one process ---- */
@@ -100,6 +112,69 @@ static int source_check(struct handover *handover)
     return 0;
 }
 
+/* Only its owner can read a file of an archive. Root gives its files to the owner of the directory. */
+static int owner_check(const char *archive)
+{
+    char path[PATH_MAX];
+    struct stat top, points;
+    if (admin_objects_is_remote(archive) || stat(archive, &top) != 0)
+        return 0;
+    snprintf(path, sizeof(path), "%s/" ADMIN_HISTORY_POINTS, archive);
+    uid_t writer = geteuid() == 0 ? top.st_uid : geteuid();
+    uid_t owner = stat(path, &points) == 0 ? points.st_uid : top.st_uid;
+    return owner == writer || owner == 0
+               ? 0
+               : admin_fail("%s belongs to user %u, whose services could not read what this "
+                            "command writes there. Run it as that user",
+                            archive, (unsigned)owner);
+}
+
+/* A directory that root makes for the new archive gets the owner of the old archive, who runs the services. */
+static int new_directory_make(const struct handover *handover)
+{
+    struct stat old;
+    if (geteuid() != 0 || admin_objects_is_remote(handover->new_name) ||
+        stat(handover->to.site.archive_name, &old) != 0 || mkdir(handover->new_name, 0700) != 0 ||
+        lchown(handover->new_name, old.st_uid, old.st_gid) == 0)
+        return 0;
+    return admin_fail("%s cannot be given to user %u: %s", handover->new_name, (unsigned)old.st_uid,
+                      strerror(errno));
+}
+
+/* The last point goes into this archive while the source is closed. The switch needs no right to delete there. */
+static int old_archive_check(const struct handover *handover)
+{
+    const struct admin_site *site = &handover->to.site;
+    if (owner_check(site->archive_name) != 0)
+        return 1;
+    if (admin_objects_put(site->archive, PROBE, base_bytes_text("probe")) != ADMIN_OBJECTS_OK)
+        return admin_fail("%s. The switch must store the last point of %s in that archive",
+                          site->archive->failure, handover->from.name);
+    (void)!admin_objects_delete(site->archive, PROBE);
+    return 0;
+}
+
+/* The last point will have the source's present level and limits, even if no recorder has stored those yet. */
+static int last_point_check(struct handover *handover, struct admin_history_head head)
+{
+    struct admin_site *site = &handover->to.site;
+    const struct cluster_map *source = &handover->from.site.view.map;
+    uint64_t newest = head.number++;
+    head.feature_level = source->feature_level;
+    head.limits = source->limits;
+    if (admin_history_recoveries(head.recovery) != source->recovery.begun)
+        return admin_fail("the archive has no point since the recovery of %s. Start its recorder",
+                          handover->from.name);
+    /* A real run catches up before it closes the source, and thereby makes the checks of the rehearsal. */
+    if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK ||
+        admin_loader_check_clocks(site->loader, head.clock) != ADMIN_LOADER_OK ||
+        (admin_is_dry_run &&
+         admin_loader_rehearse(site->loader, &site->input, newest) != ADMIN_LOADER_OK))
+        return admin_fail("%s cannot take over: %s", handover->to.name,
+                          admin_loader_failure(site->loader));
+    return 0;
+}
+
 /* Makes sure that the standby's history can begin, since the source is closed by then. */
 static int new_archive_check(struct handover *handover)
 {
@@ -113,6 +188,8 @@ static int new_archive_check(struct handover *handover)
     if (admin_is_dry_run && !admin_objects_is_remote(handover->new_name) &&
         access(handover->new_name, F_OK) != 0)
         return 0; /* A dry run makes no directory. */
+    if (new_directory_make(handover) != 0 || owner_check(handover->new_name) != 0)
+        return 1;
     struct admin_objects *objects =
         admin_objects_open(handover->new_name, true /* may_create */, failure);
     if (objects == NULL)
@@ -127,8 +204,7 @@ static int new_archive_check(struct handover *handover)
         code = admin_refuse("%s has the history of another cluster than %s; each cluster needs an "
                             "archive of its own",
                             handover->new_archive, handover->to.name);
-    else if (!admin_is_dry_run &&
-             admin_objects_probe(objects, "probe-of-switch") != ADMIN_OBJECTS_OK)
+    else if (admin_objects_probe(objects, PROBE) != ADMIN_OBJECTS_OK)
         code = admin_fail("%s", objects->failure);
     admin_history_reader_free(reader);
     admin_objects_close(objects);
@@ -152,6 +228,8 @@ static int standby_check(struct handover *handover, struct admin_history_head *r
         cluster_map_is_standby(&handover->from.site.view.map))
         return admin_refuse("this switch began with --new-archive %s; give that again",
                             site->view.map.settings.archive);
+    if (old_archive_check(handover) != 0 || last_point_check(handover, *ret_newest) != 0)
+        return 1;
     return handover->new_archive != NULL ? new_archive_check(handover) : 0;
 }
 
@@ -182,37 +260,84 @@ static int ask(const struct handover *handover)
 
 /* ---- The steps ---- */
 
-static int standby_reach(struct handover *handover, uint64_t point)
+/* Only this function changes the stage. It asserts what the earlier stages have achieved. Other commands may change
+ * the clusters at any time, so it uses only what this run has seen itself. */
+static void stage_set(struct handover *handover, enum stage next)
+{
+    const struct admin_standby *source = handover->from.site.standby;
+    TORC_ASSERT(next == handover->stage + 1 || (handover->stage == CHECKS && next == OPENS));
+    TORC_ASSERT(!admin_is_dry_run);
+    TORC_ASSERT(!handover->is_overtaken);
+    TORC_ASSERT((handover->closed_ms != 0) == (handover->stage >= CLOSES));
+    handover->stage = next;
+    if (next > CLOSES && next < OPENS) {
+        TORC_ASSERT(source->is_whole);
+        TORC_ASSERT(is_of(source, &handover->from));
+    }
+    if (next == BEGINS_HISTORY)
+        TORC_ASSERT(handover->point.number >= handover->last.number);
+    if (next == OPENS) {
+        TORC_ASSERT(is_of(source, &handover->to));
+        TORC_ASSERT(cluster_map_is_standby(&handover->from.site.view.map));
+    }
+}
+
+static int standby_reach(struct handover *handover)
 {
     struct admin_site *site = enter(&handover->to);
     if (site == NULL)
         return 1;
-    if (admin_site_reach(site, point) != ADMIN_LOADER_OK)
+    if (admin_site_reach(site, handover->last.number) != ADMIN_LOADER_OK)
         return admin_fail("%s has not reached the last point: %s", handover->to.name,
                           admin_loader_failure(site->loader));
     handover->point = site->standby->position.target;
     return admin_site_conclude(site, admin_loader_await_clocks);
 }
 
+/* A recorder without --keep would otherwise prune the new archive after the usual time. */
+static int retention_copy(struct handover *handover)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_objects *old = handover->to.site.archive;
+    struct admin_history_retention kept = {0}, own = {0};
+    if (handover->new_archive == NULL)
+        return 0;
+    if (!admin_history_retention_read(old, &kept))
+        return admin_fail("%s", old->failure);
+    struct admin_objects *objects =
+        admin_objects_open(handover->new_name, false /* may_create */, failure);
+    if (objects == NULL)
+        return admin_fail("%s", failure);
+    own.wish_ms = kept.keep_ms;
+    bool is_done = admin_history_retention_read(objects, &own) &&
+                   (own.keep_ms != 0 || own.wish_ms == 0 ||
+                    admin_history_retention_settle(objects, &own) == ADMIN_RETENTION_STORED);
+    int code = is_done ? 0 : admin_fail("%s", objects->failure);
+    admin_objects_close(objects);
+    return code;
+}
+
 /* The standby catches up while clients still use the source. An earlier switch that was given up may have left it a
  * history, which would keep all rows out. */
-static int standby_prepare(struct handover *handover, uint64_t point)
+static int standby_prepare(struct handover *handover)
 {
+    stage_set(handover, CATCHES_UP);
     struct admin_site *site = enter(&handover->to);
     if (site == NULL)
         return 1;
     site->phase = "switching";
     admin_site_announce(site, site->phase);
-    return admin_site_mark(site) != 0 || admin_history_end(&site->view) != 0
+    return admin_site_mark(site) != 0 || admin_history_end(&site->view) != 0 ||
+                   retention_copy(handover) != 0
                ? 1
-               : standby_reach(handover, point);
+               : standby_reach(handover);
 }
 
 /* A shard runs a LOAD only when it has no locks, and the mark lets no new ones come. So no key changes after this.
  * Opening the cluster deletes the position. So `token` later shows that it has been closed ever since. */
-static int source_close(struct handover *handover, uint64_t token,
-                        struct admin_history_head *ret_last)
+static int source_close(struct handover *handover, uint64_t token)
 {
+    stage_set(handover, CLOSES);
     struct admin_site *site = enter(&handover->from);
     if (site == NULL)
         return 1;
@@ -226,13 +351,14 @@ static int source_close(struct handover *handover, uint64_t token,
         return 1;
     if (admin_loader_declare(site->loader, &closed) != ADMIN_LOADER_OK)
         return admin_fail("%s", admin_loader_failure(site->loader));
-    return admin_history_record_once(&site->view, handover->to.site.archive_name, ret_last);
+    return admin_history_record_once(&site->view, handover->to.site.archive_name, &handover->last);
 }
 
 /* Both clusters have the same rows now. So the first point of the standby's history is also the position of the old
  * source, which needs no images to follow. */
 static int history_begin(struct handover *handover, struct admin_position *ret_position)
 {
+    stage_set(handover, BEGINS_HISTORY);
     struct admin_site *site = enter(&handover->to);
     struct admin_history_head head;
     struct admin_history_state state;
@@ -241,6 +367,7 @@ static int history_begin(struct handover *handover, struct admin_position *ret_p
     *ret_position = (struct admin_position){.source = site->view.map.cluster,
                                             .target.time_ms = handover->point.time_ms,
                                             .is_reached = true,
+                                            .keeps_users = site->input.keeps_users,
                                             .recovery = site->view.map.recovery.begun};
     if (handover->new_archive == NULL)
         return 0;
@@ -266,10 +393,12 @@ static int history_begin(struct handover *handover, struct admin_position *ret_p
 static int source_retire(struct handover *handover, uint64_t token,
                          const struct admin_position *position)
 {
+    stage_set(handover, RETIRES);
     struct admin_site *site = enter(&handover->from);
     if (site == NULL || admin_site_take(site) != 0)
         return 1;
-    if (!site->standby->is_whole || site->standby->position.origin != token)
+    handover->is_overtaken = !site->standby->is_whole || site->standby->position.origin != token;
+    if (handover->is_overtaken)
         return admin_fail("another command has opened or switched %s meanwhile",
                           handover->from.name);
     if (admin_loader_declare(site->loader, position) != ADMIN_LOADER_OK)
@@ -281,20 +410,51 @@ static int source_retire(struct handover *handover, uint64_t token,
                : admin_fail("another command has opened %s meanwhile", handover->from.name);
 }
 
+/* No run opens the standby before the source's history has ended. Ending that history and ending the mark both
+ * compare and set the version of the source's settings, so only one of the two can happen. */
+static void source_reopen(struct handover *handover)
+{
+    struct admin_site *source = &handover->from.site, *standby = &handover->to.site;
+    TORC_ASSERT(handover->stage >= CLOSES);
+    TORC_ASSERT(handover->stage < OPENS);
+    if (enter(&handover->to) == NULL)
+        return;
+    admin_view_refresh(&standby->view); /* An operator may have promoted it. */
+    if (!cluster_map_is_standby(&standby->view.map) || enter(&handover->from) == NULL)
+        return;
+    admin_view_refresh(&source->view);
+    if (!cluster_map_is_standby(&source->view.map) ||
+        source->view.map.settings.history.id != handover->history || admin_site_reopen(source) != 0)
+        return;
+    fprintf(stderr, "The switch is given up: %s is open again, and %s stays its standby.\n",
+            handover->from.name, handover->to.name);
+    if (enter(&handover->to) != NULL) /* A history would keep the follower's rows out. */
+        (void)admin_history_end(&standby->view);
+}
+
+static int standby_load(struct handover *handover)
+{
+    stage_set(handover, LOADS);
+    return standby_reach(handover);
+}
+
 static int hand_over(struct handover *handover)
 {
-    struct admin_history_head head;
     struct admin_position position;
     uint64_t token;
     ssize_t drawn = getrandom(&token, sizeof(token), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(token));
     int code = source_check(handover);
-    if (code != 0 || (code = standby_check(handover, &head)) != 0 || (code = ask(handover)) != 0)
+    if (code != 0 || (code = standby_check(handover, &handover->last)) != 0 ||
+        (code = ask(handover)) != 0)
         return code;
-    return standby_prepare(handover, head.number) != 0 ||
-           source_close(handover, token, &head) != 0 || standby_reach(handover, head.number) != 0 ||
-           history_begin(handover, &position) != 0 ||
+    handover->history = handover->last.history;
+    code = standby_prepare(handover) != 0 || source_close(handover, token) != 0 ||
+           standby_load(handover) != 0 || history_begin(handover, &position) != 0 ||
            source_retire(handover, token, &position) != 0;
+    if (code != 0 && handover->stage >= CLOSES && !handover->is_overtaken)
+        source_reopen(handover);
+    return code;
 }
 
 static void result_print(const struct handover *handover, bool has_switched)
@@ -354,14 +514,17 @@ static int switch_run(struct handover *handover)
             "%s is no standby of %s; `torc-admin standby follow ARCHIVE %s %s` makes it one",
             to->name, from->name, to->option, to->name);
     handover->point = to->site.standby->position.target;
-    to->site.phase = is_retired ? "switching" : NULL;
+    to->site.phase = is_retired && !admin_is_dry_run ? "switching" : NULL;
     if (is_retired && (code = admin_site_equip(&to->site, handover->archive,
                                                &(struct admin_history_head){0})) != 0)
         return code;
+    admin_json_plan(json_pack("{s:s, s:s}", "from", from->name, "to", to->name));
     code = is_retired ? !admin_agree(handover->agreed, "Finish the switch to this cluster?")
                       : hand_over(handover);
-    if (code == 0)
+    if (code == 0) {
+        stage_set(handover, OPENS);
         code = enter(to) == NULL || admin_site_conclude(&to->site, admin_loader_open) != 0;
+    }
     if (code == 0) {
         admin_site_delete_spool(&to->site);
         result_print(handover, true /* has_switched */);
@@ -396,10 +559,13 @@ int admin_standby_switch_main(int argc, char **argv)
         "source,\n"
         "records and loads a last point, and opens the standby. The old source is then a standby.\n"
         "At most one of them is open at any time. If the command is interrupted, run it again.\n"
+        "If it fails before the standby may have opened, it opens the source again.\n"
         "\n"
         "CLUSTER is a profile, the directory of a dev cluster, or HOST:PORT of a node without "
         "keys.\n"
-        "The command writes to both archives, so run it as a user who may.\n"
+        "The command writes to both archives, so run it as a user who may. To check that, even a "
+        "dry\n"
+        "run stores and deletes a small object in each.\n"
         "\n"
         "Exit status:\n"
         "  0  the standby is open\n"

@@ -136,6 +136,8 @@ CASES = [
     # The history is on, and the node has no report.
     ("TorcHistoryBehind", {**following("history", steady(0)), "torc_history_on": fault(0, 1)}, *around(300)),
     ("TorcJournalFillsUp", {"torc_journal_fill_percent": fault(50, 51)}, *around(60)),
+    ("TorcStandbyPromoted", {"torc_standby_promoted": fault(0, 1)}, *around(0)),
+    ("TorcStandbyNotPromotable", {"torc_standby_not_promotable": fault(0, 1)}, *around(300)),
     ("TorcStandbyBehind", {**following("standby", lag(90, 91)), "torc_standby_paused": steady(0)}, *around(300)),
     ("TorcStandbyBehind", {**following("standby", lag(3690, 3691)), "torc_standby_paused": steady(1)}, *around(300)),
     ("TorcStandbyBehind",

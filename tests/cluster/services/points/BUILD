@@ -19,6 +19,7 @@ WATCHERS = [
         ("kills_long_test", "kills.py", ["in_seaweedfs"], [], ["long"]),
         ("absence_test", "absence.py", [], [], []),
         ("watching_test", "watching.py", [], WATCHERS, []),
+        ("bad_day_test", "bad_day.py", [], WATCHERS, ["long"]),
         ("manual_test", "manual.py", [], ["//:README.md", "//docs:packaged"], []),
     ]
 ]

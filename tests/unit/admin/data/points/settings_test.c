@@ -12,7 +12,7 @@ Test(admin_saved_settings, only_whole_notes_have_settings)
     struct admin_history_state state;
     admin_history_state_init(&state, base_allocator_system());
     state.head.limits.key_size_max = 99;
-    base_builder_text(&state.notes, "recorder's facts");
+    base_builder_text(&state.notes, "the recorder's own facts");
     admin_history_settings_write(&map, &state.notes);
     size_t size = state.notes.size;
     base_builder_text(&state.notes, "+");

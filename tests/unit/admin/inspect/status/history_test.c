@@ -140,6 +140,33 @@ Test(admin_status_history, a_standby_is_judged_by_its_lag)
     cr_assert_str_eq(judge(), "standby_loader_missing");
 }
 
+/* Only a fresh report counts. */
+Test(admin_status_history, a_standby_says_whether_it_can_be_promoted)
+{
+    make_standby(WIRE_MARK_STANDBY);
+    reports[0].promotion = TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND;
+    cr_assert_str_eq(judge(), "standby_not_promotable");
+    reports[0].promotion = TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE;
+    cr_assert_str_eq(judge(), "");
+    cr_assert_not_null(strstr(shown(), "; can be promoted"));
+    reports[0].age_ms = 30000;
+    cr_assert_null(strstr(shown(), "promoted"));
+    reports[0].age_ms = 0;
+    Torc__Wire__Group leaderless = TORC__WIRE__GROUP__INIT, *groups = &leaderless;
+    map.groups = &groups;
+    map.n_groups = 1;
+    cr_assert_str_eq(judge(), "standby_not_promotable");
+}
+
+Test(admin_status_history, a_promoted_standby_and_a_point_in_the_future_are_problems)
+{
+    reports[0].is_superseded = true;
+    cr_assert_str_eq(judge(), "standby_promoted");
+    reports[0].is_superseded = false;
+    reports[0].point_ms = NOW_MS + 120001;
+    cr_assert_str_eq(judge(), "history_ahead");
+}
+
 /* An old report of a follower says nothing about the source's later writes. */
 Test(admin_status_history, a_follower_of_a_redis_is_judged_by_its_reports)
 {

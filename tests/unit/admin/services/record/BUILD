@@ -24,7 +24,9 @@ cc_library(
     for name in [
         "archive_faults_test",
         "damage_test",
+        "forks_test",
         "gaps_test",
         "recorder_test",
+        "times_test",
     ]
 ]

@@ -321,6 +321,7 @@ Test(recorder, a_stopped_history_ends_the_recorder)
     rig_start_recorder();
     rig_expect_model();
     cr_assert_neq(rig.state->head.history, change.id);
+    cr_assert_eq(rig.state->head.recovery, 0);
 }
 
 static void expect_refusal(const char *words)

@@ -142,6 +142,84 @@ Test(standby_loader, a_missing_image_leaves_the_standby_as_it_is)
     expect_point(2);
 }
 
+#define EXPECT_PROMOTION(verdict)                                                                  \
+    cr_assert_eq(admin_loader_promotion(world->loader),                                            \
+                 TORC__WIRE__TOOL_REPORT__PROMOTION__##verdict)
+
+static bool object_flip(void *archive, const char *name, uint64_t size)
+{
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    cr_assert_eq(admin_objects_get(archive, name, &bytes), ADMIN_OBJECTS_OK);
+    bytes.data[size / 2] ^= 1;
+    cr_assert_eq(admin_objects_put(archive, name, base_builder_bytes(&bytes)), ADMIN_OBJECTS_OK);
+    base_builder_fini(&bytes);
+    return false;
+}
+
+static enum admin_loader_status rehearse(void)
+{
+    cr_assert_eq(admin_loader_look(world->loader), ADMIN_LOADER_OK);
+    return admin_loader_rehearse(world->loader, &world->input, source->state.head.number);
+}
+
+/* A dry run finds the damage too, and the standby continues when the object is repaired. */
+static void expect_harmless_damage(const char *prefix)
+{
+    const struct admin_objects_query query = {.prefix = prefix};
+    cr_assert_eq(rehearse(), ADMIN_LOADER_OK);
+    cr_assert_eq(admin_objects_list(source->archive, query, object_flip, source->archive),
+                 ADMIN_OBJECTS_OK);
+    cr_assert_eq(rehearse(), ADMIN_LOADER_FAILED);
+    world_restart_loader(world);
+    for (int i = 0; i < 2; i++)
+        expect_failure(ADMIN_LOADER_FAILED, "is damaged");
+    expect_point(2);
+    EXPECT_PROMOTION(POSSIBLE);
+    cr_assert_eq(admin_objects_list(source->archive, query, object_flip, source->archive),
+                 ADMIN_OBJECTS_OK);
+    expect_newest();
+}
+
+Test(standby_loader, a_damaged_image_leaves_the_standby_as_it_is)
+{
+    (void)record(10, SOURCE_ALL_VNODES, SOURCE_ALL_VNODES);
+    const struct admin_history_name name =
+        admin_history_object_name(&source->state.objects.at[source->state.objects.count - 1]);
+    expect_harmless_damage(name.text);
+}
+
+Test(standby_loader, damaged_changes_behind_an_image_leave_the_standby_as_it_is)
+{
+    (void)record(10, SOURCE_ALL_VNODES, SOURCE_ALL_VNODES);
+    (void)record(200, 0, 0);
+    expect_harmless_damage("rows/000000000/000000000004");
+}
+
+/* After a switch, the position does not say which users the cluster has. */
+Test(standby_loader, a_source_without_users_replaces_unknown_ones)
+{
+    struct admin_position position = world->standby->position;
+    position.users = world->user_copies = 0;
+    cr_assert_eq(admin_loader_declare(world->loader, &position), ADMIN_LOADER_OK);
+    for (int i = 0; i < 2; i++) {
+        (void)record(1, 0, 0);
+        expect_newest();
+        cr_assert_eq(world->user_copies, 1);
+    }
+}
+
+/* S3 charges as much for a listing as for a dozen gets. */
+Test(standby_loader, polling_lists_nothing)
+{
+    const struct admin_objects_calls *calls = source->archive->calls;
+    struct admin_objects_calls without_list = *calls;
+    without_list.list = NULL;
+    source->archive->calls = &without_list;
+    (void)record(1, 0, 0);
+    expect_newest();
+    source->archive->calls = calls;
+}
+
 Test(standby_loader, an_archive_that_has_begun_again_is_not_continued)
 {
     source_begin_again(source);
@@ -231,6 +309,7 @@ Test(standby_loader, a_damaged_spool_gives_way_to_the_archive)
     cr_assert_eq(admin_objects_put(world->input.spool, "target", base_bytes_text("something else")),
                  ADMIN_OBJECTS_OK);
     cr_assert_eq(admin_loader_take(world->loader), ADMIN_LOADER_OK);
+    EXPECT_PROMOTION(BETWEEN_POINTS);
     const struct admin_loader_input without_archive = {.spool = world->input.spool};
     cr_assert_eq(admin_loader_step(world->loader, &without_archive, 0), ADMIN_LOADER_FAILED);
     cr_assert_eq(admin_loader_open(world->loader), ADMIN_LOADER_FAILED);
@@ -244,6 +323,7 @@ Test(standby_loader, promotion_refuses_a_source_whose_clock_is_far_ahead)
     expect_newest();
     cr_assert_eq(admin_loader_open(world->loader), ADMIN_LOADER_FAILED);
     cr_assert_not_null(strstr(admin_loader_failure(world->loader), "ahead"));
+    EXPECT_PROMOTION(CLOCKS_BEHIND);
     cr_assert_eq(world->map.settings.mark, WIRE_MARK_STANDBY);
 }
 

@@ -194,9 +194,10 @@ static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)
 
 static const char *on_set_users(void *context, struct base_bytes record)
 {
-    (void)context;
-    (void)record;
-    world_fail(WORLD_PROGRESS, "the source has no users");
+    if (record.size > 0)
+        world_fail(WORLD_PROGRESS, "the source has no users");
+    ((struct world *)context)->user_copies++;
+    return NULL;
 }
 
 /* ---- Life ---- */

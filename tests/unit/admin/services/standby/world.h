@@ -30,7 +30,7 @@ struct world {
     struct admin_loader_input input;
     bool has_faults;
     uint64_t kill_at_ms; /* From then on the loader's calls fail at once. */
-    uint64_t rows_sent;
+    uint64_t rows_sent, user_copies;
 
     struct world_message {
         uint64_t due_ms;

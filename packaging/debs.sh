@@ -5,32 +5,18 @@
 # It runs install.sh, moves the files to the places that Debian wants, and deals them out to the packages.
 set -euo pipefail
 
-if (($# != 3)); then
-    echo "usage: debs.sh ROOT BUILT DIR" >&2
-    exit 2
-fi
-umask 022
-mkdir -p "$3"
-root=$(cd "$1" && pwd) built=$(cd "$2" && pwd) out=$(cd "$3" && pwd)
+# shellcheck source=packaging/common.sh
+source "$(dirname "$0")/common.sh"
+
 packages=(torc-server torc-admin libtorc0 libtorc-dev)
 maintainer="${DEBFULLNAME:-torc maintainers} <${DEBEMAIL:-maintainers@torc.invalid}>"
 architecture=$(dpkg --print-architecture)
 lib=usr/lib/$(gcc -print-multiarch)
 
-# Many commits have the same TORC_VERSION. The commit's time makes apt see the later one as an upgrade.
-version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/lib/base/version.h")
-if [[ -e $root/.git ]]; then
-    : "${SOURCE_DATE_EPOCH:=$(git -C "$root" log -1 --format=%ct)}"
-    version+=+git$(TZ=UTC git -C "$root" log -1 --abbrev=8 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h)
-    [[ -z $(git -C "$root" status --porcelain --untracked-files=no) ]] || version+=+changes
-fi
-export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)}
-version=${TORC_PACKAGE_VERSION:-$version}
-dpkg --validate-version -- "$version" || exit 2
-
-work=$(mktemp -d)
-trap 'wait; rm -rf "$work"' EXIT
-cd "$work"
+# With the release in the version, apt replaces the packages for Debian 12 by those for 13.
+# shellcheck source=/dev/null
+read -r release codename < <(. /etc/os-release && echo "${ID/debian/deb}${VERSION_ID:-} ${VERSION_CODENAME:-unstable}")
+[[ -n ${TORC_PACKAGE_VERSION:-} ]] || version+=+${release//[^a-z0-9.]/}
 
 # link_page PAGE OLD... -- makes each OLD page of the installed manual a symbolic link to PAGE.
 link_page() {
@@ -80,13 +66,9 @@ lay_out() {
     rm -r usr/lib/systemd # These units name the scratch folder.
     install -D -m 644 -t lib/systemd/system "$root"/packaging/*.{service,timer}
     mv usr/share/zsh/{site-functions,vendor-completions}
-    install -D -m 644 -t usr/share/doc/torc-admin/run "$root"/docs/run/*.md
-    install -D -m 644 -t usr/share/doc/torc-admin/use "$root"/docs/use/*.md
-    install -D -m 644 -t usr/share/doc/torc-admin/reference "$root"/docs/reference/*.md
+    install_manual usr/share/doc/torc-admin
     link_old_pages
-    # The programs keep their symbols, so that perf and core dumps name functions.
-    strip --strip-debug usr/bin/* "$lib/libtorc.a"
-    strip --strip-unneeded "$lib"/libtorc.so.*.*
+    strip_files usr/bin "$lib"
     chmod 644 "$lib"/libtorc.so.*.*
     local link
     while read -r link; do
@@ -115,24 +97,12 @@ deal_program() {
         "usr/share/zsh/vendor-completions/_$2"
 }
 
-# The programs contain code of these packages, whose licences want their notices passed on.
-contained=(librocksdb-dev liblzf-dev liblua5.1-0-dev lua-bitop-dev uthash-dev libxxhash-dev)
-
 write_documents() {
-    local package=$1 doc=debian/$1/usr/share/doc/$1 other
+    local package=$1 doc=debian/$1/usr/share/doc/$1
     install -d "$doc"
-    printf 'torc (%s) bookworm; urgency=medium\n\n  * Built from the source tree, whose CHANGELOG.md lists the changes.\n\n -- %s  %s\n' \
-        "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
-    {
-        echo "torc has no licence yet. This package grants none."
-        echo "torc contains code of other projects. Their notices follow; not each applies to each package."
-        printf '\n==== uPlot ====\n\n'
-        cat "$root/admin/services/console/page/uplot/LICENSE"
-        for other in "${contained[@]}"; do
-            printf '\n==== %s ====\n\n' "$other"
-            cat "/usr/share/doc/$other/copyright" 2>/dev/null || echo "See the Debian package $other."
-        done
-    } >"$doc/copyright"
+    printf 'torc (%s) %s; urgency=medium\n\n  * Built from the source tree, whose CHANGELOG.md lists the changes.\n\n -- %s  %s\n' \
+        "$version" "$codename" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
+    print_notices >"$doc/copyright"
 }
 
 # Prints the dependencies on the shared libraries that a package's files need.

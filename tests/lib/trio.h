@@ -62,6 +62,8 @@ const char *trio_start_fails(struct trio *trio, uint32_t id);
 /* Returns the settings with which nodes start from now on. The trio fills in the ids of the
  * node. */
 struct shard_node_config *trio_config(struct trio *trio);
+/* Gives the cluster another id than that of other trios. Call it before the first map, and restart all nodes. */
+void trio_change_cluster(struct trio *trio);
 /* Cuts (or restores) the connections between a node and all others. */
 void trio_isolate(struct trio *trio, uint32_t id, bool cut);
 /* Loses (or passes again) all messages from one node to another. */

@@ -203,3 +203,9 @@ void trio_host_load(struct trio *trio, struct trio_host *host, const struct shar
     for (uint32_t i = 0; i < count; i++)
         base_buffer_unref(entries[i].value);
 }
+
+void trio_change_cluster(struct trio *trio)
+{
+    TORC_ASSERT(trio->map.version == 0);
+    trio->cluster.bytes[1]++;
+}

@@ -21,12 +21,14 @@ cc_library(
         exclude = DRIVER + [
             "commands.h",
             "context.h",
+            "damage.h",
             "recorder.h",
             "times.h",
         ],
     ),
     hdrs = [
         "context.h",
+        "damage.h",
         "recorder.h",
         "times.h",
     ],

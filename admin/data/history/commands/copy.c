@@ -8,7 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/data/history/extract/backup.h"
 
-enum { LOSSES_SHOWN_MAX = 1000 };
+enum { LOSSES_SHOWN_MAX = 1000, LOSS_SIZE_SHOWN_MAX = 500 };
 
 /* /tmp is often kept in memory. */
 const char *admin_history_temp_dir(void)
@@ -61,7 +61,8 @@ static void loss_tell(void *texts, const char *text)
         return;
     json_t *string = json_string(text); /* NULL if a path is no UTF-8. */
     json_array_append_new(texts, string != NULL ? string : json_null());
-    fprintf(stderr, "LOST: %s.\n", text);
+    fprintf(stderr, "LOST: %.*s%s.\n", LOSS_SIZE_SHOWN_MAX, text,
+            strlen(text) > LOSS_SIZE_SHOWN_MAX ? "... (--json has all)" : "");
 }
 
 static int backup_fill(struct admin_history_source *source, const struct admin_history_head *head,

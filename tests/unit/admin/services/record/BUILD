@@ -6,6 +6,7 @@ cc_library(
     testonly = True,
     srcs = ["rig.c"],
     hdrs = ["rig.h"],
+    visibility = ["//tests/unit/admin/services/mishaps:__pkg__"],
     deps = [
         "//admin/data/history/read",
         "//admin/services/record:core",

@@ -18,7 +18,7 @@ static const Torc__Wire__ToolReport *report_after(struct admin_history_finding f
     admin_recorder_found(rig.recorder, &finding, trio_now_ms(rig.trio) * 1000);
     rig.due_us = 0;
     rig_run(10);
-    return trio_status(rig.trio, 1)->tools[0];
+    return rig_status()->tools[0];
 }
 
 /* Returns the number of new images. */
@@ -31,7 +31,7 @@ static uint64_t lose_and_heal(struct admin_history_object culprit, struct admin_
     cr_assert(report->is_damaged && report->point == 0 && report->vnodes_missing > 0);
     rig_run(1000);
     rig_expect_model();
-    report = trio_status(rig.trio, 1)->tools[0];
+    report = rig_status()->tools[0];
     cr_assert(!report->is_damaged && report->point != 0 && report->oldest_ms > lost_ms);
     cr_assert_eq(rig.state->head.last_gap, 1, "a standby would load images");
     return rig.status->images - images;

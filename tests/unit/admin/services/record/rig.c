@@ -106,9 +106,15 @@ void rig_start_recorder(void)
     struct admin_history_span span;
     admin_history_state_init(&state, base_allocator_system());
     cr_assert_eq(admin_history_read_span(reader, &span), TORC_OK);
-    if (span.newest != 0)
-        cr_assert_eq(admin_history_read_state(reader, span.newest, &state), TORC_OK);
     struct admin_recorder_config config = rig.config;
+    if (span.newest != 0 && admin_history_read_state(reader, span.newest, &state) != TORC_OK) {
+        cr_assert(rig.expects_damage, "%s", admin_history_reader_failure(reader));
+        admin_history_state_fini(&state);
+        for (uint64_t number = span.newest; number > 0; number--) {
+            if (admin_history_read_head(reader, number, &config.last_head) == TORC_OK)
+                break;
+        }
+    }
     config.map = config.map != NULL ? config.map : trio_newest_map(rig.trio);
     config.state = config.state != NULL ? config.state : &state;
     config.newest = span.newest;
@@ -128,12 +134,17 @@ void rig_kill_recorder(void)
     rig.job_count = 0;
 }
 
+void rig_listen(void)
+{
+    trio_pass_messages(rig.trio, on_message, NULL);
+}
+
 void rig_join_cluster(uint32_t level)
 {
     trio_init(rig.trio);
     cr_assert(trio_run_until_serving(rig.trio, 5000));
     trio_raise_level(rig.trio, level);
-    trio_pass_messages(rig.trio, on_message, NULL);
+    rig_listen();
 }
 
 void rig_set_up(void)
@@ -183,6 +194,13 @@ void rig_next_point(void)
     /* The next point may be under way already. */
     for (uint64_t points = rig.status->points + 2; rig.status->points < points;)
         step_before(deadline_ms);
+}
+
+/* The trio keeps only the newest status, so the answers to the recorder must come first. */
+const Torc__Wire__StatusReply *rig_status(void)
+{
+    trio_run(rig.trio, 3);
+    return trio_status(rig.trio, 1);
 }
 
 enum admin_recorder_end rig_end(void)
@@ -296,8 +314,7 @@ void rig_write(const struct wire_op *ops, uint16_t count)
 struct base_bytes rig_value(size_t size)
 {
     static uint8_t value[VALUE_SIZE_MAX];
-    static uint64_t seed;
-    struct base_prng prng = base_prng_seeded(++seed);
+    struct base_prng prng = base_prng_seeded(++rig.value_count);
     TORC_ASSERT(size > 0 && size <= sizeof(value));
     for (size_t i = 0; i < size; i++)
         value[i] = (uint8_t)base_prng_next(&prng);

@@ -26,6 +26,7 @@ struct rig {
     uint64_t sent[TORC__WIRE__BACKUP__STEP__REPORT + 1], answers_size;
 
     /* Faults. The functions may be NULL. */
+    bool expects_damage;
     bool (*loses)(uint32_t node, const Torc__Wire__Backup *step);
     void (*changes_rows)(uint8_t *payload, size_t size); /* Gets each answer to a step. */
     bool (*runs_job)(
@@ -36,7 +37,7 @@ struct rig {
     struct wire_arena *arena;
     struct admin_record_job *jobs[RIG_JOBS_MAX];
     size_t job_count;
-    uint64_t due_us, request_number;
+    uint64_t due_us, request_number, value_count;
 };
 
 extern struct rig rig;
@@ -46,8 +47,10 @@ void rig_set_up(void);
 void rig_tear_down(void);
 /* Initialises a new `trio`. */
 void rig_join_cluster(uint32_t level);
+/* Takes the nodes' messages again, after a test has passed them elsewhere. */
+void rig_listen(void);
 
-/* Goes on from the archive's newest point. */
+/* Goes on from the archive's newest point, or with an empty state if that is damaged. */
 void rig_start_recorder(void);
 /* As if its process died. */
 void rig_kill_recorder(void);
@@ -56,6 +59,8 @@ void rig_run(uint64_t ms);
 void rig_next_point(void);
 /* Runs until such a point is complete, and compares its rows with the model. */
 void rig_expect_model(void);
+/* Returns the status of node 1, with the recorder's report. */
+const Torc__Wire__StatusReply *rig_status(void);
 /* Runs until the recorder has ended, and returns how. */
 enum admin_recorder_end rig_end(void);
 

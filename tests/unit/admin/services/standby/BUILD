@@ -13,6 +13,7 @@ cc_library(
         "source.h",
         "world.h",
     ],
+    visibility = ["//tests/unit/admin/services/mishaps:__pkg__"],
     deps = [
         "//admin/services/standby:loader",
         "//lib/base",

@@ -243,10 +243,16 @@ void world_mark(struct world *world)
 
 struct world *world_new(uint64_t seed, uint32_t shard_count)
 {
+    return world_new_with(seed, shard_count, FIXTURE_VNODE_BITS);
+}
+
+struct world *world_new_with(uint64_t seed, uint32_t shard_count, uint32_t vnode_bits)
+{
     struct world *world = calloc(1, sizeof(*world));
     TORC_ASSERT(world != NULL);
     world->prng = base_prng_seeded(seed);
     world->trio = trio_new(shard_count);
+    trio_change_cluster(world->trio);
     world->arena = wire_arena_new(base_allocator_system(), 1 << 20);
     world->seen = store_batch_new(base_allocator_system());
     /* Small limits of work make shards stop in the middle of a LOAD, and split values otherwise than the source. */
@@ -258,7 +264,7 @@ struct world *world_new(uint64_t seed, uint32_t shard_count)
     cluster_map_init(&world->map, base_allocator_system());
     cluster_map_copy(&world->map, trio_map(world->trio));
     struct cluster_map first = world->map;
-    first.vnode_bits = FIXTURE_VNODE_BITS;
+    first.vnode_bits = vnode_bits;
     trio_init_with(world->trio, &first);
     TORC_ASSERT(trio_run_until_serving(world->trio, 5000));
     trio_raise_level(world->trio, CLUSTER_LEVEL_HISTORY);

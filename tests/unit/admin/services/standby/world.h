@@ -46,6 +46,8 @@ struct world {
 
 /* The standby has its mark, and the source has no point yet. */
 struct world *world_new(uint64_t seed, uint32_t shard_count);
+/* For the archive of another trio. `source` and the checks below need the usual number of vnodes. */
+struct world *world_new_with(uint64_t seed, uint32_t shard_count, uint32_t vnode_bits);
 void world_free(struct world *world);
 void world_fail(enum world_check check, const char *format, ...)
     __attribute__((noreturn, format(printf, 2, 3)));

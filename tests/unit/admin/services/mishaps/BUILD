@@ -1,0 +1,56 @@
+load("@rules_cc//cc:defs.bzl", "cc_test")
+
+# The functions that planted.c wraps. Wrapping needs a static link.
+WRAPPED = [
+    "admin_history_object_matches",
+    "admin_history_retention_settle",
+    "admin_loader_promotion",
+    "admin_parts_make",
+    "admin_scrubber_run",
+    "recorder_damage_harms",
+    "recorder_damage_take",
+]
+
+cc_test(
+    name = "day_test",
+    size = "medium",
+    srcs = glob([
+        "*.c",
+        "*.h",
+    ]),
+    args = ["-j1"],
+    linkopts = ["-Wl,--wrap=" + name for name in WRAPPED],
+    linkstatic = True,
+    tags = ["harness"],
+    deps = [
+        "//admin/change/recover:run",
+        "//admin/cli",
+        "//admin/data/backup",
+        "//admin/data/backup:archive",
+        "//admin/data/history/check",
+        "//admin/data/history/commands",
+        "//admin/data/history/prune",
+        "//admin/inspect/status",
+        "//admin/services/record:core",
+        "//lib/base",
+        "//lib/collection",
+        "//tests/lib:no_certificates",
+        "//tests/lib:scratch",
+        "//tests/sim/planted:wrap",
+        "//tests/unit/admin/services/record:rig",
+        "//tests/unit/admin/services/standby:world",
+        "//tests/unit/lib/collection:on_machine",
+    ],
+)
+
+sh_test(
+    name = "many_days_test",
+    size = "large",
+    srcs = [":day_test"],
+    args = ["--filter='mishaps/*'"],
+    env = {"TORC_SEEDS": "1 500"},
+    tags = [
+        "harness",
+        "long",
+    ],
+)

@@ -1,0 +1,65 @@
+#include "admin/data/backup/parts.h"
+#include "admin/services/record/damage.h"
+#include "tests/sim/planted/wrap.h"
+#include "tests/unit/admin/services/mishaps/day.h"
+
+enum planted planted;
+
+static bool is_scrubbing;
+
+WRAP(admin_scrubber_run);
+void wrapped_admin_scrubber_run(struct admin_scrubber *scrubber)
+{
+    is_scrubbing = true;
+    real_admin_scrubber_run(scrubber);
+    is_scrubbing = false;
+}
+
+WRAP(admin_history_object_matches);
+bool wrapped_admin_history_object_matches(const struct admin_history_object *object,
+                                          struct base_bytes bytes)
+{
+    return (planted == PLANTED_CHECKSUMS_UNVERIFIED && is_scrubbing) ||
+           real_admin_history_object_matches(object, bytes);
+}
+
+WRAP(recorder_damage_take);
+void wrapped_recorder_damage_take(struct recorder_damage *damage,
+                                  const struct admin_history_state *state,
+                                  const struct admin_history_finding *finding)
+{
+    if (!(planted == PLANTED_OLD_POINTS_UNVERIFIED && finding->kind == ADMIN_FOUND_ALL) &&
+        !(planted == PLANTED_REFUSAL_UNTOLD && finding->kind == ADMIN_FOUND_UNREADABLE))
+        real_recorder_damage_take(damage, state, finding);
+}
+
+WRAP(recorder_damage_harms);
+bool wrapped_recorder_damage_harms(const struct recorder_damage *damage,
+                                   const struct admin_history_state *state, uint32_t vnode)
+{
+    return planted != PLANTED_NO_NEW_IMAGES && real_recorder_damage_harms(damage, state, vnode);
+}
+
+WRAP(admin_history_retention_settle);
+enum admin_retention_outcome
+wrapped_admin_history_retention_settle(struct admin_objects *objects,
+                                       struct admin_history_retention *retention)
+{
+    retention->may_shorten |= planted == PLANTED_OWN_KEEP;
+    return real_admin_history_retention_settle(objects, retention);
+}
+
+WRAP(admin_parts_make);
+enum torc_status wrapped_admin_parts_make(const struct admin_record *record,
+                                          const struct admin_parts_source *source)
+{
+    enum torc_status status = real_admin_parts_make(record, source);
+    return planted == PLANTED_ONE_KEY_SPOILS_ALL && status == TORC_DAMAGED ? TORC_IO : status;
+}
+
+WRAP(admin_loader_promotion);
+Torc__Wire__ToolReport__Promotion wrapped_admin_loader_promotion(const struct admin_loader *loader)
+{
+    return planted == PLANTED_ALWAYS_PROMOTABLE ? TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE
+                                                : real_admin_loader_promotion(loader);
+}

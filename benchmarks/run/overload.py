@@ -42,6 +42,9 @@ CALM_SHARE = SHARES[10]
 # Flushes and new files of the log can take most of a slow disk for ten seconds, and a short run may measure only such a
 # dip. So if the seconds of the calm run deviate by this share of their mean, all runs of the curve are longer.
 SWING_MAX, SWING_STRETCH = 0.3, 3
+# A shared CPU can lose half of its speed for ten seconds. So with the CPU as the limit, an overload is compared with
+# the calm runs before and after it. The highest load, which the bars judge, is the median of so many runs.
+HIGHEST_RUNS = 3
 SECONDS, CALM_PIPELINE = 20, 16
 WORDS = [*STORES, *LIMITS, *map(str, SHARES)]
 # Together these are as many SETs as a router takes by default. A deeper pipeline would exceed the window of HTTP/2.
@@ -129,7 +132,7 @@ def swings(point: Found) -> bool:
 class Curve:
     def __init__(self, options: argparse.Namespace, folder: str, store: str, limit: str, program: str) -> None:
         self.options, self.folder, self.store, self.limit, self.program = options, folder, store, limit, program
-        self.seconds = options.seconds
+        self.name, self.seconds = f"{STORES[store]}, {LIMITS[limit].title}", options.seconds
         cpus = os.sched_getaffinity(0)
         self.server_cpus = {options.cpu} if limit == "cpu" else cpus
         self.client_cpus = cpus - self.server_cpus or cpus
@@ -196,24 +199,38 @@ class Curve:
     def calm_point(self) -> Found:
         return self.point(LIMITS[self.limit].calm_clients, ["--pipeline", str(CALM_PIPELINE)], CALM_SHARE)
 
+    def calm_rate(self, calm: Found) -> float:
+        rate: float = calm["acknowledged_s"]
+        if calm["errors"] > 0 or rate == 0:
+            raise Failure(f"{self.name}: the calm load had {calm['errors']} errors, and {rate:.0f} SETs per second")
+        say(f"{self.name}: the calm rate is {rate:,.0f} SETs per second")
+        return rate
+
+    def loaded_point(self, multiple: float, rate: float, ends_calm: bool) -> Found:
+        rounds = max(1, round(multiple * rate / PIPELINE))
+        one = self.point(CONNECTIONS, ["--pipeline", str(PIPELINE), "--rate", str(rounds)], SHARES[multiple])
+        rates = [rate, self.calm_rate(self.calm_point())] if ends_calm else [rate]
+        one.update(multiple=multiple, offered_s=rounds * PIPELINE, calm_rates=rates,
+                   share=one["acknowledged_s"] / statistics.mean(rates))
+        say(f"  {multiple} times the calm rate: {one['share']:.2f} of it acknowledged, {one['errors']:,} errors,"
+            f" the reader's p99 {one['reader']['p99_us'] / 1000:,.1f} ms")
+        return one
+
     def measure(self, multiples: list[float]) -> Found:
-        name = f"{STORES[self.store]}, {LIMITS[self.limit].title}"
         calm = self.calm_point()
         if swings(calm) and calm["errors"] == 0 and not self.options.quick:
-            say(f"{name}: the calm rate swings, so the runs are {SWING_STRETCH} times as long")
+            say(f"{self.name}: the calm rate swings, so the runs are {SWING_STRETCH} times as long")
             self.seconds *= SWING_STRETCH
             calm = self.calm_point()
-        rate, points = calm["acknowledged_s"], []
-        if calm["errors"] > 0 or rate == 0:
-            raise Failure(f"{name}: the calm load had {calm['errors']} errors, and {rate:.0f} SETs per second")
-        say(f"{name}: the calm rate is {rate:,.0f} SETs per second")
+        rate, points = self.calm_rate(calm), []
         for multiple in multiples:
-            rounds = max(1, round(multiple * rate / PIPELINE))
-            one = self.point(CONNECTIONS, ["--pipeline", str(PIPELINE), "--rate", str(rounds)], SHARES[multiple])
-            one.update(multiple=multiple, offered_s=rounds * PIPELINE, share=one["acknowledged_s"] / rate)
-            points.append(one)
-            say(f"  {multiple} times that: {one['share']:.2f} of it acknowledged, {one['errors']:,} errors,"
-                f" the reader's p99 {one['reader']['p99_us'] / 1000:,.1f} ms")
+            drifts, runs = self.limit == "cpu" and multiple > 1 and not self.options.quick, []
+            for _ in range(HIGHEST_RUNS if drifts and multiple == max(SHARES) else 1):
+                runs.append(self.loaded_point(multiple, rate, drifts))
+                rate = runs[-1]["calm_rates"][-1]
+            runs.sort(key=lambda one: one["share"])
+            median = runs.pop(len(runs) // 2)
+            points.append({**median, "other_runs": runs})
         return {"store": self.store, "limit": self.limit, "calm": calm, "points": points, "seconds": self.seconds}
 
 

@@ -45,6 +45,12 @@ class OverloadTest(unittest.TestCase):
             found = one.measure([])
             self.assertEqual((found["seconds"], round(found["calm"]["acknowledged_s"])), expected)
 
+    def test_a_cpu_that_slows_down_is_no_collapse(self):
+        for rates, share in (([400, 270, 200, 100, 200, 190, 200], 0.9), ([400, 200, 400, 400, 400, 100, 400], 0.5)):
+            one = overload.Curve(bench.read_options(["--overload"]), self.folder, "torc", "cpu", "")
+            one.point = mock.Mock(side_effect=[{**overload.summed([report(r)]), "reader": report(1)} for r in rates])
+            self.assertAlmostEqual(one.measure([10])["points"][0]["share"], share)
+
     def test_a_later_run_replaces_only_its_own_curves(self):
         options = bench.read_options(["--overload", "--json", f"{self.folder}/a.json"])
         overload.write_report(options, {}, [curve("etcd", 0.5), curve("torc", 0)])

@@ -302,6 +302,21 @@ static void replies_drop(struct router *router, struct router_connection *connec
         router_input_resume_later(router, connection);
 }
 
+/* Whether the output waits for the reply of the first call, which saves a write. Among many throttled connections each
+ * turn has few commands, and their shards answer one by one: a write for each answer takes a third of the router's CPU
+ * time. A shard may never answer, so router_departures_look ends that wait. */
+static bool output_waits(struct router *router, const struct router_connection *connection)
+{
+    enum { FEW_CONNECTIONS = 64, SMALL_OUTPUT_SIZE = 4096, WAIT_US_MAX = 100000 };
+    if (connection->output.size == connection->first_call->delayed_size)
+        return true;
+    if (connection->wait != ROUTER_WAIT_THROTTLE || router->throttle.count <= FEW_CONNECTIONS ||
+        connection->output.size > SMALL_OUTPUT_SIZE || router->looked_us == router->now_us)
+        return false;
+    router->departures_at_us = base_earlier(router->departures_at_us, router->now_us + WAIT_US_MAX);
+    return true;
+}
+
 /* Makes the actions for an open connection: write, pause, resume or close. */
 static void actions_make(struct router *router, struct router_connection *connection)
 {
@@ -316,8 +331,7 @@ static void actions_make(struct router *router, struct router_connection *connec
     if (killed)
         actions_drop(router, connection->slot);
     else if (!connection->is_writing && connection->output.size > 0 &&
-             (connection->first_call == NULL ||
-              connection->output.size != connection->first_call->delayed_size))
+             (connection->first_call == NULL || !output_waits(router, connection)))
         write_begin(router, connection);
     bool replied = connection->first_call == NULL && !connection->is_writing;
     if (killed || (connection->state == ROUTER_CONNECTION_CLOSING && replied)) {
@@ -370,7 +384,10 @@ void router_departures_look(struct router *router)
     if (router->now_us < router->departures_at_us)
         return;
     router->departures_at_us = BASE_NEVER;
+    router->looked_us = router->now_us;
     for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->wait == ROUTER_WAIT_THROTTLE && at->output.size > 0)
+            router_connection_touch(router, at);
         if (at->input_ended || router_is_closed(at))
             continue;
         if (!at->reading && router_is_held_up(router, at))

@@ -305,7 +305,8 @@ struct router {
     uint32_t *slow_readers;
     size_t slow_reader_capacity;
     uint64_t idle_swept_us;
-    uint64_t departures_at_us; /* When router_departures_look has something to do. */
+    uint64_t departures_at_us; /* When router_departures_look has something to do, */
+    uint64_t looked_us;        /* and when it last had. */
 
     struct router_throttle throttle;
 
@@ -388,7 +389,7 @@ void router_connection_touch(struct router *router, struct router_connection *co
 /* Runs waiting commands of the touched connections, and then makes the driver's actions for
  * them. */
 void router_connections_settle(struct router *router);
-/* Looks at the open connections when router_departure_watch has asked for it. */
+/* Looks at the open connections when router_departure_watch has asked for it, or replies are held back. */
 void router_departures_look(struct router *router);
 /* Makes a CLOSED connection for a call of the router's own. It is freed once that call has ended. */
 struct router_connection *router_connection_without_client(struct router *router);

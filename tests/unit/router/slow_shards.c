@@ -174,6 +174,8 @@ static void client_send(uint32_t router, uint32_t slot)
                 if (*at == 'K' || *at == 'H')
                     base_builder_format(&bytes, "{%u}%u", tags[load->shard],
                                         *at == 'K' ? ++key_count : 0);
+                else if (*at == 'O')
+                    base_builder_format(&bytes, "{%u}%u", tags[3 - load->shard], ++key_count);
                 else if (*at == 'V')
                     memset(base_builder_grow(&bytes, SLOW_VALUE_SIZE), 'v', SLOW_VALUE_SIZE);
                 else
@@ -193,6 +195,7 @@ static void client_send(uint32_t router, uint32_t slot)
 static void client_read(struct client *client, struct base_bytes replies)
 {
     struct slow_load *load = client->load;
+    load->socket_writes++;
     for (size_t first = 0, i = 0; i < replies.size; i++) {
         if (replies.data[i] != '\n')
             continue;
@@ -235,7 +238,7 @@ static void turn_end(uint32_t router)
 void slow_run(uint32_t ms)
 {
     for (size_t i = 0; i < load_count; i++)
-        loads[i].replies = loads[i].errors = loads[i].slowest_ms = 0;
+        loads[i].replies = loads[i].errors = loads[i].slowest_ms = loads[i].socket_writes = 0;
     for (uint64_t end_ms = now_ms + ms; now_ms < end_ms; now_ms++) {
         for (uint32_t router = 0; router < SLOW_ROUTERS; router++)
             router_turn(slow_routers[router], now_ms * 1000, now_ms * 1000);

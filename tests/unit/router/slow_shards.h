@@ -20,13 +20,13 @@ struct slow_shard {
 /* Clients that each send `depth` commands, wait for all replies, pause, and begin again. */
 struct slow_load {
     const char *
-        command; /* Inline. K stands for a new key of the shard, H for a fixed one, and V for a value. */
+        command; /* Inline. K stands for a new key of the shard, O for one of the other shard, H for a fixed one, and V for a value. */
     uint32_t router, shard, clients, depth, pause_ms;
     uint32_t lines; /* The replies to one `command` have so many. 0: one. */
     /* Each client sends one round, and closes its sending side so long after its start. 0: never. */
     uint32_t ends_after_ms;
     /* Results of the last slow_run. */
-    uint32_t replies, errors, slowest_ms;
+    uint32_t replies, errors, slowest_ms, socket_writes;
     char error[200]; /* The last one. */
 };
 

@@ -314,6 +314,34 @@ Test(throttle, a_client_that_leaves_before_a_failover_takes_nothing)
     slow_end();
 }
 
+/* The client's PING and GET begin at once, and its SET waits behind the other connections for more than a second. */
+static const struct slow_load *add_behind_a_crowd(struct slow_shard other)
+{
+    slow_begin(slow);
+    add("set K V", 2000, 1);
+    slow_run(350);
+    slow_shards[2] = other;
+    return slow_add(
+        (struct slow_load){"ping\nget O\nset K V", .shard = 1, .clients = 1, .depth = 10});
+}
+
+Test(throttle, the_replies_of_a_turn_share_a_write)
+{
+    const struct slow_load *load = add_behind_a_crowd((struct slow_shard){1000, .trip_ms = 3});
+    slow_run(20);
+    cr_expect(load->replies == 2 && load->socket_writes == 1, "%u in %u", load->replies,
+              load->socket_writes);
+    slow_end();
+}
+
+Test(throttle, a_dead_shard_holds_earlier_replies_back_only_briefly)
+{
+    const struct slow_load *load = add_behind_a_crowd((struct slow_shard){1000, .is_down = true});
+    slow_run(101);
+    cr_expect_eq(load->replies, 1);
+    slow_end();
+}
+
 /* Each command takes the loop 10 microseconds. */
 Test(throttle, a_saturated_loop_keeps_its_turns_short)
 {

@@ -87,8 +87,9 @@ static enum torc_status admit_origin(struct node_core *core, const struct node_s
         node_audit_denial(core, &inner->caller, "use a proxy that checks no keys");
         return TORC_DENIED;
     }
-    inner->route = node_origin_heard(
-        core, (struct node_origin){.proxy_route = proxy->route, .route_at_proxy = body->route});
+    inner->route = node_origin_heard(core, (struct node_origin){.proxy_route = proxy->route,
+                                                                .route_at_proxy = body->route,
+                                                                .proxy = inner->envelope.proxy});
     inner->is_for_this_node = inner->route != 0;
     core->counters.forwards_dropped += inner->route == 0;
     return TORC_OK;

@@ -85,6 +85,7 @@ struct node_origin {
     uint64_t route;
     uint64_t proxy_route;    /* Leads from this node to the proxy, */
     uint64_t route_at_proxy; /* and from there to the origin. */
+    uint32_t proxy;
     uint64_t heard_ms;
 };
 

@@ -24,12 +24,10 @@ static uint64_t recent_ms(const struct shard_link *link)
     return (uint64_t)LINK_RECENT_INTERVALS * link->interval_ms;
 }
 
-void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms)
+/* If the bytes are bulk, beacons follow until the peer has the message with this number. */
+static inline void count_bytes(struct shard_link *link, uint64_t number, size_t size,
+                               uint64_t now_ms)
 {
-    TORC_ASSERT(number > link->sent);
-    if (link->confirmed == link->sent)
-        link->pad_at_ms = now_ms + LINK_PAD_AFTER_MS;
-    link->sent = number;
     if (now_ms - link->counted_ms >= link->interval_ms) {
         link->counted_ms = now_ms;
         link->counted_size = 0;
@@ -42,6 +40,20 @@ void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint
     link->bulk = number;
     link->bulk_ms = now_ms;
     link->asks_until_ms = now_ms + recent_ms(link);
+}
+
+void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms)
+{
+    TORC_ASSERT(number > link->sent);
+    if (link->confirmed == link->sent)
+        link->pad_at_ms = now_ms + LINK_PAD_AFTER_MS;
+    link->sent = number;
+    count_bytes(link, number, size, now_ms);
+}
+
+void shard_link_answered(struct shard_link *link, size_t size, uint64_t now_ms)
+{
+    count_bytes(link, link->sent + 1, size, now_ms);
 }
 
 bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms)

@@ -55,6 +55,9 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
 
 /* Call these for each message on the first connection, in either direction. */
 void shard_link_sent(struct shard_link *link, uint64_t number, size_t size, uint64_t now_ms);
+/* Counts an answer on the connection that the peer has opened. The peer confirms no answer, but the next message on
+ * the first connection shares the network's queue with that answer. */
+void shard_link_answered(struct shard_link *link, size_t size, uint64_t now_ms);
 /* Whether it has sent 128 KiB within one interval, and those bytes may still be queued. */
 bool shard_link_has_sent_much(const struct shard_link *link, uint64_t now_ms);
 /* Notes the hash of the payload of the last message, which was bulk. */

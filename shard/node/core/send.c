@@ -94,6 +94,9 @@ static void answer_origin(struct node_core *node, uint64_t route, const struct w
     Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_TARGET, inner);
     body.route = origin->route_at_proxy;
     send_directly(node, 0, origin->proxy_route, WIRE_TYPE_FORWARD, &body.base, inner->payload);
+    struct node_peer *proxy = node_find_peer(node, origin->proxy);
+    if (proxy != NULL)
+        shard_link_answered(&proxy->link, wire_envelope_size(inner), node->now_ms);
 }
 
 /* Sends through the proxy, or along the route of an origin if `proxy` is 0. */

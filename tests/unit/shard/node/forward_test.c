@@ -189,3 +189,19 @@ Test(node_forward, a_silent_origin_loses_its_place)
     trio_run(trio, 3000);
     cr_assert(core(TARGET)->requesters.count == count && core(TARGET)->origins.count == 0);
 }
+
+/* Heartbeats to the proxy may wait behind that answer. */
+Test(node_forward, a_large_answer_through_a_proxy_starts_beacons)
+{
+    static const uint8_t value[SHARD_LINK_BULK_SIZE];
+    trio_raise_level(trio, CLUSTER_LEVEL_STEADY);
+    cr_assert_eq(ask(&hello), WIRE_TYPE_WELCOME);
+    const struct shard_link *link = &node_find_peer(core(TARGET), PROXY)->link;
+    uint64_t now_ms = trio_now_ms(trio);
+    cr_assert_eq(shard_link_beacon_at(link, now_ms), BASE_NEVER);
+    node_send_packed(core(TARGET), core(TARGET)->origins.list[0].route, WIRE_TYPE_REPLY,
+                     base_bytes_of(NULL, 0), base_bytes_of(value, sizeof(value)));
+    cr_assert_eq(shard_link_beacon_at(link, now_ms), now_ms);
+    trio_run(trio, 2000);
+    cr_assert_eq(shard_link_beacon_at(link, trio_now_ms(trio)), BASE_NEVER);
+}

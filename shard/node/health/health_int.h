@@ -138,7 +138,7 @@ void node_waits_heard(struct node_health *health, const struct node_peer *peer,
                       const Torc__Wire__Pulse *pulse);
 /* Sets the results in health->waits. Call it while pulse.at_ms is the time at which this tick was due. */
 void node_waits_tick(struct node_health *health);
-/* Whether this node has lately stored bulk, and the peer shares only shard 0 with it. */
+/* Whether this node has lately stored bulk, and the peer logs the entries of none of its data shards. */
 bool node_waits_lacks_bulk(const struct node_health *health, const struct node_peer *peer);
 /* The median sync of this node, as it counts beside this peer. Call it once in each tick. */
 uint32_t node_waits_compared_disk_ms(const struct node_health *health,

@@ -125,6 +125,19 @@ static bool shares_overload(const struct node_health *health, const struct node_
            health->waits.disk_ms < SHARD_STALLED_MARGIN_MS;
 }
 
+/* A member logs no entries while it gets a snapshot. Only the leader knows that of a voter. */
+static bool logs_entries(const struct node_replica *replica, uint32_t id)
+{
+    const struct consensus_member *member = shard_group_member_on(replica->consensus, id);
+    if (member == NULL || !member->voter)
+        return false;
+    if (replica->service == NULL || !shard_service_leads(replica->service))
+        return true;
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    shard_group_progress(replica->consensus, progress);
+    return !progress[member - shard_group_members(replica->consensus)->list].installing;
+}
+
 bool node_waits_lacks_bulk(const struct node_health *health, const struct node_peer *peer)
 {
     const struct node_core *node = health->node;
@@ -135,7 +148,7 @@ bool node_waits_lacks_bulk(const struct node_health *health, const struct node_p
         const struct node_replica *replica = node->replicas[i];
         if (replica->group == 0 || replica->consensus == NULL)
             continue;
-        if (shard_group_member_on(replica->consensus, peer->id) != NULL)
+        if (logs_entries(replica, peer->id))
             return false;
         has_data = true;
     }

@@ -270,3 +270,20 @@ Test(node_progress_idle, a_disk_that_is_slow_for_the_same_bulk_loses_shard_0_too
     cr_assert(trio_leader(trio, 1) == 2 && trio_leader(trio, 0) == 3);
     cr_assert(speed(1).is_slow);
 }
+
+/* The new replica on node 3 gets no snapshot, so its log stays idle. */
+Test(node_progress_idle, a_busy_node_is_not_slow_beside_one_that_is_being_rebuilt)
+{
+    uint64_t replica = trio_newest_map(trio)->groups[1].replicas[1].id;
+    Torc__Wire__ReplaceReplicas order = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    order.replicas = &replica;
+    order.nodes = &(uint32_t){3};
+    order.n_replicas = order.n_nodes = 1;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &order;
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
+    trio_change(trio, &place);
+    run_bulk(2, 250, 8000);
+    cr_assert(trio_sent(trio, WIRE_TYPE_SNAPSHOT) > 0 && !was_any_slow);
+}

@@ -48,8 +48,7 @@ static inline struct shard_limit shard_limit_lower(struct shard_limit a, struct 
 
 /* The throttles of a node have this state in common, since their shards share one log. All zero at first. */
 struct shard_shared_log {
-    uint64_t
-        busy_count; /* The node sets it: all writes together equal those of so many of its busiest shard. */
+    uint64_t busy_count; /* So many shards may fill their windows. The node sets it. */
     /* Writes that exceed their windows take turns. throttle.c only compares these pointers. */
     const void *holder, *next;
     uint64_t holder_until_ms, next_until_ms;

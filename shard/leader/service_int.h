@@ -117,6 +117,9 @@ struct shard_service {
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
     struct shard_gate gate; /* Writes that wait for the throttle, or until removal has caught up. */
     struct shard_throttle throttle;
+    /* The last swap of databases that this shard has coordinated. */
+    struct wire_client_id swap_client;
+    uint64_t swap_number;
     uint64_t gate_at_ms;       /* The next look for overdue writes in the gate. */
     uint64_t slowed_count;     /* Writes that have waited for removal. */
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */

@@ -282,6 +282,8 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
     if (shard_swap_holds_back(service->machine, part) ||
         shard_reservations_hold_back(service->reservations, part))
         return false;
+    if (part->ops.data[0] == WIRE_OP_SWAP)
+        shard_throttle_drain(&service->throttle);
     /* The requests that wait may wait for this very transaction, so it must not give way to them. */
     bool had_reserved = shard_reservations_queued(service->reservations, part, now_ms);
     service->unlocked |= had_reserved;

@@ -20,6 +20,10 @@ enum {
     SMALL_WINDOW_SIZE = 256 << 10,
     SMALL_WINDOW_MS = 1000,
     FIRST_WINDOW_SIZE = 512 << 10,
+    /* A disk with a cache or a burst allowance takes a few bytes much faster than many. So a shorter round counts as
+     * this long, and earns a window of about eight times its bytes. */
+    ROUND_MS_MIN = 25,
+    DRAIN_MS_MAX = 1000,
     TURN_MS_MAX = 2000, /* A shard that has lost its majority must not keep the turn. */
     FULL_ROUNDS_MAX = 2,
     BEGUN_MS = 100,
@@ -203,7 +207,7 @@ static void round_end(struct shard_throttle *throttle)
     throttle->quickest_round_ms = lower(throttle->quickest_round_ms, ms);
     uint64_t shard_count = throttle->log != NULL ? higher(throttle->log->busy_count, 1) : 1;
     uint64_t fitting_size =
-        higher(size * target_ms(throttle) / ms,
+        higher(size * target_ms(throttle) / higher(ms, ROUND_MS_MIN),
                lower(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE / shard_count));
     if (ms > target_ms(throttle) || fitting_size > throttle->window_size)
         throttle->window_size = fitting_size;
@@ -242,12 +246,30 @@ static bool queue_allows(const struct shard_throttle *throttle, size_t size)
            waiting_size(throttle) + size <= throttle->waiting->size_max / 8 * 7;
 }
 
+/* ---- Draining ---- */
+
+void shard_throttle_drain(struct shard_throttle *throttle)
+{
+    if (!shard_throttle_drains(throttle) &&
+        higher(throttle->last_round_ms, shard_throttle_delay_ms(throttle)) >
+            2 * throttle->quickest_round_ms + ROUND_MS_MIN)
+        throttle->drains_until_ms = throttle->now_ms + DRAIN_MS_MAX;
+}
+
+void shard_throttle_end_drain_if_done(struct shard_throttle *throttle, bool is_locked)
+{
+    if (throttle->now_ms >= throttle->drains_until_ms ||
+        (!is_locked && waiting_size(throttle) + throttle->proposed_size == 0))
+        throttle->drains_until_ms = 0;
+}
+
 /* ---- Writes ---- */
 
 bool shard_throttle_is_open(const struct shard_throttle *throttle, size_t size)
 {
-    return !has_rate(throttle) && size_under_way(throttle) <= throttle->window_size &&
-           !exceeds_window(throttle, size) && queue_allows(throttle, size);
+    return !has_rate(throttle) && !shard_throttle_drains(throttle) &&
+           size_under_way(throttle) <= throttle->window_size && !exceeds_window(throttle, size) &&
+           queue_allows(throttle, size);
 }
 
 static void note_held(struct shard_throttle *throttle, struct shard_limit limit)
@@ -267,6 +289,7 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
     }
     /* A part that finds the queue full waits with its transaction. */
     bool has_room =
+        !shard_throttle_drains(throttle) &&
         (kind == SHARD_WRITE_PART || queue_allows(throttle, size)) &&
         (kind == SHARD_WRITE_HUGE ? take_huge(throttle, size)
                                   : is_in_window || throttle->round.extra_sizes[kind] < OWN_SIZE);
@@ -286,8 +309,9 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
 bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size)
 {
     uint64_t cost = shard_throttle_cost(throttle, size);
-    if (cost > throttle->saved_tokens || size_under_way(throttle) > throttle->window_size ||
-        exceeds_window(throttle, size) || !queue_allows(throttle, size))
+    if (shard_throttle_drains(throttle) || cost > throttle->saved_tokens ||
+        size_under_way(throttle) > throttle->window_size || exceeds_window(throttle, size) ||
+        !queue_allows(throttle, size))
         return false;
     throttle->saved_tokens -= cost;
     throttle->tokens += (int64_t)cost;

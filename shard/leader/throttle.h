@@ -57,6 +57,7 @@ struct shard_throttle {
     } round;
     uint64_t last_round_ms, last_round_size, quickest_round_ms;
     uint64_t proposed_at_ms;
+    uint64_t drains_until_ms; /* 0: the throttle does not drain the log. */
 
     struct shard_shared_log *log; /* NULL: the shard has the log to itself. */
     uint64_t served_ms;           /* When the shard last had its turn. */
@@ -85,6 +86,16 @@ bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size);
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle);
 /* Whether the entries under way wait in a long queue. A write that waited for them would pass that queue twice. */
 bool shard_throttle_is_queued(const struct shard_throttle *throttle);
+
+/* Call it before a request is queued that will lock all keys. Writes behind that request would only meet the lock,
+ * and delay the entry that releases the lock. So if the log has a queue, no write passes for now. */
+void shard_throttle_drain(struct shard_throttle *throttle);
+static inline bool shard_throttle_drains(const struct shard_throttle *throttle)
+{
+    return throttle->drains_until_ms != 0;
+}
+/* Writes pass again once the queue and the lock have both gone, or after a second. */
+void shard_throttle_end_drain_if_done(struct shard_throttle *throttle, bool is_locked);
 
 /* A transaction of this size has begun. Its entries come later, or never. Under overload its size counts as
  * under way for a moment: otherwise one token would let all waiting transactions begin. */

@@ -2,9 +2,14 @@
 #include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 
+bool shard_swap_is_prepared(const struct shard_machine *machine)
+{
+    return machine->swaps_prepared > 0;
+}
+
 bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request)
 {
-    return machine->swaps_prepared > 0 && !shard_request_is_swap(request) &&
+    return shard_swap_is_prepared(machine) && !shard_request_is_swap(request) &&
            !TORC_MUTANT(SWAP_LOCKS_NOTHING);
 }
 

@@ -6,6 +6,7 @@
 
 #include "shard/machine/state/state.h"
 
+bool shard_swap_is_prepared(const struct shard_machine *machine);
 /* Returns true if the request must wait because a swap of databases is prepared. */
 bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request);
 /* Returns true if a transaction has a lock that conflicts with the stored request. Applied now, a write

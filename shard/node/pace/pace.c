@@ -143,6 +143,21 @@ static void watch_contention(struct node_core *node, struct shard_limit share,
         node_note_contention(node, node->now_ms + CATCH_UP_MS);
 }
 
+/* Shards with full windows differ in their rates, since their large entries are applied in turn. So a shard counts
+ * whole from a quarter of the highest rate on, and a slower shard counts in proportion. */
+static uint64_t count_busy_shards(const struct node_core *node, const struct usage *usage)
+{
+    uint64_t busy_rate = usage->busiest_rate / 4, sum = 0;
+    if (busy_rate == 0)
+        return 0;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (replica->service != NULL)
+            sum += replica->pace->rate < busy_rate ? replica->pace->rate : busy_rate;
+    }
+    return (sum + busy_rate / 2) / busy_rate;
+}
+
 /* ---- The shards that this node leads ---- */
 
 /* A lag does harm long before the follower falls off the log: if another node fails, the shard waits until the
@@ -246,7 +261,7 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
     usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
     usage.horizon_size = horizon_size(pace, node, &usage);
-    pace->log.busy_count = (usage.total_rate + usage.busiest_rate / 2) / (usage.busiest_rate + 1);
+    pace->log.busy_count = count_busy_shards(node, &usage);
     watch_contention(node, share, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {

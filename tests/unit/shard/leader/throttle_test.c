@@ -253,3 +253,50 @@ Test(throttle, a_slow_entry_is_followed_by_another_in_time)
     tick();
     cr_assert_not(shard_throttle_is_queued(&model.throttle));
 }
+
+/* The disk's cache takes the first entry in a millisecond. */
+Test(throttle, one_quick_round_earns_no_long_queue)
+{
+    begin(100 * MB, 1, 0);
+    cr_assert(offer(60000));
+    tick();
+    model.disk_rate = MB;
+    while (offer(4000))
+        continue;
+    tick();
+    cr_assert_lt(model.delay_ms, 600);
+}
+
+/* Returns for how long no write passes, if the lock goes after `locked_ms`. */
+static uint64_t drain(uint64_t locked_ms)
+{
+    uint64_t ms = 0;
+    shard_throttle_drain(&model.throttle);
+    for (; !shard_throttle_is_open(&model.throttle, 100) &&
+           !shard_throttle_take_overdue(&model.throttle, 100) && !offer(100);
+         ms++) {
+        tick();
+        shard_throttle_end_drain_if_done(&model.throttle, ms < locked_ms);
+    }
+    return ms;
+}
+
+Test(throttle, a_drain_ends_with_the_queue_and_the_lock_or_after_a_second)
+{
+    begin(2 * MB, 2, 0);
+    show_short_distance(&model.throttle);
+    (void)flood(4000, 2);
+    assert_near(drain(0), 200);
+    (void)flood(4000, 2);
+    assert_near(drain(500), 500);
+    (void)flood(4000, 2);
+    cr_assert_eq(drain(5000), 1000);
+}
+
+Test(throttle, far_replicas_cause_no_drain)
+{
+    begin(100 * MB, 150, MB / 10);
+    (void)flood(1000, 2);
+    shard_throttle_drain(&model.throttle);
+    cr_assert_not(shard_throttle_drains(&model.throttle));
+}

@@ -1,6 +1,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "lib/base/key.h"
+#include "shard/node/node_int.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
 
@@ -158,5 +160,88 @@ Test(pace, syncs_behind_a_flush_make_no_node_slow)
     (void)flood(1, 4);
     cr_assert(shard_node_speed(trio_node(trio, 3)).is_slow);
     trio_disk_hold(trio, slow_node, false);
+    trio_free(trio);
+}
+
+/* Shard 1 has twice the rate of each other shard, and later all writes. */
+Test(pace, shards_with_unequal_rates_all_count_as_busy)
+{
+    begin(TRIO_TXN_REPLICATED);
+    for (int i = 0; i < 50; i++, step()) {
+        for (uint32_t group = 1; group <= 3; group++) {
+            const struct wire_op ops[] = {put(keys.names[group - 1]), put(keys.names[group - 1])};
+            trio_request_burst(trio, group, group, number += 2, ops, group == 1 ? 2 : 1);
+        }
+    }
+    cr_assert_eq(trio_node(trio, 1)->pace.log.busy_count, 3);
+    (void)flood(1, 2);
+    cr_assert_eq(trio_node(trio, 1)->pace.log.busy_count, 1);
+    trio_free(trio);
+}
+
+static void begin_swap(void)
+{
+    enum { VNODES = 64 };
+    uint8_t tables[VNODES][BASE_KEY_TABLE_SIZE];
+    struct wire_op swaps[VNODES];
+    uint32_t owners[VNODES]; /* The trio's client finds owners only for keys that are text. */
+    for (uint64_t vnode = 0; vnode < VNODES; vnode++) {
+        swaps[vnode] = (struct wire_op){
+            .type = WIRE_OP_SWAP, .key = base_key_table_write(tables[vnode], vnode << 58), .b = 1};
+        owners[vnode] = 1;
+    }
+    trio_learn_owners(trio,
+                      &(struct cluster_map){.owners = owners, .epochs = trio_map(trio)->epochs});
+    (void)trio_request_ops(trio, 1, number += 2, swaps, VNODES, 0, &(struct trio_answer){0});
+    trio_learn_owners(trio, trio_map(trio));
+}
+
+/* Writes behind the PREPARE would meet its lock, and pass the log a second time. */
+Test(pace, no_write_enters_a_queued_log_behind_a_swap)
+{
+    enum { WRITES = 20 };
+    begin(TRIO_TXN_APART);
+    const struct wire_op op = put(keys.names[1]);
+    trio_request_burst(trio, 2, 2, ++number, &op, 1);
+    step();
+    uint64_t logged = trio_log_bytes(trio, 2), done = trio_done(trio);
+    trio_disk_hold(trio, 2, true);
+    for (int i = 0; i < 2 * WRITES; i++, step()) {
+        if (i == WRITES) {
+            begin_swap();
+            step();
+        }
+        trio_request_burst(trio, 2, 2, ++number, &op, 1);
+    }
+    trio_disk_hold(trio, 2, false);
+    trio_run(trio, 100);
+    cr_assert_eq(trio_done(trio) - done, 2 * WRITES + 1);
+    assert_near((trio_log_bytes(trio, 2) - logged) / VALUE_SIZE, UINT64_C(2) * WRITES);
+    trio_free(trio);
+}
+
+/* Shard 3 holds its locks while the vote of shard 2 is late. */
+Test(pace, the_coordinator_of_a_swap_keeps_its_queued_log_free_for_the_decision)
+{
+    begin(TRIO_TXN_APART);
+    trio_raise_level(trio, CLUSTER_LEVEL_STEADY);
+    const struct wire_op op = put(keys.names[0]);
+    for (int i = 0; i < 20; i++, step()) {
+        if (i == 1)
+            trio_disk_hold(trio, 1, true);
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+    }
+    trio_disk_hold(trio, 2, true);
+    begin_swap();
+    step();
+    trio_disk_hold(trio, 1, false);
+    step();
+    uint64_t done = trio_done(trio);
+    trio_request_burst(trio, 1, 1, ++number, &op, 1);
+    trio_run(trio, 50);
+    cr_assert_eq(trio_done(trio), done);
+    trio_disk_hold(trio, 2, false);
+    trio_run(trio, 50);
+    cr_assert_eq(trio_done(trio), done + 2);
     trio_free(trio);
 }

@@ -25,7 +25,6 @@ enum {
     SETTLE_SECONDS = 6, /* Longer than a request's timeout, so that a collapse has begun by then. */
     TROUBLE_SECONDS = 3,
     WAIT_SECONDS_MAX = 180,
-    SLOWDOWN = 10,
     FOLLOWER_PERCENT = 60, /* Above the half down to which a leader follows. */
 
     RATE_PERCENT_MIN = 70,
@@ -162,7 +161,9 @@ static void check_rate(const struct run *run, const struct phase *phase, uint64_
                        const char *checker)
 {
     uint64_t all_us = phase->seconds * SECOND_US + phase->debt_after_us;
-    uint64_t own_us = greater(all_us, phase->debt_before_us + all_us / 2) - phase->debt_before_us;
+    /* Paying off debt excuses only a part of the time. A debt that stays the same adds no time, however large it is. */
+    uint64_t least_us = base_earlier(all_us / 2, phase->seconds * SECOND_US);
+    uint64_t own_us = greater(all_us, phase->debt_before_us + least_us) - phase->debt_before_us;
     unsigned percent =
         (unsigned)(100 * phase->counts.acknowledged * SECOND_US / own_us / calm_rate);
     if (run->sim->is_alone)
@@ -179,29 +180,35 @@ static void check_rate(const struct run *run, const struct phase *phase, uint64_
 
 /* ---- The calm ---- */
 
+static bool leads_data(const struct sim *sim, uint32_t node)
+{
+    for (uint32_t g = 1; g <= sim->group_last; g++) {
+        if (sim->leaders[g] == node)
+            return true;
+    }
+    return false;
+}
+
 /* Returns a replica of group 1, if possible on a node that leads no data group. */
 static struct cluster_map_replica choose_follower(const struct sim *sim)
 {
     const struct cluster_map_group *group = &sim->groups[1];
     struct cluster_map_replica chosen = group->replicas[0];
     for (uint32_t i = 0; i < group->replica_count; i++) {
-        bool leads = false;
-        for (uint32_t g = 1; g <= sim->group_last; g++)
-            leads |= sim->leaders[g] == group->replicas[i].node;
-        if (!leads || chosen.node == sim->leaders[1])
+        if (!leads_data(sim, group->replicas[i].node) || chosen.node == sim->leaders[1])
             chosen = group->replicas[i];
     }
     return chosen;
 }
 
-static void mount_volumes(struct sim *sim, uint32_t slowdown, uint32_t follower)
+static void mount_volumes(struct sim *sim, uint32_t follower)
 {
     const struct overload_plan *plan = &sim->options.overload;
     for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
         uint64_t percent =
             plan->limit == OVERLOAD_FOLLOWER && host->id == follower ? FOLLOWER_PERCENT : 100;
         host->volume.config =
-            (struct volume_config){.disk_rate = plan->volume.disk_rate * percent / 100 / slowdown,
+            (struct volume_config){.disk_rate = plan->volume.disk_rate * percent / 100,
                                    .compaction_rate = plan->volume.compaction_rate * percent / 100,
                                    .amplification = plan->volume.amplification};
     }
@@ -241,9 +248,10 @@ static void fail_over(struct run *run)
 
 static void slow_down(struct run *run)
 {
-    mount_volumes(run->sim, SLOWDOWN, run->follower.node);
+    struct sim *sim = run->sim;
+    for (uint32_t i = 0; i < sim->options.nodes; i++)
+        sim->hosts[i].volume.slow_until_us = sim->now_us + (uint64_t)TROUBLE_SECONDS * SECOND_US;
     run_phase(run, "slowdown", TROUBLE_SECONDS);
-    mount_volumes(run->sim, 1 /* slowdown */, run->follower.node);
 }
 
 /* Group 0 refuses an order while its leader changes, so the operator repeats it, as torc-admin does. */
@@ -334,6 +342,17 @@ static void drain(struct run *run)
     }
 }
 
+/* The first calm was so short that a node with a slow log could fall behind. If a failover has made that node a leader,
+ * every write waits for its disk, and not even a short load can be faster than that disk. */
+static uint64_t present_brief_rate(const struct run *run)
+{
+    const struct overload_plan *plan = &run->sim->options.overload;
+    if (plan->limit != OVERLOAD_FOLLOWER || plan->event != OVERLOAD_FAILOVER ||
+        plan->volume.amplification != 0 || !leads_data(run->sim, run->follower.node))
+        return run->brief_rate;
+    return greater(run->calm_rate, run->brief_rate * FOLLOWER_PERCENT / 100);
+}
+
 /* Once the stores have no debt and the logs have caught up, no limit may be left of the overload. */
 static void calm_again(struct run *run)
 {
@@ -349,7 +368,7 @@ static void calm_again(struct run *run)
     run->offer = (struct load_offer){.under_way = CALM_WRITES};
     run->is_changing = true;
     struct phase after = run_phase(run, "after", CALM_SECONDS);
-    check_rate(run, &after, run->brief_rate, "rebound");
+    check_rate(run, &after, present_brief_rate(run), "rebound");
 }
 
 void overload_run(struct sim *sim)
@@ -357,7 +376,7 @@ void overload_run(struct sim *sim)
     struct run run = {.sim = sim, .is_changing = true};
     sim_run_until(sim, sim->now_us + SECOND_US); /* The routers find the leaders. */
     run.follower = choose_follower(sim);
-    mount_volumes(sim, 1 /* slowdown */, run.follower.node);
+    mount_volumes(sim, run.follower.node);
     load_begin(sim);
     measure_calm(&run);
     overload(&run);

@@ -4,6 +4,7 @@
 
 enum {
     SECOND_US = 1000000,
+    SLOWDOWN = 10,
     CHUNK_SIZE = 16 << 10, /* One write of a flush or compaction. */
     /* The memtables hold about a second of the disk's writes, as 128 MiB do at 125 MB/s. Files are smaller than
      * in that proportion, so that level 0 fills within seconds. */
@@ -18,8 +19,11 @@ static uint64_t greater(uint64_t a, uint64_t b)
 
 static uint64_t use_disk(struct volume *volume, uint64_t size, uint64_t now_us)
 {
-    volume->free_us =
-        greater(volume->free_us, now_us) + size * SECOND_US / volume->config.disk_rate;
+    uint64_t from_us = greater(volume->free_us, now_us);
+    uint64_t work_us = size * SECOND_US / volume->config.disk_rate;
+    uint64_t slowed_us =
+        base_earlier(work_us, (greater(volume->slow_until_us, from_us) - from_us) / SLOWDOWN);
+    volume->free_us = from_us + work_us + slowed_us * (SLOWDOWN - 1);
     return volume->free_us;
 }
 
@@ -105,8 +109,10 @@ uint64_t volume_append(struct volume *volume, uint64_t size, uint64_t now_us)
 
 uint64_t volume_durable_bytes(const struct volume *volume, uint64_t now_us)
 {
+    uint64_t left_us = greater(volume->free_us, now_us) - now_us;
+    uint64_t slow_us = base_earlier(left_us, greater(volume->slow_until_us, now_us) - now_us);
     uint64_t queued =
-        (greater(volume->free_us, now_us) - now_us) * volume->config.disk_rate / SECOND_US;
+        (left_us - slow_us + slow_us / SLOWDOWN) * volume->config.disk_rate / SECOND_US;
     return greater(volume->logged_bytes, queued) - queued;
 }
 

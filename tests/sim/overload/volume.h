@@ -29,7 +29,8 @@ struct volume_work {  /* A flush or a compaction. */
 
 struct volume {
     struct volume_config config;
-    uint64_t free_us; /* When the disk has done all that it was given. */
+    uint64_t slow_until_us; /* Until then the disk has a tenth of its rate. */
+    uint64_t free_us;       /* When the disk has done all that it was given. */
     uint64_t logged_bytes, written_bytes, flush_count;
     uint64_t unflushed_bytes, level0_bytes, level1_excess;
     struct volume_work flush, compaction;

@@ -16,6 +16,7 @@ COPIED = "dev .bazelversion tools/bazel tools/lib.sh tools/probe.sh tools/compil
 PROGRAMS = "cat comm diff dirname env install mkdir mktemp nproc readlink rm sed sort tail tr wc"
 # Fails if its input or an argument has a word of LACKS.
 GCC = """[ "$1" != --version ] || { echo "$GCC_VERSION"; exit; }
+[ "$1" != -dumpmachine ] || { echo "$HOSTTYPE-linux-gnu"; exit; }
 read -r text
 for word in $LACKS; do case "$text $*" in *"$word"*) exit 1 ;; esac; done"""
 APT_GET = """case " $* " in *" ${UNKNOWN:-none} "*) exit 100 ;; *" --yes "*) echo "$*" >>installed ;; esac"""
@@ -98,10 +99,11 @@ class SystemsTest(unittest.TestCase):
         for environment in ({}, {"TORC_WARNINGS": "fail", **newer}):
             self.assertEqual(self.output("tools/bazel build", **environment), "bazel build\n")
         for environment in (newer, {"CC": "clang"}, {"HOSTTYPE": "aarch64"}, {"TORC_WARNINGS": "show"}):
-            self.assertIn("warnings.bazelrc build", self.output("tools/bazel build", **environment))
+            self.assertIn("warnings.bazelrc", self.output("tools/bazel build", **environment))
         self.output("tools/bazel build", 2, TORC_WARNINGS="yes")
 
-    def test_bazel_7_gets_its_own_options(self):
+    def test_arm64_and_bazel_7_get_their_own_options(self):
+        self.assertIn("arm64.bazelrc build", self.output("tools/bazel build", HOSTTYPE="aarch64"))
         self.assertIn("bazel7.bazelrc build", self.output("tools/bazel build", VERSION="7.7.1"))
 
     def test_debians_bazel_runs_although_the_tree_names_another_version(self):

@@ -108,6 +108,12 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
                       kind == CLUSTER_ORDER_GROW
                           ? "Name other nodes; `torc-admin node add ADDRESS` accepts that risk"
                           : "Name other nodes; `torc-admin node remove ID` accepts that risk");
+    if (kind == CLUSTER_ORDER_SHRINK && facts->order->state == CLUSTER_ORDER_RUNNING &&
+        facts->order->shards > plan->shards_now)
+        return ORDER_REFUSE(plan, TORC_INVALID,
+                            "--shards is %u, and the cluster has only %u; it must be the number of "
+                            "the shards that stay",
+                            facts->order->shards, plan->shards_now);
     enum torc_status status = plan_data(facts, plan);
     plan->is_needless = status == TORC_OK && is_needless(facts, plan);
     return status;

@@ -66,7 +66,8 @@ static uint32_t leaver_of(const struct work *work, const struct cluster_map_grou
 static void keep_placed(struct work *work)
 {
     const struct order_facts *facts = work->facts;
-    if (!work->grows || order_has_bare_node(facts))
+    bool was_cut = facts->order->step == CLUSTER_STEP_LATE_REPLICAS && facts->order->round > 0;
+    if (!work->grows || was_cut || order_has_bare_node(facts))
         return;
     for (uint32_t g = 0; g < work->map->group_count; g++) {
         const struct cluster_map_group *group = &work->map->groups[g];

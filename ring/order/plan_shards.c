@@ -89,11 +89,6 @@ static enum torc_status choose_number(const struct order_facts *facts, struct or
     bool grows = order->state == CLUSTER_ORDER_RUNNING && order->kind == CLUSTER_ORDER_GROW;
     bool shrinks = order->state == CLUSTER_ORDER_RUNNING && order->kind == CLUSTER_ORDER_SHRINK;
     most = most < vnodes ? most : vnodes;
-    if (shrinks && wanted > now)
-        return ORDER_REFUSE(plan, TORC_INVALID,
-                            "--shards is %u, and the cluster has only %u; it must be the number of "
-                            "the shards that stay",
-                            wanted, now);
     if (wanted > most && wanted > now)
         return ORDER_REFUSE(plan, TORC_INVALID, "--shards is %u; this cluster can have at most %u",
                             wanted, most);

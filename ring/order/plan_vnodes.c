@@ -188,6 +188,19 @@ static void take_as_moved(struct work *work, struct ring_balance_vnode *vnodes)
     }
 }
 
+/* Whether a shard that the order has added gets no vnode, because a disk is too full. */
+static bool starves_new_shard(const struct work *work)
+{
+    bool is_target[CLUSTER_GROUPS_MAX] = {false};
+    order_mark_targets(work->map, is_target);
+    for (uint32_t g = 1; g < work->map->group_count; g++) {
+        if (!is_target[g] && work->shards[g].weight > 0 &&
+            work->shards[g].id >= work->facts->order->first_new_shard)
+            return work->plan->vnodes.balance.lacks_room;
+    }
+    return false;
+}
+
 static const char *spread_by_amount(struct work *work)
 {
     const struct cluster_map *map = work->map;
@@ -205,6 +218,9 @@ static const char *spread_by_amount(struct work *work)
         take_as_moved(work, vnodes);
     const char *flaw = balance(work, by, vnodes);
     base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
+    if (flaw == NULL && starves_new_shard(work))
+        return "a disk of a new shard has no room for its data; `torc-admin node list` shows the "
+               "free space";
     return flaw;
 }
 

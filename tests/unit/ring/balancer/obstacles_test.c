@@ -89,3 +89,20 @@ Test(balancer, waits_for_an_interrupted_shrink)
     expect(BALANCER_BALANCED, 0);
     rig_fini(&rig);
 }
+
+/* The node that a cancelled shrink began to empty stays in the map. */
+Test(balancer, waits_for_an_order_only_while_it_is_under_way)
+{
+    rig_init(&rig, CLUSTER_BY_SIZE);
+    rig.map.balancing.decision_count = 1;
+    rig.map.balancing.decisions[0] = (struct cluster_decision){.number = 1,
+                                                               .cause = CLUSTER_CAUSE_SHRINK,
+                                                               .moves = CLUSTER_MOVES_REPLICAS,
+                                                               .subject = 3,
+                                                               .before_per_mille = UINT32_MAX};
+    rig.map.order = (struct cluster_order){.number = 1, .state = CLUSTER_ORDER_CANCELLING};
+    expect(BALANCER_RESIZING, 0);
+    rig.map.order.state = CLUSTER_ORDER_CANCELLED;
+    expect(BALANCER_BALANCED, 0);
+    rig_fini(&rig);
+}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/version.h"
+#include "ring/cluster/order_codec.h"
 #include "shard/move/pace.h"
 #include "tests/lib/long.h"
 #include "tests/lib/trio_balance.h"
@@ -290,4 +291,40 @@ Test(node_balancer, a_later_order_of_the_operator_takes_waiting_moves_along)
     cr_assert_eq(left_soon(), VNODES_OF_FIRST);
     order(CLUSTER_CAUSE_OPERATOR, 3, 2, 1);
     cr_assert_eq(left_soon(), 0);
+}
+
+/* Automatic balancing is off, and its status stays absent. */
+Test(node_balancer, the_leader_carries_an_order_out_and_tells_what_it_waits_for)
+{
+    Torc__Wire__MoveSettings moves = TORC__WIRE__MOVE_SETTINGS__INIT;
+    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
+    Torc__Wire__Place pause = TORC__WIRE__PLACE__INIT, give = TORC__WIRE__PLACE__INIT;
+    const struct cluster_order wish = {.kind = CLUSTER_ORDER_GROW,
+                                       .node_count = 1,
+                                       .nodes = {1},
+                                       .roles = {CLUSTER_ROLE_JOINS},
+                                       .shards = 4};
+    Torc__Wire__Order message = cluster_order_message(&wish);
+    moves.paused = true;
+    pause.change_case = TORC__WIRE__PLACE__CHANGE_SET_MOVES;
+    pause.set_moves = &moves;
+    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
+    change.give = &message;
+    give.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER;
+    give.change_order = &change;
+    trio_change(trio, &pause);
+    trio_change(trio, &give);
+    trio_run(trio, 10000);
+    const Torc__Wire__OrderStatus *status = trio_status(trio, 1)->order;
+    cr_assert(status != NULL && status->number == 1 && status->count == VNODES / 4 &&
+              status->is_blocked);
+    cr_assert_str_eq(status->step, "vnodes");
+    cr_assert_str_eq(status->wait, "paused");
+    cr_assert(told() == NULL && trio_status(trio, 2)->order == NULL);
+    moves.paused = false;
+    trio_change(trio, &pause);
+    trio_run(trio, 10000);
+    cr_assert(trio_newest_map(trio)->order.state == CLUSTER_ORDER_DONE &&
+              trio_owned(trio, 4) == VNODES / 4);
+    cr_assert_null(trio_status(trio, 1)->order);
 }

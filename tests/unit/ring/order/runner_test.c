@@ -1,0 +1,94 @@
+#include "ring/order/runner.h"
+
+#include <criterion/criterion.h>
+
+#include "ring/cluster/change.h"
+#include "tests/lib/counting.h"
+#include "tests/unit/ring/order/rig.h"
+
+static struct counting counting;
+static struct order_runner *runner;
+static uint64_t now_ms = 1000;
+
+/* A grow from three shards to four, with an allocator that finds leaks. */
+static void begin(void)
+{
+    rig_init((struct rig_shape){3, 1, 3, 6});
+    struct cluster_map first = rig.map;
+    cluster_map_init(&rig.map, counting_init(&counting));
+    cluster_map_copy(&rig.map, &first);
+    cluster_map_fini(&first);
+    cr_assert_eq(rig_give((struct rig_wish){.joins = rig_add_machine(1), .by = CLUSTER_BY_LOAD}),
+                 TORC_OK);
+    cr_assert(rig_run_to(CLUSTER_STEP_ADD_SHARDS));
+    runner = order_runner_new(&rig.map);
+}
+
+static void end(void)
+{
+    order_runner_free(runner);
+    rig_fini();
+    counting_fini(&counting);
+}
+
+static void report(uint64_t span_ms)
+{
+    for (uint32_t v = 0; v < 64; v++) {
+        uint64_t bytes = MIB;
+        const Torc__Wire__GroupUsage usage = {.group = rig.map.owners[v],
+                                              .knows_bytes = true,
+                                              .n_vnode_steps = 1,
+                                              .vnode_steps = &v,
+                                              .n_bytes = 1,
+                                              .bytes = &bytes,
+                                              .n_load_spans_ms = 1,
+                                              .load_spans_ms = &span_ms};
+        order_runner_take_report(runner, &rig.map, now_ms, 1 /* node */, &usage);
+    }
+}
+
+static const Torc__Wire__Place *turn(void)
+{
+    uint64_t due_ms = order_runner_due_ms(runner, rig.order);
+    now_ms = due_ms > now_ms ? due_ms : now_ms;
+    return order_runner_turn(runner, rig_facts(), now_ms);
+}
+
+Test(order_runner, plans_only_with_fresh_reports_and_repeats_a_lost_change)
+{
+    begin();
+    report(0);
+    cr_assert_null(turn());
+    cr_assert_eq(order_runner_progress(runner, rig.order)->verdict.wait, ORDER_WAIT_REPORT);
+    report(30000);
+    report(0); /* A new leader of the shard does not take the known load away. */
+    for (unsigned i = 0; i < ORDER_REPORT_AGE_MS_MAX / ORDER_RETRY_MS; i++)
+        cr_assert_eq(turn()->change_case, TORC__WIRE__PLACE__CHANGE_ADD_GROUP);
+    cr_assert_null(turn());
+    cr_assert_eq(rig_cancel(), TORC_OK);
+    cr_assert(order_runner_due_ms(runner, rig.order) == 0 &&
+              order_runner_progress(runner, rig.order) == NULL);
+    end();
+}
+
+/* One vnode moves between two looks. */
+Test(order_runner, the_time_left_follows_the_rate)
+{
+    unsigned estimates = 0;
+    const char *text;
+    begin();
+    while (cluster_order_is_under_way(rig.order) && now_ms < 60000) {
+        report(30000);
+        const Torc__Wire__Place *change = turn();
+        const struct order_progress *progress = order_runner_progress(runner, rig.order);
+        estimates += progress->left_ms > 0;
+        cr_assert(progress->left_ms == 0 ||
+                  progress->left_ms == progress->verdict.bytes_left / MIB * ORDER_LOOK_MS);
+        if (change == NULL)
+            rig_work(1);
+        else
+            cr_assert_eq(cluster_change_apply(&rig.map, change, &text), TORC_OK);
+    }
+    cr_assert(rig.order->state == CLUSTER_ORDER_DONE && estimates > 0);
+    end();
+}

@@ -1,0 +1,22 @@
+#include "ring/order/verdict.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+Test(order_verdict, each_wait_has_its_own_name_and_text)
+{
+    struct order_verdict verdicts[ORDER_WAIT_NO_PLAN + 1];
+    for (enum order_wait wait = 0; wait <= ORDER_WAIT_NO_PLAN; wait++) {
+        verdicts[wait] =
+            (struct order_verdict){.wait = wait, .subject = 7, .count = 1, .text = "no room"};
+        order_verdict_describe(&verdicts[wait]);
+        for (enum order_wait other = 0; other < wait; other++) {
+            cr_assert_str_neq(verdicts[wait].text, verdicts[other].text);
+            cr_assert_str_neq(order_wait_name(wait), order_wait_name(other));
+        }
+    }
+    cr_assert_str_eq(verdicts[ORDER_WAIT_VNODES].text, "1 vnode left to move");
+    cr_assert_str_eq(verdicts[ORDER_WAIT_NO_PLAN].text, "no room");
+    cr_assert_not_null(strstr(verdicts[ORDER_WAIT_NODE].text, "shrink 7 --dead"));
+    cr_assert(order_wait_blocks(ORDER_WAIT_NODE) && !order_wait_blocks(ORDER_WAIT_REPLICAS));
+}

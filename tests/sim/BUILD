@@ -117,6 +117,8 @@ cc_library(
         "recorder.c",
         "recording.c",
         "recover_tool.c",
+        "resize/check.c",
+        "resize/operator.c",
         "resp.c",
         "resp_client.c",
         "router.c",
@@ -169,6 +171,7 @@ cc_library(
         "protocol.h",
         "recording.h",
         "recover.h",
+        "resize/resize.h",
         "resp.h",
         "router.h",
         "sim.h",
@@ -386,6 +389,21 @@ sh_test(
     ],
     tags = ["harness"],
 )
+
+# The cluster grows, shrinks and replaces machines by itself.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--orders --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("orders_test", "1..12", []),
+        ("orders_long_test", "1..200", ["long"]),
+    ]
+]
 
 # A majority is lost for good, and the operator recovers the cluster.
 sh_test(

@@ -38,6 +38,7 @@ static const char help[] =
     "  --history             a recorder writes points into an archive; goes with each of these\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "  --overload            more writes than the disks take; goes with no other scenario\n"
+    "  --orders              grow, shrink and replace; goes with no other scenario\n"
     "  --partial             one lasting fault of a link or disk; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
@@ -109,6 +110,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--overload", AT(narrowing.overload), 0, 0},
+                                      {"--orders", AT(narrowing.orders), 0, 0},
                                       {"--partial", AT(narrowing.partial), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
@@ -233,6 +235,10 @@ static void check(const struct sim_arguments *arguments)
     rest.operations = 0;
     if (n->partial && (sim_narrowing_any(&rest) || arguments->shrink))
         refuse("--partial chooses its cluster and its fault: only --seconds, --clients and "
+               "--operations make it smaller");
+    rest.orders = false;
+    if (n->orders && (sim_narrowing_any(&rest) || arguments->shrink))
+        refuse("--orders chooses its cluster and its faults: only --seconds, --clients and "
                "--operations make it smaller");
     if (n->bandwidth && n->routers == 1)
         refuse("--bandwidth needs two routers: the second one writes the large values");

@@ -259,6 +259,8 @@ bool check_at_rest(struct sim *sim)
         if (!group_at_rest(sim, g))
             return false;
     }
+    if (sim->options.narrowing.orders && !resize_is_at_rest(sim))
+        return false;
     if (zones_are_wanted(sim) && !zones_are_at_rest(sim, moves_map(sim)))
         return false;
     return check_recover_at_rest(sim) && check_moves_at_rest(sim);
@@ -288,6 +290,8 @@ static void report_members(struct sim *sim)
 
 void check_live_report(struct sim *sim)
 {
+    if (sim->options.narrowing.orders)
+        resize_report(sim);
     report_members(sim);
     fprintf(stderr, "keys read: %u of %u\n", sim->keys_read, sim->key_count);
     for (uint32_t i = 0; i < sim->options.clients; i++) {

@@ -58,6 +58,8 @@ void check_node_map(struct sim *sim, struct sim_host *host)
     sim->coverage->maps_taken++;
     check_content(sim, host, map);
     check_recover_map(sim, map);
+    if (sim->options.narrowing.orders)
+        resize_check_map(sim, map);
     if (zones_are_wanted(sim))
         check_spread_map(sim, map);
 }

@@ -29,6 +29,7 @@ enum sim_need {
     SIM_OF_CACHES =
         128, /* Batches with --caches have to take these paths, and no others, from 40 seeds on. */
     SIM_OF_HISTORY = 256, /* The same for batches with --history. */
+    SIM_OF_ORDERS = 512,  /* The same for batches with --orders, from 200 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -309,6 +310,21 @@ enum sim_need {
     X(reads_unconfirmed, true)                                                                     \
     X(claims_of_the_deposed, SIM_BATCH) /* No router may use these answers. */                     \
     X(claims_amid_a_change, SIM_BATCH)                                                             \
+    X(orders_given, SIM_OF_ORDERS)                                                                 \
+    X(orders_extended, SIM_OF_ORDERS)                                                              \
+    X(grows_done, SIM_OF_ORDERS)                                                                   \
+    X(shrinks_done, SIM_OF_ORDERS)                                                                 \
+    X(replaces_done, SIM_OF_ORDERS)                                                                \
+    X(orders_taken_back, SIM_OF_ORDERS)                                                            \
+    X(machines_died, SIM_OF_ORDERS)                                                                \
+    X(cancels_at_nodes, SIM_OF_ORDERS)                                                             \
+    X(cancels_at_add_shards, SIM_OF_ORDERS)                                                        \
+    X(cancels_at_early_replicas, SIM_OF_ORDERS)                                                    \
+    X(cancels_at_vnodes, SIM_OF_ORDERS)                                                            \
+    X(cancels_at_remove_shards, SIM_OF_ORDERS)                                                     \
+    X(cancels_at_late_replicas, SIM_OF_ORDERS)                                                     \
+    X(cancels_at_leaders, SIM_OF_ORDERS)                                                           \
+    X(cancels_at_remove_nodes, SIM_OF_ORDERS)                                                      \
     X(states_compared, true)                                                                       \
     X(read_together, true)          /* MGET. */                                                    \
     X(written_together, true)       /* MSET. */                                                    \

@@ -186,7 +186,7 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
 {
     uint32_t nodes[SIM_NODES_MAX];
     Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
-    if (map->next_group >= SIM_GROUPS_MAX)
+    if (map->next_group >= SIM_PLAIN_GROUPS_MAX)
         return; /* Also after a recovery, whose ids are too large for the simulator's tables. */
     for (uint32_t i = 0; i < sim->options.replicas; i++)
         nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
@@ -329,7 +329,7 @@ void moves_continue(struct sim *sim)
         return;
     }
     if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES &&
-        !leaves_moves_to_balancer(sim, map))
+        !sim->options.narrowing.orders && !leaves_moves_to_balancer(sim, map))
         change_map(sim, map);
     uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
     if (sim->options.narrowing.collections)

@@ -21,6 +21,8 @@ bool repairs_are_wanted(const struct sim *sim)
 
 uint32_t repairs_first_nodes(const struct sim *sim)
 {
+    if (sim->options.narrowing.orders)
+        return resize_first_nodes(sim);
     if (recover_is_wanted(sim)) /* With more nodes, only some groups lose their majority. */
         return sim->options.replicas + (uint32_t)(sim->options.seed / 5 % 3);
     return repairs_are_wanted(sim) ? sim->options.replicas : sim->options.nodes;
@@ -33,25 +35,14 @@ bool repairs_may_leave(const struct sim *sim, const struct sim_host *host)
 
 /* ---- The operator ---- */
 
-/* Adds a node that the cluster has not had, in place of a lost one if there is one. */
-static void add_node(struct sim *sim, const struct cluster_map *map)
+void repairs_add_node(struct sim *sim, struct sim_host *host, uint32_t replaces)
 {
     Torc__Wire__Node node = TORC__WIRE__NODE__INIT;
     Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
-    for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
-        if (host->lost && cluster_map_find_node(map, host->id) != NULL && sim_chance(sim, 700))
-            add.replaces = host->id;
-        if (host->node == NULL || host->identity != SIM_GENUINE ||
-            cluster_map_had_node(map, host->id))
-            continue;
-        node.id = host->id;
-        node.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, host->superblock.storage_id};
-        node.address = sim->addresses[host->index];
-    }
-    /* Half of the runs with a recovery keep their new nodes for the time after the loss. */
-    bool keeps = recover_is_wanted(sim) && sim->recovery.lost_us == 0 && sim->options.seed % 2 == 0;
-    if (node.id == 0 || keeps)
-        return;
+    add.replaces = replaces;
+    node.id = host->id;
+    node.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, host->superblock.storage_id};
+    node.address = sim->addresses[host->index];
     struct cluster_map_node labels = {0};
     zones_label(sim, node.id - 1, labels.host, labels.zone);
     node.host = labels.host;
@@ -63,6 +54,25 @@ static void add_node(struct sim *sim, const struct cluster_map *map)
     sim->coverage->node_replacements += add.replaces != 0;
     sim_trace(sim, "add node", SIM_TOOL, node.id, add.replaces, 0);
     map_change(sim, &place);
+}
+
+/* Adds a node that the cluster has not had, in place of a lost one if there is one. */
+static void add_node(struct sim *sim, const struct cluster_map *map)
+{
+    struct sim_host *added = NULL;
+    uint32_t replaces = 0;
+    for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        if (host->lost && cluster_map_find_node(map, host->id) != NULL && sim_chance(sim, 700))
+            replaces = host->id;
+        if (host->node == NULL || host->identity != SIM_GENUINE ||
+            cluster_map_had_node(map, host->id))
+            continue;
+        added = host;
+    }
+    /* Half of the runs with a recovery keep their new nodes for the time after the loss. */
+    bool keeps = recover_is_wanted(sim) && sim->recovery.lost_us == 0 && sim->options.seed % 2 == 0;
+    if (added != NULL && !keeps)
+        repairs_add_node(sim, added, replaces);
 }
 
 void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state state)
@@ -134,7 +144,9 @@ static void stop_node(struct sim *sim, bool for_good)
 
 void repairs_continue(struct sim *sim)
 {
-    if (!repairs_are_wanted(sim))
+    if (sim->options.narrowing.orders)
+        resize_continue(sim);
+    if (!repairs_are_wanted(sim) || sim->options.narrowing.orders)
         return;
     const struct cluster_map *map = moves_map(sim);
     if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MEMBERS) {

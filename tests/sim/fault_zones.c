@@ -33,7 +33,7 @@ void zones_label(const struct sim *sim, uint32_t index, char ret_host[CLUSTER_HO
                  char ret_zone[CLUSTER_ZONE_SIZE])
 {
     const struct sim_zones *zones = &sim->zones;
-    if (zones_are_wanted(sim))
+    if (zones_are_wanted(sim) || sim->options.narrowing.orders)
         snprintf(ret_host, CLUSTER_HOST_SIZE, "machine-%u", zones->machines[index]);
     if (zones_are_wanted(sim) && zones->zone_count > 0)
         snprintf(ret_zone, CLUSTER_ZONE_SIZE, "zone-%u",

@@ -23,6 +23,8 @@ static uint32_t node_of(const struct sim *sim, uint32_t group, uint32_t replica)
 {
     if (sim->options.partial.kind == PARTIAL_ZONES_APART)
         return partial_plan_node_in(&sim->options, (group + replica) % PARTIAL_ZONES, group);
+    if (sim->options.narrowing.orders)
+        return resize_first_node_of(sim, group, replica);
     return 1 + (group + replica) % sim->map.node_count;
 }
 
@@ -62,6 +64,8 @@ void map_make(struct sim *sim)
         map->nodes[i].id = i + 1;
         memcpy(map->nodes[i].storage.bytes, sim->hosts[i].superblock.storage_id, WIRE_ID_SIZE);
         memcpy(map->nodes[i].address, sim->addresses[i], CLUSTER_ADDRESS_SIZE);
+        if (options->narrowing.orders)
+            zones_label(sim, i, map->nodes[i].host, map->nodes[i].zone);
     }
     make_groups(sim);
     for (uint32_t vnode = 0; vnode < 1u << options->vnode_bits; vnode++) {

@@ -215,6 +215,12 @@ static bool is_of_partial(const struct mutant *mutant)
     return strncmp(mutant->name, "PARTIAL_", strlen("PARTIAL_")) == 0;
 }
 
+static bool is_of_orders(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_ORDER_CANCEL_KEEPS_SHARDS &&
+           mutant->other <= TORC_MUTANT_ORDER_IGNORES_DEAD;
+}
+
 static bool is_of_history(const struct mutant *mutant)
 {
     return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
@@ -234,7 +240,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
-        is_of_overload(mutant) || is_of_partial(mutant))
+        is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -281,6 +287,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.history = is_of_history(mutant),
                                             .narrowing.overload = is_of_overload(mutant),
                                             .narrowing.partial = is_of_partial(mutant),
+                                            .narrowing.orders = is_of_orders(mutant),
                                             .narrowing.seconds = seconds,
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};

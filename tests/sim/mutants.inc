@@ -305,6 +305,12 @@
 {"OVERLOAD_LATE_SENT", "unknown", 7},
 {"OVERLOAD_LOG_DROPPED", "copy", 10},
 
+/* Orders. The seeds are those of runs with --orders. */
+{"ORDER_CANCEL_KEEPS_SHARDS", "orders", 1},
+{"ORDER_NOT_EXCLUSIVE", "orders", 1},
+{"ORDER_STALE_STEP", "orders", 1},
+{"ORDER_IGNORES_DEAD", "liveness", 1},
+
 /* Partial failures. The seeds are those of runs with --partial. */
 {"PARTIAL_NO_PROXY", "served", 1},
 {"PARTIAL_STALLS_IGNORED", "prompt", 9},

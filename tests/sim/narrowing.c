@@ -25,7 +25,8 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
-           n->caches || n->bandwidth || n->confirm || n->history || n->overload || n->partial;
+           n->caches || n->bandwidth || n->confirm || n->history || n->overload || n->partial ||
+           n->orders;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -53,6 +54,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         overload_plan_draw(options);
     if (narrowing->partial)
         partial_plan_draw(options);
+    if (narrowing->orders)
+        sim_options_draw_orders(options);
     if (narrowing->history)
         sim_options_draw_history(options);
     if (narrowing->confirm)
@@ -102,6 +105,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --overload");
     if (narrowing->partial)
         fprintf(out, " --partial");
+    if (narrowing->orders)
+        fprintf(out, " --orders");
     if (narrowing->confirm)
         fprintf(out, " --confirm");
     if (narrowing->history)

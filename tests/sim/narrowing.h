@@ -21,6 +21,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool caches;            /* See caches.h. */
     bool bandwidth;         /* See bandwidth.h. */
     bool overload;          /* See overload/run.h. */
+    bool orders;            /* See resize/README.md. */
     bool partial;           /* See partial/run.h. */
     bool confirm;           /* See sim_options_draw_confirm. */
     bool history;           /* See recording.h. */

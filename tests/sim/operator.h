@@ -54,6 +54,7 @@ bool repairs_are_wanted(const struct sim *sim);
 uint32_t repairs_first_nodes(const struct sim *sim); /* So many are in the first map. */
 /* Returns true for the one living node that the operator drains and removes. */
 bool repairs_may_leave(const struct sim *sim, const struct sim_host *host);
+void repairs_add_node(struct sim *sim, struct sim_host *host, uint32_t replaces);
 void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state state);
 /* Orders a new replica on `node` in the place of this one. */
 void repairs_replace(struct sim *sim, uint32_t group, uint64_t replica, uint32_t node);

@@ -236,6 +236,25 @@ void sim_options_draw_recovery(struct sim_options *options)
     options->rate_min = options->rate_max = 1000;
 }
 
+void sim_options_draw_orders(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x726573697A65));
+    sim_options_draw_repairs(options, true /* always */);
+    /* A machine dies for good, so no other one may lose data. */
+    options->faults &= ~(UINT64_C(1) << SIM_FAULT_torn);
+    options->faults = (options->faults & ~faults_needing_majority) | UINT64_C(1) << SIM_FAULT_moves;
+    options->vnode_bits = 4;
+    options->chaos_us = draw(&drawn, 8000000, 20000000);
+    options->think_us_mean *= 3;
+    /* Most steps wait for all nodes, so frequent faults would keep each order at its first step. */
+    options->fault_us_mean = options->chaos_us / draw(&drawn, 1, 20);
+    options->loss = 1 + (options->loss >> draw(&drawn, 1, 6));
+    options->stragglers = 1 + (options->stragglers >> draw(&drawn, 1, 6));
+    if (chance(&drawn, 300))
+        options->node.replace_after_ms =
+            600000; /* No repair helps an order that waits for a dead node. */
+}
+
 void sim_options_draw_collections(struct sim_options *options)
 {
     enum { TINY_PAGES_WORK_MAX = 2 << 20 }; /* Up to this limit, shards make pages of 128 bytes. */

@@ -19,8 +19,9 @@
 
 enum {
     SIM_NODES_MAX = 5,
-    SIM_BORN_GROUPS_MAX = 4, /* Data groups of a new cluster. */
-    SIM_GROUPS_MAX = 8,      /* All groups: the placement group, the first ones, and added ones. */
+    SIM_BORN_GROUPS_MAX = 4,  /* Data groups of a new cluster. */
+    SIM_GROUPS_MAX = 16,      /* All groups: the placement group, the first ones, and added ones. */
+    SIM_PLAIN_GROUPS_MAX = 8, /* The same without --orders. */
     SIM_ROUTERS_MAX = 2,
     SIM_CLIENTS_MAX = 12,
     SIM_VNODE_BITS_MAX = 7,
@@ -111,6 +112,8 @@ void sim_options_draw(struct sim_options *options, uint64_t seed);
 void sim_options_draw_repairs(struct sim_options *options, bool always);
 /* Changes the drawn options into those of a run with --recover. */
 void sim_options_draw_recovery(struct sim_options *options);
+/* The same for --orders. */
+void sim_options_draw_orders(struct sim_options *options);
 /* The same for --collections. */
 void sim_options_draw_collections(struct sim_options *options);
 void sim_options_draw_caches(struct sim_options *options);

@@ -10,7 +10,7 @@ enum {
 };
 
 /* The operator allows every group to begin empty. Only one without a replica may. */
-static const uint32_t all_groups[SIM_GROUPS_MAX] = {0, 1, 2, 3, 4, 5, 6, 7};
+static const uint32_t all_groups[SIM_PLAIN_GROUPS_MAX] = {0, 1, 2, 3, 4, 5, 6, 7};
 
 uint32_t tool_lost_nodes(const struct sim *sim)
 {
@@ -42,7 +42,7 @@ void tool_start(struct sim *sim, struct sim_tool *tool)
                                           .map = moves_map(sim),
                                           .wish = {.lost = tool->lost,
                                                    .empty = all_groups,
-                                                   .empty_count = SIM_GROUPS_MAX,
+                                                   .empty_count = SIM_PLAIN_GROUPS_MAX,
                                                    .silence_ms = SILENCE_MS},
                                           .id = sim_draw(sim, 1, UINT64_MAX - 1),
                                           .send = send,

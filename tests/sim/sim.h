@@ -16,7 +16,7 @@
  *   zones.h    hosts and zones                recover.h   a lost majority
  *   stages.h   long transactions              bandwidth.h large values on slow links
  *   recording.h a recorder and its archive    overload/   more writes than the disks take
- *   partial/   one lasting fault
+ *   partial/   one lasting fault             resize/     orders to grow, shrink and replace
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -39,6 +39,7 @@
 #include "tests/sim/partial/fault.h"
 #include "tests/sim/partial/verdict.h"
 #include "tests/sim/recover.h"
+#include "tests/sim/resize/resize.h"
 #include "tests/sim/router.h"
 #include "tests/sim/stages.h"
 #include "tests/sim/trace.h"
@@ -139,6 +140,7 @@ struct sim {
     struct history_set histories;
     struct sim_moves moves;
     struct sim_zones zones;
+    struct sim_resize resize;
     struct sim_recovery recovery;
     struct sim_stages stages;
     struct sim_bandwidth bandwidth;

@@ -66,6 +66,9 @@ static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
     bool is_long = tally->coverage.parts_staged + tally->coverage.walks_judged > 0;
+    if (tally->coverage.orders_given > 0)
+        return need == SIM_OF_ORDERS && counters(tally)[row] == 0 &&
+               tally->seeds >= TALLY_SMOKE_SEEDS;
     if (tally->coverage.points_checked > 0)
         return need == SIM_OF_HISTORY && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_COLLECTIONS_SEEDS;

@@ -17,7 +17,8 @@ static bool may_begin_older(const struct sim *sim)
 {
     return sim->options.narrowing.consensus != SIM_RAFT && !sim->options.narrowing.three_phase &&
            !sim->options.narrowing.recover && !sim->options.narrowing.bandwidth &&
-           !sim->options.narrowing.overload && !sim->options.narrowing.partial;
+           !sim->options.narrowing.overload && !sim->options.narrowing.partial &&
+           !sim->options.narrowing.orders;
 }
 
 bool upgrade_is_wanted(const struct sim *sim)

@@ -239,6 +239,8 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
     sim->arena = wire_arena_new(sim->allocator, WORLD_ARENA_SIZE);
     history_set_init(&sim->histories, sim->allocator);
     zones_draw(sim);
+    if (options->narrowing.orders)
+        resize_draw(sim);
     for (uint32_t i = 0; i < options->nodes; i++) {
         snprintf(sim->addresses[i], CLUSTER_ADDRESS_SIZE, "tcp://127.0.0.1:%u", 7001 + i);
         sim->seeds[i] = sim->addresses[i];
@@ -472,7 +474,7 @@ uint64_t sim_run(struct sim *sim)
     jobs_ask_final(sim);
     reach_rest_without_stages(sim);
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;
-    if (zones_are_wanted(sim))
+    if (zones_are_wanted(sim) || sim->options.narrowing.orders)
         check_spread_end(sim);
     if (bandwidth_is_calm(&sim->options))
         check_bandwidth(sim);

@@ -77,7 +77,7 @@ static bool may_extend(const struct cluster_order *order, const struct cluster_o
                                                       cluster_order_removes(order, wish->nodes[i])))
             return false;
     }
-    return wish->kind != CLUSTER_ORDER_GROW ||
+    return (wish->kind != CLUSTER_ORDER_GROW && !TORC_MUTANT(ORDER_IGNORES_DEAD)) ||
            (order->state == CLUSTER_ORDER_RUNNING &&
             !cluster_order_has_role(order, CLUSTER_ROLE_LEAVES));
 }
@@ -128,8 +128,7 @@ enum torc_status cluster_order_give(struct cluster_order *order, const struct cl
         return refuse(
             ret_text, TORC_INVALID,
             "a grow only adds nodes, a shrink only removes nodes, and a replace needs new nodes");
-    if (extends && (covers(order, wish) || (TORC_MUTANT(ORDER_IGNORES_DEAD) &&
-                                            cluster_order_has_role(wish, CLUSTER_ROLE_DEAD))))
+    if (extends && covers(order, wish))
         return TORC_OK;
     if (extends && !may_extend(order, wish))
         return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));

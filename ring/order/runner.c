@@ -8,6 +8,9 @@ enum {
     STEADY_SPAN_MS =
         10000, /* A mean over a shorter time does not replace one over a longer time. */
     RATE_SPAN_MS_MIN = 2000,
+    /* Only copies that have ended count. So the rate is too low until such a part has arrived, or for so long. */
+    RATE_SAMPLE_PART = 8,
+    RATE_SAMPLE_MS = 300000,
 };
 
 struct source {        /* The origin of a vnode's usage. */
@@ -99,6 +102,28 @@ static uint32_t read_reports(const struct order_runner *runner, const struct ord
 
 /* ---- Progress ---- */
 
+static uint64_t thousandfold(uint64_t bytes)
+{
+    return base_earlier(bytes, UINT64_MAX / 2000) * 1000;
+}
+
+static uint64_t estimate_ms(const struct order_runner *runner, uint64_t later_bytes,
+                            uint64_t span_ms)
+{
+    const struct order_verdict *verdict = &runner->progress.verdict;
+    uint64_t moved = runner->rate_from_bytes - verdict->bytes_left,
+             left = verdict->bytes_left - later_bytes;
+    if (span_ms < RATE_SPAN_MS_MIN || order_wait_blocks(verdict->wait) ||
+        (moved < left / RATE_SAMPLE_PART && span_ms < RATE_SAMPLE_MS))
+        return 0;
+    uint64_t rate = thousandfold(moved) / span_ms;
+    /* Only replicas follow the vnodes, and the throttle does not hold for them. */
+    uint64_t later_rate = cluster_repair_rate(0 /* rate_max */, 0 /* processors */);
+    if (verdict->wait != ORDER_WAIT_VNODES || rate > later_rate)
+        later_rate = rate;
+    return rate == 0 ? 0 : thousandfold(left) / rate + thousandfold(later_bytes) / later_rate;
+}
+
 /* Vnodes and replicas move at different rates, so each wait measures its own. */
 static void note_progress(struct order_runner *runner, const struct cluster_map *map,
                           const struct order_verdict *verdict, uint64_t now_ms)
@@ -115,15 +140,7 @@ static void note_progress(struct order_runner *runner, const struct cluster_map 
         runner->throttle = map->moves.bytes_max;
     }
     progress->verdict = *verdict;
-    progress->left_ms = 0;
-    uint64_t span_ms = now_ms - runner->rate_from_ms;
-    if (span_ms < RATE_SPAN_MS_MIN || order_wait_blocks(verdict->wait))
-        return;
-    uint64_t moved = base_earlier(runner->rate_from_bytes - verdict->bytes_left, UINT64_MAX / 1000);
-    uint64_t per_second = moved * 1000 / span_ms;
-    if (per_second > 0)
-        progress->left_ms =
-            base_earlier(verdict->bytes_left, UINT64_MAX / 1000) * 1000 / per_second;
+    progress->left_ms = estimate_ms(runner, map->order.later_bytes, now_ms - runner->rate_from_ms);
 }
 
 const struct order_progress *order_runner_progress(const struct order_runner *runner,

@@ -71,7 +71,7 @@ Test(order_runner, plans_only_with_fresh_reports_and_repeats_a_lost_change)
     end();
 }
 
-/* One vnode moves between two looks. */
+/* One vnode moves between two looks. The replicas afterwards get the rate of repairs. */
 Test(order_runner, the_time_left_follows_the_rate)
 {
     unsigned estimates = 0;
@@ -83,7 +83,8 @@ Test(order_runner, the_time_left_follows_the_rate)
         const struct order_progress *progress = order_runner_progress(runner, rig.order);
         estimates += progress->left_ms > 0;
         cr_assert(progress->left_ms == 0 ||
-                  progress->left_ms == progress->verdict.bytes_left / MIB * ORDER_LOOK_MS);
+                  progress->left_ms == progress->verdict.count * ORDER_LOOK_MS +
+                                           rig.order->later_bytes * 1000 / (8 * MIB));
         if (change == NULL)
             rig_work(1);
         else

@@ -306,10 +306,10 @@
 {"OVERLOAD_LOG_DROPPED", "copy", 10},
 
 /* Orders. The seeds are those of runs with --orders. */
-{"ORDER_CANCEL_KEEPS_SHARDS", "orders", 1},
-{"ORDER_NOT_EXCLUSIVE", "orders", 1},
-{"ORDER_STALE_STEP", "orders", 1},
-{"ORDER_IGNORES_DEAD", "liveness", 1},
+{"ORDER_CANCEL_KEEPS_SHARDS", "orders", 8},
+{"ORDER_NOT_EXCLUSIVE", "orders", 4},
+{"ORDER_STALE_STEP", "orders", 17},
+{"ORDER_IGNORES_DEAD", "liveness", 8},
 
 /* Partial failures. The seeds are those of runs with --partial. */
 {"PARTIAL_NO_PROXY", "served", 1},

@@ -86,10 +86,9 @@ bool admin_agree(bool agreed, const char *question)
 
 bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_format, ...)
 {
-    TORC_ASSERT(!admin_is_dry_run); /* Without a terminal, the command would continue. */
-    if (agreed)
+    if (agreed && !admin_is_dry_run)
         return true;
-    bool asks = admin_has_terminal();
+    bool asks = admin_is_dry_run || admin_has_terminal();
     char *harm;
     va_list arguments;
     va_start(arguments, harm_format);

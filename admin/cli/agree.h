@@ -57,6 +57,7 @@ bool admin_agree(bool agreed, const char *question);
  * For a step that locks somebody out or deletes something, in a command that scripts run without --yes.
  * Returns true at once if `agreed` is set. Otherwise prints the harm, which is whole sentences that say who
  * is affected. On a terminal it goes on as admin_agree does. Without one the harm is a warning, and it returns true.
+ * A dry run always prints the harm, and stops.
  */
 bool admin_agree_to_harm(bool agreed, const char *question, const char *harm_format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -8,6 +8,8 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "lib/access/change.h"
+#include "lib/access/codec.h"
 #include "lib/net/key.h"
 
 _Static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys of CURVE");
@@ -81,6 +83,12 @@ static bool report(const struct job *job, const char *done, const char *meanwhil
     return all;
 }
 
+static void plan_note(const struct access_key *key)
+{
+    admin_json_plan(
+        json_pack("{s:s, s:s}", "name", key->name, "role", access_role_name(key->role)));
+}
+
 /* ---- add ---- */
 
 struct add_line {
@@ -128,14 +136,33 @@ static bool is_cluster_key(const struct access_key *key)
 static int make_file(struct job *job, const char *path)
 {
     char error[NET_KEY_ERROR_SIZE];
-    if (access_record_find_key_name(&job->record, job->key.name) != NULL)
-        return admin_fail("another key has the name '%s'; revoke that one, or choose another name",
-                          job->key.name);
     const struct net_key_pair pair = net_key_pair_new();
     if (net_key_file_write(path, &pair, error) != TORC_OK)
         return admin_fail("%s", error);
     memcpy(job->key.key, pair.public_half.bytes, ACCESS_KEY_SIZE);
     return 0;
+}
+
+/* Ends a dry run. It tries the change on the tool's copy of the record, as the cluster would. */
+static int add_show(struct job *job, const char *new_file)
+{
+    const char *refusal;
+    FILE *out = job->json ? stderr : stdout;
+    if (new_file != NULL)
+        memcpy(job->key.key, net_key_pair_new().public_half.bytes, ACCESS_KEY_SIZE);
+    Torc__Wire__AccessKey message = access_key_message(&job->key), *list = &message;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.version = job->record.version;
+    change.add_keys = &list;
+    change.n_add_keys = 1;
+    if (access_change_apply(&job->record, &change, &refusal) != TORC_OK)
+        return admin_fail("%s", refusal);
+    if (new_file != NULL)
+        fprintf(out, "A new key goes into %s.\n", new_file);
+    fprintf(out, "The nodes admit the key '%s' with the role %s.\n", job->key.name,
+            access_role_name(job->key.role));
+    plan_note(&job->key);
+    return admin_dry_run_stops();
 }
 
 int admin_access_add_main(int argc, char **argv)
@@ -149,6 +176,7 @@ int admin_access_add_main(int argc, char **argv)
         {"--public-key", ADMIN_OPTION_TEXT, "DIGITS", "instead: its public half", &line.public_key,
          0, 0},
         ADMIN_TARGET_OPTIONS(job.where),
+        ADMIN_DRY_RUN_OPTION,
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &job.json, 0, 0},
     };
     static const struct admin_usage usage = {
@@ -178,6 +206,11 @@ int admin_access_add_main(int argc, char **argv)
     code = job_open(&job);
     if (code == 0 && is_cluster_key(&job.key))
         code = admin_refuse("that is the cluster key, which may do everything and has no role");
+    if (code == 0 && needs_file && access_record_find_key_name(&job.record, job.key.name) != NULL)
+        code = admin_fail("another key has the name '%s'; revoke that one, or choose another name",
+                          job.key.name);
+    if (code == 0 && admin_is_dry_run)
+        code = add_show(&job, needs_file ? line.file : NULL);
     if (code == 0 && needs_file)
         code = make_file(&job, line.file);
     if (code == 0 && admin_access_add_key(job.map, &job.key, text, &job.version) != TORC_OK)
@@ -194,7 +227,8 @@ static bool is_agreed(const struct job *job)
 {
     static struct admin_status status;
     struct admin_routers routers;
-    if (job->agreed)
+    plan_note(&job->key);
+    if (job->agreed && !admin_is_dry_run)
         return true;
     struct base_builder harm = base_builder_empty(base_allocator_system());
     admin_status_discover(&target, &status);
@@ -257,6 +291,7 @@ int admin_access_revoke_main(int argc, char **argv)
     struct job job = {0};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(job.where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(job.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &job.json, 0, 0},
     };

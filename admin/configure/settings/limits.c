@@ -33,6 +33,13 @@ static void print_limits(FILE *out, const struct wire_limits *before,
               out);
 }
 
+static json_t *limits_json(const struct wire_limits *limits)
+{
+    return json_pack("{s:I, s:I, s:I}", "key_size_max", (json_int_t)limits->key_size_max,
+                     "value_size_max", (json_int_t)limits->value_size_max, "request_size_max",
+                     (json_int_t)limits->request_size_max);
+}
+
 static int change(struct admin_view *view, const struct admin_limit_options *given, bool agreed,
                   FILE *out)
 {
@@ -46,7 +53,8 @@ static int change(struct admin_view *view, const struct admin_limit_options *giv
                           view->map.feature_level, CLUSTER_LEVEL_GUARDS);
     print_limits(out, &view->map.limits, &limits);
     bool differs = memcmp(&limits, &view->map.limits, sizeof(limits)) != 0;
-    if (differs && !admin_agree(agreed, "Change the limits?"))
+    admin_json_plan(limits_json(&limits));
+    if (!admin_agree(agreed || !differs, "Change the limits?"))
         return 1;
     /* Without a difference this waits for the shards, which an earlier run may not have done. */
     Torc__Wire__Limits message = cluster_limits_message(&limits);
@@ -68,6 +76,7 @@ int admin_limits_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_LIMIT_OPTIONS(given),
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
@@ -98,10 +107,7 @@ int admin_limits_main(int argc, char **argv)
     else if (code == 0 && !json)
         print_limits(stdout, limits, limits);
     if (code == 0 && json)
-        admin_json_print(json_pack("{s:I, s:I, s:I}", "key_size_max",
-                                   (json_int_t)limits->key_size_max, "value_size_max",
-                                   (json_int_t)limits->value_size_max, "request_size_max",
-                                   (json_int_t)limits->request_size_max));
+        admin_json_print(limits_json(limits));
     admin_view_close(&view);
     return code;
 }

@@ -51,6 +51,8 @@ static int end(struct admin_view *view, bool agreed, bool json)
                 "The %s of %s has not ended, so keys may be missing.\n"
                 "If the %s still runs, it will fail.\n",
                 command, view->map.settings.loading, command);
+        admin_json_plan(
+            json_pack("{s:s, s:s}", "command", command, "source", view->map.settings.loading));
         if (!admin_agree(agreed, "Let clients use the cluster as it is?") ||
             admin_loading_set(view, view->map.settings.loading, false) != 0)
             return 1;
@@ -69,6 +71,7 @@ int admin_loading_end_main(int argc, char **argv)
     bool agreed = false, json = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };

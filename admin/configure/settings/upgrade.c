@@ -322,6 +322,8 @@ static void json_print(const struct upgrade *upgrade, uint32_t level, const char
 static bool is_agreed(const struct upgrade *upgrade)
 {
     char question[QUESTION_SIZE];
+    if (admin_is_dry_run)
+        return false;
     if (upgrade->yes)
         return true;
     if (upgrade->json || !admin_has_terminal())
@@ -340,6 +342,14 @@ static int upgrade_run(struct upgrade *upgrade)
     char why[TEXT_SIZE / 4] = "";
     const struct admin_upgrade_plan *plan = &upgrade->plan;
     bool wanted = plan->to > plan->from, agreed = wanted && is_agreed(upgrade);
+    if (wanted && !plan->held_up && admin_dry_run_stops()) {
+        fprintf(upgrade->json ? stderr : stdout,
+                "The level rises to %u. From then on no older torc can start on the nodes' data.\n",
+                plan->to);
+        admin_json_plan(json_pack("{s:I, s:I}", "level", (json_int_t)plan->from, "possible",
+                                  (json_int_t)plan->to));
+        return 1;
+    }
     bool raised = agreed && admin_upgrade_raise(&upgrade->status, plan->to, &upgrade->options, why,
                                                 sizeof(why));
     if (upgrade->json) {
@@ -399,6 +409,7 @@ int admin_upgrade_main(int argc, char **argv)
     uint64_t timeout_ms = TIMEOUT_MS_DEFAULT;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         {"--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &upgrade.yes, 0, 0},
         {"--without", ADMIN_OPTION_TEXTS, "NODE",
          "do not wait for this node or host, whose data is lost; no older torc may ever start on "

@@ -50,7 +50,7 @@ static int plan(struct admin_users *users, void *context)
             "Users in the file: %zu. Other users, which will be deleted: %zu.\n", names->count,
             load->deleted_count);
     struct base_builder harm = admin_users_harm(users);
-    if (harm.size > 0 && !users->agreed)
+    if (harm.size > 0 && (!users->agreed || admin_is_dry_run))
         fprintf(load->json ? stderr : stdout, "%.*s\n", (int)harm.size, (const char *)harm.data);
     base_builder_fini(&harm);
     return admin_agree(users->agreed, "Replace the users?") ? 0 : 1;
@@ -74,6 +74,7 @@ int admin_user_load_main(int argc, char **argv)
     struct load load = {.json = false};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(users.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &load.json, 0, 0},
     };

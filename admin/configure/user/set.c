@@ -85,6 +85,7 @@ int admin_user_set_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--password-file", ADMIN_OPTION_TEXT, "FILE",
          "its line becomes the user's only password; -: standard input", &password_file, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(users.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
@@ -157,6 +158,7 @@ int admin_user_delete_main(int argc, char **argv)
     struct admin_command_line line = {.json = false};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(line.where),
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(users.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &line.json, 0, 0},
     };

@@ -7,6 +7,7 @@
 #include "lib/access/codec.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/agree.h"
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/user/harm.h"
 #include "lib/base/assert.h"
@@ -119,6 +120,30 @@ static enum torc_status change_send(const struct admin_users *users,
     return status;
 }
 
+/* Ends a dry run. */
+static int change_show(const struct admin_users *users)
+{
+    json_t *set = json_array(), *deleted = json_array();
+    for (size_t i = 0; i < users->set_names.count; i++)
+        json_array_append_new(
+            set, admin_user_json(users->set_names.items[i].word, users->set_texts.items[i].word));
+    for (size_t i = 0; i < users->deleted.count; i++) {
+        struct base_bytes name = users->deleted.items[i].word;
+        if (acl_name_is_default(name)) /* Without a stored text, this user has its first rules. */
+            json_array_append_new(set, admin_user_json(name, base_bytes_text(ACL_DEFAULT_TEXT)));
+        else if (admin_users_text(users, name).size > 0)
+            json_array_append_new(deleted, admin_json_escaped(name));
+    }
+    for (size_t i = 0; i < json_array_size(set); i++)
+        fprintf(stderr, "The user '%s' gets the rules: %s\n",
+                json_string_value(json_object_get(json_array_get(set, i), "name")),
+                json_string_value(json_object_get(json_array_get(set, i), "rules")));
+    if (json_array_size(set) + json_array_size(deleted) == 0)
+        fputs("No user is changed or deleted.\n", stderr);
+    admin_json_plan(json_pack("{s:o, s:o}", "set", set, "deleted", deleted));
+    return 1;
+}
+
 int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -128,6 +153,8 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
         bool repeated = false;
         change_clear(users);
         int code = plan(users, context);
+        if (code == 0 ? admin_dry_run_stops() : admin_dry_run_has_stopped())
+            return change_show(users);
         if (code != 0)
             return code;
         status = change_send(users, text, &repeated);

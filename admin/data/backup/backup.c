@@ -287,7 +287,10 @@ static int preview(struct backup *backup, const struct admin_target_options *whe
     if (code == 0) {
         fprintf(out, "A backup of cluster %s goes into %s.\n",
                 admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster), backup->dir);
-        code = backup->keep > 0 && !admin_rotation_preview(backup->dir, backup->keep, cluster, out);
+        json_t *deleted = json_array();
+        code = backup->keep > 0 &&
+               !admin_rotation_preview(backup->dir, backup->keep, cluster, deleted, out);
+        admin_json_plan(json_pack("{s:s, s:o}", "cluster", cluster, "deleted", deleted));
     }
     admin_view_close(&backup->view);
     return code != 0 ? code : admin_dry_run_stops();

@@ -283,7 +283,8 @@ void admin_rotation_close(struct admin_rotation *rotation)
         close(rotation->parent_fd);
 }
 
-bool admin_rotation_preview(const char *parent, uint64_t keep, const char *cluster, FILE *out)
+bool admin_rotation_preview(const char *parent, uint64_t keep, const char *cluster, json_t *deleted,
+                            FILE *out)
 {
     TORC_ASSERT(keep > 0);
     struct names names = {0};
@@ -300,9 +301,11 @@ bool admin_rotation_preview(const char *parent, uint64_t keep, const char *clust
                              ? admin_bucket_state(path) == ADMIN_BUCKET_FINISHED &&
                                    admin_archive_manifest(path, &manifest)
                              : inspect_directory(path, names.items[i], &manifest) == FOUND_BACKUP;
-        if (is_backup && strcmp(manifest.cluster, cluster) == 0 && ++found > keep)
+        if (is_backup && strcmp(manifest.cluster, cluster) == 0 && ++found > keep) {
             fprintf(out, "%s is deleted, unless it is over twice as large as every newer backup.\n",
                     path);
+            json_array_append_new(deleted, json_string(names.items[i]));
+        }
     }
     if (found <= keep)
         fputs("No older backup is deleted.\n", out);

@@ -135,6 +135,18 @@ static int export_run(struct exporting *export)
     return code;
 }
 
+/* The real run verifies the backup while it writes the file. False: the backup is damaged. */
+static bool plan_show(const struct exporting *export, bool replaces)
+{
+    char keys[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &export->manifest;
+    fprintf(export->json ? stderr : stdout, "%s keys, as of %s, go into %s.\n",
+            admin_count(manifest->keys, keys), manifest->taken, export->path);
+    admin_json_plan(json_pack("{s:I, s:s, s:b}", "keys", (json_int_t)manifest->keys, "taken",
+                              manifest->taken, "replaces", replaces));
+    return admin_archive_read(export->backup, manifest, "verifying", NULL, NULL);
+}
+
 /* Reads the manifest, and makes sure that FILE may be written. Returns 0, or the exit status. */
 static int check_files(struct exporting *export)
 {
@@ -161,11 +173,15 @@ static int check_files(struct exporting *export)
                             "CLAIM (%s). Add --for 8.8 to keep all of that for Redis 8.8. With "
                             "--for 7.0 or --for valkey the producers are left out",
                             admin_count(export->manifest.extended_streams, size));
-    if (!exists)
-        return 0;
-    if (admin_archive_owns(export->path))
+    if (exists && admin_archive_owns(export->path))
         return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
                             export->path);
+    if (admin_is_dry_run && access(export->dir, W_OK) != 0)
+        return write_fail(export->unfinished);
+    if (admin_is_dry_run && !plan_show(export, exists))
+        return 2;
+    if (!exists)
+        return admin_dry_run_stops();
     /* A scheduled export replaces its file each time, which deserves no warning. */
     return admin_agree_to_harm(export->agreed || !admin_has_terminal(), "Replace it?",
                                "%s (%s, written %s) will be lost.", export->path,
@@ -195,6 +211,7 @@ int admin_export_main(int argc, char **argv)
          "7.0, 8.8 or valkey; the command says when the data needs it", &export.server_name, 0, 0},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
          &export.space.dir, 0, 0},
+        ADMIN_DRY_RUN_OPTION,
         ADMIN_YES_OPTION(export.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &export.json, 0, 0},
     };

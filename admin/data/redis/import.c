@@ -314,6 +314,8 @@ int admin_import_files(struct admin_import_wish *wish,
         json_object_set_new(json, "keys",
                             admin_json_number(code == 0 && !wish->only_checks, count));
         json_object_set_new(json, "error", admin_json_error(code));
+        if (admin_is_dry_run)
+            json_object_set_new(json, "dry_run", json_true());
         admin_json_print(json);
     }
     if (import.writer != NULL)

@@ -95,9 +95,9 @@ static int options_check(struct command *command, size_t count, size_t address_c
     if ((command->follows || command->finishes) && (import->overwrite || import->skips))
         return admin_refuse("a cluster that follows must have exactly the source's keys, so "
                             "--overwrite and --skip-unsupported are only for one snapshot");
-    if (command->finishes && (import->only_checks || admin_is_dry_run))
+    if (command->finishes && import->only_checks)
         return admin_refuse(
-            "--finish has no --check or --dry-run; `torc-admin status` shows the lag");
+            "--finish has no --check; --dry-run compares the two sides, and opens nothing");
     if ((wish->pause_ms != 0 || wish->sample_keys != 0) && !command->finishes)
         return admin_refuse("--pause-writers and --sample belong to --finish");
     return 0;

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "admin/cli/agree.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -505,6 +506,29 @@ static int conclude(struct finish *finish, uint64_t began_ms)
     return code;
 }
 
+/* Ends a dry run. A pause would stop the source's writers, and the two sides cannot be compared while those write. */
+static int plan_show(const struct finish *finish)
+{
+    char a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE];
+    const struct admin_follow_wish *wish = finish->wish;
+    FILE *out = wish->import.json ? stderr : stdout;
+    bool pauses = wish->pause_ms != 0;
+    if (pauses)
+        fprintf(out,
+                "The writers of %s are paused for %s. If both sides are equal then, the import "
+                "ends, and the cluster opens.\n",
+                wish->source.name, admin_duration(wish->pause_ms, a));
+    else
+        fprintf(out,
+                "Both sides have %s keys, and a sample of %s shows no difference. The import ends, "
+                "and the cluster opens.\n",
+                admin_count(finish->keys, a), admin_count(finish->sampled, b));
+    admin_json_plan(json_pack("{s:o, s:o, s:o}", "keys", admin_json_number(!pauses, finish->keys),
+                              "sampled", admin_json_number(!pauses, finish->sampled), "pause_ms",
+                              admin_json_number(pauses, wish->pause_ms)));
+    return admin_dry_run_stops();
+}
+
 static int run(struct finish *finish)
 {
     const struct cluster_map *map = &finish->site.view->map;
@@ -523,6 +547,8 @@ static int run(struct finish *finish)
         code = servers_check(finish);
     if (code != 0)
         return code;
+    if (admin_is_dry_run && finish->wish->pause_ms != 0)
+        return plan_show(finish);
     /* An interrupted command must still end the pause. */
     admin_interrupt_catch(ADMIN_INTERRUPT_ONCE | ADMIN_INTERRUPT_HANGUP);
     signal(SIGPIPE, SIG_IGN); /* Ctrl-C also ends a `tee` behind this command. */
@@ -538,6 +564,8 @@ static int run(struct finish *finish)
         writers_resume(finish);
     if (code != 0)
         return code;
+    if (admin_is_dry_run)
+        return plan_show(finish);
     /* If this fails, the cluster may still open. So the writers stay paused. */
     if ((code = cluster_open(finish)) != 0 && finish->paused_ms != 0)
         fputs("The source's writers are still paused. CLIENT UNPAUSE ends that.\n", stderr);

@@ -315,6 +315,8 @@ static int source_check(const struct follower *follower)
     int code = admin_source_check(&checks, wish->import.json ? &json : NULL);
     if (json != NULL) {
         json_object_set_new(json, "error", admin_json_error(code));
+        if (admin_is_dry_run)
+            json_object_set_new(json, "dry_run", json_true());
         admin_json_print(json);
     }
     return code;
@@ -383,6 +385,7 @@ static int prepare(struct follower *follower)
         return begin(follower);
     if (code == 0 && admin_dry_run_stops()) {
         fputs("The cluster continues the import that it has begun.\n", follower->out);
+        admin_json_plan(json_pack("{s:b}", "continues", true));
         return 1;
     }
     if (code == 0)

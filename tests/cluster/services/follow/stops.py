@@ -146,6 +146,8 @@ def writers(cluster, source, torc):
 
     threading.Thread(target=write, daemon=True).start()
     wait_until(lambda: acknowledged[0] > 0, "the writer runs")
+    dry = ["import", "--finish", "--dry-run"]
+    assert admin_json(cluster, *dry, "--pause-writers", "1h")["plan"]["pause_ms"] == 3600000
     assert "still being written" in error_of(cluster, "import", "--finish") and is_closed(cluster)
     # The command that comes too late must not end the pause of the other one.
     words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--json")
@@ -171,6 +173,7 @@ def with_debians_redis(cluster):
     follower_start(cluster)
     wait_caught_up(cluster)
     assert cluster.status()["import"]["source"] == source_address(cluster)
+    assert admin_json(cluster, "import", "--finish", "--dry-run")["plan"]["keys"] == 100 and is_closed(cluster)
     do(source, [["SET", "flushed", 1], ["FLUSHALL"], ["SWAPDB", 0, 2]])
     late_extensions(cluster, source)
     large_commands(cluster, source)

@@ -95,3 +95,14 @@ Test(agree, a_dry_run_says_no_in_spite_of_yes_and_succeeds)
     cr_assert_not(admin_agree(true /* agreed */, "Do it?"));
     cr_assert_eq(admin_dry_run_end(1), 0);
 }
+
+Test(agree, a_dry_run_shows_the_harm_and_stops_a_script)
+{
+    cr_redirect_stderr();
+    cr_redirect_stdin();
+    admin_is_dry_run = true;
+    cr_assert_not(admin_agree_to_harm(true /* agreed */, "Do it?", "It hurts."));
+    fflush(stderr);
+    cr_assert_stderr_eq_str("It hurts.\n");
+    cr_assert(admin_dry_run_has_stopped());
+}

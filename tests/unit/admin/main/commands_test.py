@@ -9,15 +9,14 @@ from pathlib import Path
 
 KEYS = "--profile= --cluster-file= --key-file= --key-rollout="
 EARLIER_NAMES = {"--patience": "--timeout", "--rate": "--throttle"}
-# A command needs --dry-run unless it is here. Never add one that moves or deletes keys, replicas or backups.
+# A command needs --dry-run unless it is here. Never add one that moves or deletes keys, users, replicas or files.
 LEAVES_DATA = {
     "dev up", "dev ps", "dev status", "dev console", "dev restart", "dev down", "dev admin", "format", "init",
     "cluster new", "cluster invite", "cluster cert", "cluster adopt", "cluster keys", "cluster keygen",
     "status", "console", "hot", "key", "explain", "txn list", "txn show", "verify", "rehearse", "report",
     "shard list", "ring show", "ring plan", "move list", "move compare", "ok-to-stop", "node list", "replica list",
-    "leader transfer", "leader prefer", "config get", "limits", "upgrade",
-    "user list", "user set", "user delete", "user load", "access list", "access add", "access revoke",
-    "history list", "history extract", "history check", "history feed", "export", "loading end",
+    "leader transfer", "leader prefer", "config get", "user list", "access list",
+    "history list", "history extract", "history check", "history feed",
     "standby pause", "standby resume", "standby verify",
 }
 
@@ -96,7 +95,7 @@ class Spellings(unittest.TestCase):
         for line in "--profile absent shard list", "-y --profile=absent --json shard list":
             self.assertEqual(admin(line, 2), admin("shard list --profile absent", 2))
         self.assertEqual(admin("--profile absent help"), admin("--help"))
-        self.assertIn("no option --dry-run", admin("--dry-run user delete bob", 2))
+        self.assertIn("no option --dry-run", admin("--dry-run user list", 2))
 
 
 class DryRuns(unittest.TestCase):

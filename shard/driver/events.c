@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/assert.h"
 #include "lib/base/conditions.h"
 #include "lib/base/log.h"
 #include "lib/base/process_events.h"
@@ -127,15 +128,13 @@ static void log_silence(struct shard_events *events, uint64_t now_ms)
 
 /* ---- Shards without a leader, or without some voters ---- */
 
-static const char *leaderless_why(const struct shard_events *events, uint32_t id,
-                                  char ret_text[TEXT_SIZE])
+static bool lacks_majority(const struct shard_events *events, uint32_t id,
+                           const struct consensus_members *members, char ret_text[TEXT_SIZE])
 {
-    const struct cluster_map_group *group =
-        cluster_map_find_group(shard_node_map(events->node), id);
-    char silent[CLUSTER_REPLICAS_MAX * sizeof(", 4294967295")] = "";
+    char silent[CONSENSUS_MEMBERS_MAX * sizeof(", 4294967295")] = "";
     unsigned voters = 0, heard = 0;
-    for (uint32_t i = 0; i < group->replica_count; i++) {
-        const struct cluster_map_replica *replica = &group->replicas[i];
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct consensus_member *replica = &members->list[i];
         size_t size = strlen(silent);
         voters += replica->voter;
         if (replica->voter && is_silent(events, replica->node))
@@ -145,12 +144,23 @@ static const char *leaderless_why(const struct shard_events *events, uint32_t id
             heard += replica->voter;
     }
     if (heard > voters / 2)
-        return "this node hears a majority of the voters, but no election has succeeded";
+        return false;
     (void)snprintf(
         ret_text, TEXT_SIZE,
         "no majority: this node reaches %u of the %u voters of shard %u; unreachable nodes: %s",
         heard, voters, id, silent);
-    return ret_text;
+    return true;
+}
+
+/* The log says who votes. The map learns of a change only from a leader, so it may lack the last one. */
+static const char *leaderless_why(const struct shard_events *events, uint32_t id,
+                                  char ret_text[TEXT_SIZE])
+{
+    const struct consensus_members *members = shard_node_members(events->node, id);
+    TORC_ASSERT(members != NULL); /* This look has found the replica without a leader. */
+    return lacks_majority(events, id, members, ret_text)
+               ? ret_text
+               : "this node hears a majority of the voters, but no election has succeeded";
 }
 
 static void log_leaderless(struct shard_events *events, uint64_t now_ms)

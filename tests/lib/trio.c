@@ -309,6 +309,8 @@ static void deliver(struct trio *trio, const struct trio_message *message)
         client_receive(trio, &envelope);
         return;
     }
+    if (message->to > TRIO_NODES) /* A map may have further nodes, which are dead. */
+        return;
     struct trio_host *to = &trio->hosts[message->to - 1];
     bool cut = message->from != 0 && (to->isolated || trio->hosts[message->from - 1].isolated);
     if (to->node == NULL || cut || to->is_cut_from[message->from])

@@ -114,3 +114,32 @@ void trio_order_all(struct trio *trio, uint32_t from, uint32_t to)
     }
     order(trio, vnodes, targets, count);
 }
+
+void trio_init_with_dead_node(struct trio *trio)
+{
+    struct cluster_map map;
+    cluster_map_init(&map, base_allocator_system());
+    cluster_map_copy(&map, trio_map(trio));
+    cluster_map_add_node(&map, &(struct cluster_map_node){.id = TRIO_DEAD_NODE,
+                                                          .storage = {{1}},
+                                                          .address = "tcp://127.0.0.1:7004"});
+    map.groups[1].replicas[2].node = TRIO_DEAD_NODE;
+    trio_init_with(trio, &map);
+    cluster_map_fini(&map);
+    TORC_ASSERT(trio_run_until_serving(trio, 5000));
+    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+}
+
+void trio_move_replica(struct trio *trio, uint32_t group, uint32_t from, uint32_t to)
+{
+    uint64_t replica =
+        cluster_map_replica_on(cluster_map_find_group(trio_newest_map(trio), group), from)->id;
+    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    replace.replicas = &replica;
+    replace.nodes = &to;
+    replace.n_replicas = replace.n_nodes = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &replace;
+    trio_change(trio, &place);
+}

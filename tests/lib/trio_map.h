@@ -24,5 +24,11 @@ void trio_remove_group(struct trio *trio, uint32_t id);
 void trio_order(struct trio *trio, uint32_t vnode, uint32_t target);
 /* Gives all vnodes whose target is group `from` the target `to`. */
 void trio_order_all(struct trio *trio, uint32_t from, uint32_t to);
+/* In the place of trio_init, for a trio with one data group. That group has its replicas on the nodes 1, 2 and
+ * TRIO_DEAD_NODE, which never runs. Returns when all groups serve, and replicas can be replaced. */
+enum { TRIO_DEAD_NODE = TRIO_NODES + 1 };
+void trio_init_with_dead_node(struct trio *trio);
+/* Orders a replacement on node `to` for the group's replica on node `from`. */
+void trio_move_replica(struct trio *trio, uint32_t group, uint32_t from, uint32_t to);
 
 #endif /* TORC_TESTS_LIB_TRIO_MAP_H */

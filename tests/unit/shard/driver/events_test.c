@@ -95,6 +95,22 @@ Test(node_events, a_lost_majority, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "event=group_has_leader node=1 group_ids=\"0,1\" count=2 after_s=9");
 }
 
+/* The new voter dies before the map has learned of its promotion. */
+Test(node_events, the_voters_of_the_log_count, .fini = end)
+{
+    trio = trio_new(1);
+    trio_init_with_dead_node(trio);
+    events = shard_events_new(trio_node(trio, 1), 1, "data");
+    trio_move_replica(trio, GROUP, TRIO_DEAD_NODE, 3);
+    const struct consensus_members *members = shard_node_members(trio_node(trio, 1), GROUP);
+    for (int ms = 0; ms < 5000 && !(members->count == 4 && members->list[3].voter); ms++)
+        trio_run(trio, 1);
+    trio_lose(trio, WIRE_TYPE_PLACE);
+    trio_kill(trio, 3);
+    run(10);
+    LOGGED_EXPECT(1, "this node reaches 2 of the 4 voters of shard 1; unreachable nodes: 4, 3");
+}
+
 Test(node_events, leaders_say_why, .init = begin, .fini = end)
 {
     give_lead(GROUP, 2);

@@ -73,7 +73,7 @@ def a_standby_shows_them(source, target, archive):
                              names_cluster=False)
 
     plan = target.result("standby", "promote", "--dry-run")["plan"]
-    wait_until(lambda: switch().get("plan", {}).get("settings") == plan["settings"], "a switch prints the same commands")
+    wait_until(lambda: switch().get("plan", {}).get("settings") == plan["settings"], "a switch prints the same")
     result = target.result("standby", "promote", "--yes")
     assert source_values(result) == CHANGED and result["settings"] == plan["settings"], (plan, result)
 

@@ -40,6 +40,7 @@ struct admin_instant {
     struct admin_cut_survey survey;
     uint64_t newest_version; /* The newest map in the last statuses, and a node that has it. */
     uint32_t newest_node;
+    uint32_t older_cuts; /* In so many cuts in a row, that map was older than `map`. */
     uint32_t next_group; /* That of the map by which the leaders were noted. */
     struct base_generation generations[CLUSTER_GROUPS_MAX];
     struct admin_cut_result result;
@@ -97,7 +98,7 @@ static bool question_send(const struct admin_instant *instant, const struct clus
     }
     if (asks_map(instant->round)) {
         Torc__Wire__MapRequest map = TORC__WIRE__MAP_REQUEST__INIT;
-        map.known_version = instant->map.version;
+        map.known_version = base_earlier(instant->map.version, instant->newest_version - 1);
         return config->send(config->context, node, WIRE_TYPE_MAP_REQUEST, &map.base);
     }
     Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
@@ -228,7 +229,12 @@ static void leaders_check(struct admin_instant *instant)
 
 static enum round round_after(struct admin_instant *instant)
 {
-    bool has_old_map = instant->newest_version > instant->map.version;
+    /* Nodes that keep serving with an older map do not just lag: they have started from old disks. */
+    enum { OLDER_CUTS_MAX = 3 };
+    bool is_older = instant->newest_version != 0 && instant->newest_version < instant->map.version;
+    bool has_old_map =
+        instant->newest_version > instant->map.version ||
+        (instant->round == LOOK && is_older && instant->older_cuts >= OLDER_CUTS_MAX);
     if (instant->round == END)
         return NONE;
     if (has_failed(instant))
@@ -247,6 +253,7 @@ static enum round round_after(struct admin_instant *instant)
     case CHECK:
     case CHECK_MAP:
         leaders_check(instant);
+        instant->older_cuts = is_older ? instant->older_cuts + 1 : 0;
         return has_failed(instant) ? END : NONE;
     default:
         return NONE;

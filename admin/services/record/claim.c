@@ -83,15 +83,17 @@ static enum recorder_step wait_for(struct recorder_failure *failure, const char 
     return RECORDER_WAITS;
 }
 
-/* A recovery may go back to a map from before the history, which must not look like `history stop`. The map shows
- * that loss as soon as the recovery has begun. */
-static bool has_recovered(const struct recorder_claim *claim,
+/* A recovery or old disks may bring back a map from before the history, which must not look like `history stop`. That
+ * command raises the version of the settings. A recovery's map lacks the history as soon as the recovery has begun. */
+static bool may_have_lost(const struct recorder_claim *claim,
                           const struct recorder_context *context,
                           const struct admin_history_head *head)
 {
-    uint32_t begun = context->map->recovery.begun;
-    return context->status.has_history ? claim->recovery != begun
-                                       : admin_history_recoveries(head->recovery) != begun;
+    const struct cluster_map *map = context->map;
+    if (!context->status.has_history)
+        return admin_history_recoveries(head->recovery) != map->recovery.begun;
+    return claim->recovery != map->recovery.begun ||
+           map->settings.version <= claim->settings_version;
 }
 
 static enum recorder_step history_begin(struct recorder_claim *claim,
@@ -123,7 +125,7 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     uint64_t history = settings->history.id;
     if (!cluster_fits(map, head, failure))
         return end_with(context, ADMIN_RECORDER_REFUSED);
-    bool is_lost = has_recovered(claim, context, head);
+    bool is_lost = may_have_lost(claim, context, head);
     if (history == 0)
         return history_begin(claim, context, is_lost, failure);
     if (history != claim->history && context->status.has_history && !is_lost) {
@@ -141,6 +143,7 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     }
     claim->history = history;
     claim->recovery = map->recovery.ended;
+    claim->settings_version = settings->version;
     context->status.has_history = true;
     /* A change of the settings would make the shards refuse a tool that loads them. */
     if (!cluster_map_is_loading(map) && !context->config.is_for_switch)

@@ -10,7 +10,8 @@
 struct recorder_claim { /* Set `history` to a random number other than 0, and all else to zero. */
     uint64_t history;   /* Until the status `has_history`: the id that a new history gets. */
     uint32_t recovery;  /* The cluster's last one when the map last had the history. */
-    bool is_settled;    /* The map has had this recorder's archive and limit. */
+    uint64_t settings_version; /* That of the same map. */
+    bool is_settled;           /* The map has had this recorder's archive and limit. */
 };
 
 /* RECORDER_DONE: the cluster may be recorded. RECORDER_WAITS: not yet. RECORDER_FAILED: the status has the

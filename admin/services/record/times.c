@@ -27,18 +27,19 @@ static int compare(const void *first, const void *second)
     return (a > b) - (a < b);
 }
 
-/* Returns the least difference that most nodes of the map have, or 0. */
+/* Returns the least difference that most of the answering nodes have, or 0. After a recovery they may be few. */
 static int64_t difference_ms(struct recorder_times *times, uint32_t node_count)
 {
     int64_t sorted[CLUSTER_MAP_NODES_MAX];
-    size_t count = 0, most = node_count / 2 + 1;
+    size_t count = 0;
     for (uint32_t i = 0; i < node_count; i++) {
         if (times->has_answered[i])
             sorted[count++] = times->node_ahead_ms[i];
     }
     memset(times->has_answered, 0, sizeof(times->has_answered));
-    if (count < most)
+    if (count == 0)
         return 0;
+    size_t most = count / 2 + 1;
     qsort(sorted, count, sizeof(*sorted), compare);
     return sorted[count - most] > DIFFERENCE_MS_MAX ? sorted[count - most]
            : sorted[most - 1] < -DIFFERENCE_MS_MAX  ? sorted[most - 1]

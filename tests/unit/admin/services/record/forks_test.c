@@ -64,6 +64,13 @@ Test(recorder_forks, a_history_that_nobody_has_stopped_is_a_rewind)
     cr_assert_eq(rewinds_after_restart(), 1);
 }
 
+Test(recorder_forks, a_running_recorder_turns_a_forgotten_history_on_again)
+{
+    rig_go_back();
+    rig_expect_model();
+    cr_assert_eq(admin_history_rewinds(rig.state->head.recovery), 1);
+}
+
 Test(recorder_forks, the_count_outlasts_a_lost_state)
 {
     rig.config.last_head = state.head;

@@ -58,6 +58,7 @@ static void answers_deliver(uint64_t now_us)
         const ProtobufCMessage *body;
         TORC_ASSERT(wire_envelope_read(message, &envelope) == TORC_OK);
         TORC_ASSERT(wire_body_read(rig.arena, &envelope, &body) == TORC_OK);
+        envelope.wall_ms += (uint64_t)rig.nodes_shift_ms;
         rig.answers_size += message.size;
         if (envelope.type == WIRE_TYPE_BACKUP_REPLY && rig.changes_rows != NULL)
             rig.changes_rows((uint8_t *)(uintptr_t)envelope.payload.data, envelope.payload.size);
@@ -145,6 +146,17 @@ void rig_join_cluster(uint32_t level)
     cr_assert(trio_run_until_serving(rig.trio, 5000));
     trio_raise_level(rig.trio, level);
     rig_listen();
+}
+
+void rig_go_back(void)
+{
+    uint64_t now_ms = trio_now_ms(rig.trio);
+    trio_free(rig.trio);
+    rig.trio = trio_new(RIG_SHARDS);
+    trio_check_rarely(rig.trio);
+    trio_run(rig.trio, now_ms + 2000);
+    rig_join_cluster(CLUSTER_LEVEL_HISTORY);
+    store_batch_clear(rig.model);
 }
 
 void rig_set_up(void)

@@ -22,6 +22,7 @@ struct rig {
     struct counting counting; /* The recorder's memory. */
     struct store_batch *model;
     int64_t clock_shift_ms; /* That of the recorder's wall clock. */
+    int64_t nodes_shift_ms; /* That of the wall clocks in the nodes' messages to the recorder. */
     char notes[4096];       /* "EVENT: TEXT" and a newline for each note. */
     uint64_t sent[TORC__WIRE__BACKUP__STEP__REPORT + 1], answers_size;
 
@@ -49,6 +50,9 @@ void rig_tear_down(void);
 void rig_join_cluster(uint32_t level);
 /* Takes the nodes' messages again, after a test has passed them elsewhere. */
 void rig_listen(void);
+
+/* Replaces the cluster by what it was before its first key and its history, as old disks would. */
+void rig_go_back(void);
 
 /* Goes on from the archive's newest point, or with an empty state if that is damaged. */
 void rig_start_recorder(void);

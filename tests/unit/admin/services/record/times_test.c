@@ -1,4 +1,4 @@
-/* The recorder and one node, whose wall clocks are off by some days. */
+/* The recorder and the last node of three, whose wall clocks are off by some days. */
 #include "admin/services/record/times.h"
 
 #include <criterion/criterion.h>
@@ -7,8 +7,8 @@
 #define DAY_MS   INT64_C(86400000)
 
 static struct recorder_times times;
-static struct cluster_map_node node = {.id = 1};
-static struct cluster_map map = {.nodes = &node, .node_count = 1};
+static struct cluster_map_node members[] = {{.id = 1}, {.id = 2}, {.id = 3}};
+static struct cluster_map map = {.nodes = members, .node_count = 3};
 static struct recorder_context context = {.map = &map};
 static uint64_t last_ms;
 

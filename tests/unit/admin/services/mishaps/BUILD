@@ -2,6 +2,7 @@ load("@rules_cc//cc:defs.bzl", "cc_test")
 
 # The functions that planted.c wraps. Wrapping needs a static link.
 WRAPPED = [
+    "admin_history_lineage",
     "admin_history_object_matches",
     "admin_history_retention_settle",
     "admin_loader_promotion",
@@ -9,6 +10,7 @@ WRAPPED = [
     "admin_scrubber_run",
     "recorder_damage_harms",
     "recorder_damage_take",
+    "recorder_times_unix_ms",
 ]
 
 cc_test(
@@ -30,6 +32,7 @@ cc_test(
         "//admin/data/history/check",
         "//admin/data/history/commands",
         "//admin/data/history/prune",
+        "//admin/data/points",
         "//admin/inspect/status",
         "//admin/services/record:core",
         "//lib/base",

@@ -151,6 +151,26 @@ void claims_demand_standby(bool opens)
         world_mark(world);
 }
 
+/* A switch delivers what its dry run promises, and a standby that cannot reach the point keeps what it has. */
+void claims_demand_switch(void)
+{
+    struct world *world = day.world;
+    uint64_t last = rig.state->head.number;
+    world_restart_loader(world);
+    TORC_ASSERT(admin_loader_look(world->loader) == ADMIN_LOADER_OK);
+    bool was_promotable = is_promotable();
+    bool is_promised = admin_loader_rehearse(world->loader, &world->input, last) == ADMIN_LOADER_OK;
+    enum admin_loader_status status = admin_loader_take(world->loader);
+    while (status == ADMIN_LOADER_OK &&
+           !(world->standby->is_whole && world->standby->position.target.number >= last))
+        status = admin_loader_step(world->loader, &world->input, last);
+    if (status != ADMIN_LOADER_OK && (is_promised || (was_promotable && !is_promotable())))
+        day_breach("a switch fails after its checks: %s", admin_loader_failure(world->loader));
+    if (status == ADMIN_LOADER_OK && standby_digest() != day.truths[day.truth_count - 1].digest)
+        day_breach("a switch loses writes");
+    day_counts.switches += status == ADMIN_LOADER_OK;
+}
+
 bool claims_reach(uint64_t number)
 {
     const Torc__Wire__ToolReport *claim = claim_read();

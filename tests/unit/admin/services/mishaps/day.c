@@ -3,9 +3,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/data/points/lineage.h"
 #include "lib/base/hash.h"
 
-enum { EPISODES = 5, KEYS = 60, STEP_MS = 50, HEAL_MS = 45000 };
+enum { EPISODES = 5, KEYS = 60, STEP_MS = 50, HEAL_MS = 45000, AHEAD_MS_MAX = 60000 };
 
 struct day day;
 struct day_counts day_counts;
@@ -34,7 +35,9 @@ void day_breach(const char *format, ...)
 /* If the cut succeeds, all nodes hold when the first one is released, and no write is under way. */
 static bool on_step(uint32_t node, const Torc__Wire__Backup *step)
 {
-    struct day_truth truth = {.cut = step->cut, .has_unfinished_key = day.has_unfinished_key};
+    struct day_truth truth = {.cut = step->cut,
+                              .time_ms = trio_wall_ms(rig.trio),
+                              .has_unfinished_key = day.has_unfinished_key};
     struct base_bytes key, value;
     (void)node;
     if (step->step != TORC__WIRE__BACKUP__STEP__RELEASE ||
@@ -62,8 +65,11 @@ static enum admin_objects_status store_put(struct admin_objects *objects, const 
     bool is_point = admin_history_point_read(bytes, &point) == TORC_OK;
     (void)objects;
     for (size_t i = 0; is_point && i < day.truth_count; i++) {
-        if (day.truths[i].cut == point.head.cut)
-            day.truths[i].checksum = point.checksum;
+        if (day.truths[i].cut != point.head.cut)
+            continue;
+        day.truths[i].checksum = point.checksum;
+        if (point.head.time_ms > day.truths[i].time_ms + AHEAD_MS_MAX)
+            day_breach("a point has a time in the future");
     }
     return allows(DAY_PUT) ? rig.objects->calls->put(rig.objects, name, bytes, must_be_new)
                            : ADMIN_OBJECTS_FAILED;
@@ -204,15 +210,16 @@ void day_run(uint64_t ms)
     }
 }
 
-/* Only a recovery needs the operator, who lets the standby go on. */
-static void healing_await(void)
+/* Only a recovery and old disks need the operator, who lets the standby go on. */
+void day_heal(void)
 {
     uint64_t number = rig.state->head.number + 2, deadline_ms = now_ms(NULL) + HEAL_MS;
     while (day.breach[0] == '\0' && !claims_reach(number)) {
         if (now_ms(NULL) > deadline_ms)
             day_breach("the history does not heal. Recorder: %s. Standby: %s", rig.status->failure,
                        admin_loader_failure(day.world->loader));
-        day.world->input.accepted_recovery = day.has_recovered;
+        day.world->input.accepted_recovery =
+            admin_history_lineage(day.has_recovered, day.has_gone_back);
         day_run(STEP_MS);
     }
 }
@@ -230,7 +237,7 @@ static void episode_run(void)
     claims_demand_history();
     mishaps_end();
     if (day_draw(0, 1) == 0)
-        healing_await();
+        day_heal();
 }
 
 const char *day_live(uint64_t seed)
@@ -258,12 +265,13 @@ const char *day_live(uint64_t seed)
         TORC_ASSERT(admin_objects_put(rig.objects, kept.text, base_bytes_of(NULL, 0)) ==
                     ADMIN_OBJECTS_OK);
     day_restart_recorder(day.keep_ms);
-    healing_await();
+    day_heal();
     for (int i = 0; i < EPISODES && day.breach[0] == '\0'; i++)
         episode_run();
-    healing_await();
+    day_heal();
     day_run(DAY_ROUND_MS);
     claims_demand_history();
+    mishap_switch();
     claims_demand_standby(true /* opens */);
     upkeep_end();
     world_free(day.world);

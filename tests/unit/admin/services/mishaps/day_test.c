@@ -17,7 +17,7 @@ static void hush(void)
     cr_assert_not_null(freopen("/dev/null", "w", stderr));
 }
 
-Test(mishaps, what_the_status_claims_is_delivered)
+Test(mishaps, the_claims_of_the_status_hold)
 {
     char *text = getenv("TORC_SEEDS");
     unsigned long first = text != NULL ? strtoul(text, &text, 10) : 1;
@@ -30,11 +30,12 @@ Test(mishaps, what_the_status_claims_is_delivered)
         cr_expect_null(day_live(seed), "seed %lu: %s\n%s", seed, day.breach, day.story);
     }
     const struct day_counts seen = day_counts;
-    printf("%u restores, %u of them partial; %u promotions; %u claims denied, %u narrowed\n",
-           seen.restores, seen.partial_restores, seen.promotions, seen.denials,
+    printf("%u restores, %u of them partial; %u promotions; %u switches; %u claims denied, %u "
+           "narrowed\n",
+           seen.restores, seen.partial_restores, seen.promotions, seen.switches, seen.denials,
            seen.narrowed_claims);
     cr_assert(count < SEEDS || (seen.partial_restores > 0 && seen.promotions > 0 &&
-                                seen.denials > 0 && seen.narrowed_claims > 0));
+                                seen.switches > 0 && seen.denials > 0 && seen.narrowed_claims > 0));
 }
 
 static void find(enum planted bug, const char *words)
@@ -63,3 +64,5 @@ PLANT(NO_NEW_IMAGES, "does not heal")
 PLANT(OWN_KEEP, "is pruned")
 PLANT(ONE_KEY_SPOILS_ALL, "a restore of")
 PLANT(ALWAYS_PROMOTABLE, "a promotion fails")
+PLANT(REWIND_UNNOTICED, "back in time")
+PLANT(SLIP_BELIEVED, "in the future")

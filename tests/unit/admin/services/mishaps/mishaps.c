@@ -77,8 +77,11 @@ static void right_refuse(void)
 static void clock_slip(void)
 {
     static const int shifts_ms[] = {-600000, -2000, 2000, 86400000};
-    rig.clock_shift_ms = shifts_ms[day_draw(0, 3)];
-    TELL("the recorder's clock slips by %d ms\n", (int)rig.clock_shift_ms);
+    bool is_of_nodes = day_draw(0, 1) == 0;
+    int shift_ms = shifts_ms[day_draw(0, 3)];
+    rig.clock_shift_ms = is_of_nodes ? 0 : shift_ms;
+    rig.nodes_shift_ms = is_of_nodes ? shift_ms : 0;
+    TELL("the clock of the %s slips by %d ms\n", is_of_nodes ? "nodes" : "recorder", shift_ms);
 }
 
 static struct admin_record_job late;
@@ -125,11 +128,12 @@ static void loader_kill(void)
 
 /* ---- An interrupted restore ---- */
 
-static void loading_set(bool begins)
+static void loading_set(enum wire_mark mark, bool begins)
 {
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.source = (char[]){"backup"};
+    change.mark = mark;
     change.begins = begins;
     change.settings_version = trio_newest_map(rig.trio)->settings.version;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
@@ -167,12 +171,48 @@ static void restore_interrupt(void)
         (struct wire_op){.type = WIRE_OP_STORE_ADD, .value = base_builder_bytes(&bundle)},
         "unfinished");
     day.has_unfinished_key = true;
-    loading_set(true);
+    loading_set(WIRE_MARK_RESTORE, true);
     day_run(day_draw(0, 400));
-    loading_set(false);
+    loading_set(WIRE_MARK_RESTORE, false);
     base_builder_fini(&bytes);
     base_builder_fini(&bundle);
     store_batch_free(dump);
+}
+
+/* ---- A switch, and old disks ---- */
+
+/* Takes the stages of a switch until the standby has the last point. The source then reopens, so that the day goes on. */
+void mishap_switch(void)
+{
+    if (day.has_recovered)
+        return;
+    TELL("a switch closes the source, and is given up\n");
+    rig_fill("key", 5, 100);
+    loading_set(WIRE_MARK_STANDBY, true);
+    uint64_t points = rig.status->points;
+    rig_run(4 * RIG_INTERVAL_MS);
+    if (rig.status->points >= points + 2)
+        claims_demand_switch();
+    loading_set(WIRE_MARK_STANDBY, false);
+}
+
+static void disks_go_back(void)
+{
+    const struct admin_position *position = &day.world->standby->position;
+    if (day.has_recovered || day.has_gone_back)
+        return;
+    mishaps_end();
+    day_heal();
+    TELL("the source starts from old disks\n");
+    uint64_t last = rig.state->head.number + 1;
+    rig_go_back();
+    day.has_unfinished_key = false;
+    while (day.breach[0] == '\0' && rig.state->head.last_complete <= last)
+        day_run(RIG_INTERVAL_MS);
+    day_run(DAY_ROUND_MS);
+    if (position->target.number > last)
+        day_breach("the standby follows its source back in time");
+    day.has_gone_back = true;
 }
 
 /* ---- A recovery ---- */
@@ -231,9 +271,10 @@ static void majority_lose(void)
 void mishap_happen(void)
 {
     static void (*const mishaps[])(void) = {
-        object_harm,      object_harm,  object_harm,       object_harm,  object_harm,
-        folder_lose,      right_refuse, right_refuse,      clock_slip,   recorder_replace,
-        recorder_replace, loader_kill,  restore_interrupt, majority_lose};
+        object_harm,      object_harm,  object_harm,       object_harm,   object_harm,
+        folder_lose,      right_refuse, right_refuse,      clock_slip,    recorder_replace,
+        recorder_replace, loader_kill,  restore_interrupt, majority_lose, clock_slip,
+        mishap_switch,    disks_go_back};
     TELL("%d: ", (int)rig.state->head.number);
     mishaps[day_draw(0, sizeof(mishaps) / sizeof(mishaps[0]) - 1)]();
 }
@@ -242,5 +283,5 @@ void mishaps_end(void)
 {
     TELL("rights and clocks are back\n");
     day.refused = 0;
-    rig.clock_shift_ms = 0;
+    rig.clock_shift_ms = rig.nodes_shift_ms = 0;
 }

@@ -1,5 +1,7 @@
 #include "admin/data/backup/parts.h"
+#include "admin/data/points/lineage.h"
 #include "admin/services/record/damage.h"
+#include "admin/services/record/times.h"
 #include "tests/sim/planted/wrap.h"
 #include "tests/unit/admin/services/mishaps/day.h"
 
@@ -62,4 +64,23 @@ Torc__Wire__ToolReport__Promotion wrapped_admin_loader_promotion(const struct ad
 {
     return planted == PLANTED_ALWAYS_PROMOTABLE ? TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE
                                                 : real_admin_loader_promotion(loader);
+}
+
+WRAP(admin_history_lineage);
+uint64_t wrapped_admin_history_lineage(uint32_t recoveries, uint64_t rewinds)
+{
+    return real_admin_history_lineage(recoveries,
+                                      planted == PLANTED_REWIND_UNNOTICED ? 0 : rewinds);
+}
+
+WRAP(recorder_times_unix_ms);
+uint64_t wrapped_recorder_times_unix_ms(struct recorder_times *times,
+                                        const struct recorder_context *context, uint64_t at_us,
+                                        uint64_t last_ms)
+{
+    if (planted == PLANTED_SLIP_BELIEVED) {
+        times->is_confirmed = false;
+        times->doubt_until_us = at_us;
+    }
+    return real_recorder_times_unix_ms(times, context, at_us, last_ms);
 }

@@ -172,6 +172,13 @@ static enum torc_status restore_try(struct run *run)
         has_room(check->space->dir, &state.head))
         status = admin_history_backup_write(check->reader, &state, check->space, NULL /* salvage */,
                                             &losses, NULL /* backup */);
+    if (losses.is_inconsistent) { /* The lost write may belong to any point since the images. */
+        problem_take(run, NULL,
+                     "the images and changes of the last points give a wrong number of rows");
+        admin_ranges_remove(&run->check.restorable,
+                            (struct admin_range){state.head.oldest_image, state.head.number});
+        status = TORC_OK;
+    }
     admin_history_state_fini(&state);
     if (!admin_history_is_damage(status))
         return status;

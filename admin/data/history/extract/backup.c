@@ -130,6 +130,7 @@ enum torc_status admin_history_backup_write(struct admin_history_reader *reader,
                                               .context = writing,
                                               .salvage = salvage,
                                               .doubt = row_doubt,
+                                              .is_inconsistent = &losses->is_inconsistent,
                                               .drops_strings = backup == NULL};
     enum torc_status status = admin_history_merge_with(reader, state, &how);
     if (writing->keys.flaw != NULL)

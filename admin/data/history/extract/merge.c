@@ -107,6 +107,8 @@ static bool vnodes_pass(struct merge *merge, size_t vnode)
             (salvage != NULL && (salvage->vnodes[merge->vnode].lacks_rows ||
                                  salvage->state_number != merge->state->head.number)))
             continue;
+        if (merge->how.is_inconsistent != NULL)
+            *merge->how.is_inconsistent = true;
         admin_progress_break(&merge->progress);
         admin_fail("the archive is inconsistent: vnode %" PRIu32 " had %" PRIu64
                    " rows at point %" PRIu64 ", but its image and changes give %" PRIu64

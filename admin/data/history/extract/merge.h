@@ -32,7 +32,8 @@ struct admin_history_merging {
      * `take` then gets only one table, for vnode 0. */
     struct admin_history_salvage *salvage;
     admin_history_row_taker doubt;
-    bool drops_strings; /* Strings come without their values, which saves room. */
+    bool *is_inconsistent; /* May be NULL. It is set if a vnode has the wrong number of rows. */
+    bool drops_strings;    /* Strings come without their values, which saves room. */
 };
 
 /* The same with more options. */

@@ -15,6 +15,8 @@ struct
     uint64_t vnodes;  /* They may lack keys whose names are not known. */
     uint64_t keys;    /* Left out, and named. */
     bool has_old_users;
+    bool
+        is_inconsistent; /* The copy has failed, because sound objects give a wrong number of rows. */
 };
 
 /* Names a row that is left out, unless it is a page or a table. `reason` continues the sentence. */

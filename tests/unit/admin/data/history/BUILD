@@ -51,6 +51,7 @@ torc_unit_test(
         "check/compare_test.c",
         "check/ranges_test.c",
         "check/scrub_test.c",
+        "commands/check_test.c",
         "commands/copy_test.c",
         "commands/events_test.c",
         "commands/incidents_test.c",

@@ -179,7 +179,7 @@ def logs_its_troubles(cluster):
     (cluster.dir / "archive/rows").touch()
     cluster.preload("wrong_clock")
     record(cluster, "recorder", env=dict(cluster.env, TORC_TEST_CLOCK=str(cluster.dir / "clock")))
-    cluster.wait_logged("recorder", "event=history_clock_wrong .* ahead of")
+    cluster.wait_logged("recorder", r"event=history_clock_wrong .* machine differs by \+3\d{3} s")
     cluster.wait_logged("recorder", "event=history_images_failed")
     cluster.stop(1)
     cluster.wait_logged("recorder", "event=history_waits")

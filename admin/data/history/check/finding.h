@@ -15,7 +15,7 @@ static inline bool admin_history_image_needs(const struct admin_history_image *i
            object->offset < image->offset + image->size;
 }
 
-/* What the archive should have. A list could not tell that the newest points are lost. */
+/* The recorder has written these objects. A list could not tell that the newest points are lost. */
 struct admin_history_written {
     struct admin_history_head head;    /* The newest durable point. Number 0: none. */
     struct admin_history_object image; /* Its oldest object of images. Size 0: none. */

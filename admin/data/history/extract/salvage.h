@@ -7,8 +7,8 @@
 
 #include "admin/data/history/read/reader.h"
 
-struct
-    admin_history_losses { /* What the copy of a point lacks. Set the first two fields, and the others to zero. */
+/* The losses of the copy of a point. Set the first two fields, and the others to zero. */
+struct admin_history_losses {
     void (*tell)(void *context, const char *text); /* Takes a sentence without a full stop. */
     void *context;
     uint64_t objects; /* Damaged or missing. */

@@ -67,9 +67,26 @@ static bool has_name(const struct cluster_map_node *node, enum kind kind, struct
     return is_equal(name_of(number), name);
 }
 
+/* No label has a colon, so a name with the prefix of another kind finds nothing. */
+static struct name without_prefix(struct name typed, enum kind kind)
+{
+    int skipped = strncmp(typed.text, prefixes[kind], PREFIX_SIZE) == 0 ? PREFIX_SIZE : 0;
+    return (struct name){typed.text + skipped, typed.size - skipped};
+}
+
 bool admin_names_match(const struct cluster_map_node *node, const char *name)
 {
-    return has_name(node, NODE, name_of(name)) || has_name(node, HOST, name_of(name));
+    return has_name(node, NODE, without_prefix(name_of(name), NODE)) ||
+           has_name(node, HOST, without_prefix(name_of(name), HOST));
+}
+
+bool admin_names_has(const struct cluster_map *map, const char *name)
+{
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        if (admin_names_match(&map->nodes[at], name))
+            return true;
+    }
+    return false;
 }
 
 /* Returns whether any node has the name. */
@@ -90,9 +107,7 @@ static int mark(const struct cluster_map *map, struct name typed, enum kind last
     bool named[KIND_COUNT][CLUSTER_MAP_NODES_MAX] = {{false}};
     enum kind found = KIND_COUNT;
     for (enum kind kind = NODE; kind <= last; kind++) {
-        /* No label has a colon, so a name with the prefix of another kind finds nothing. */
-        int skipped = strncmp(typed.text, prefixes[kind], PREFIX_SIZE) == 0 ? PREFIX_SIZE : 0;
-        struct name name = {typed.text + skipped, typed.size - skipped};
+        struct name name = without_prefix(typed, kind);
         if (!find_nodes(map, kind, name, named[kind]))
             continue;
         if (found != KIND_COUNT && memcmp(named[found], named[kind], sizeof(named[kind])) != 0)
@@ -141,6 +156,35 @@ int admin_names_mark_with_zones(const struct cluster_map *map, const char *names
 static bool is_number(const char *name)
 {
     return name[0] != '\0' && name[strspn(name, "0123456789")] == '\0';
+}
+
+bool admin_names_may_be_address(const char *name)
+{
+    return !is_number(name) && strncmp(name, prefixes[NODE], PREFIX_SIZE) != 0 &&
+           strncmp(name, prefixes[HOST], PREFIX_SIZE) != 0;
+}
+
+bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
+                              char ret_name[CLUSTER_HOST_SIZE])
+{
+    const size_t node_count = status->map == NULL ? 0 : status->map->n_nodes;
+    struct name host = name_of("");
+    size_t count = 0;
+    (void)snprintf(ret_name, CLUSTER_HOST_SIZE, "%u", node);
+    for (size_t i = 0; i < node_count; i++)
+        host = status->map->nodes[i]->id == node ? name_of(status->map->nodes[i]->host) : host;
+    for (size_t i = 0; i < node_count; i++) {
+        const Torc__Wire__StatusReply *reply =
+            admin_status_reply(status, status->map->nodes[i]->id);
+        if (!is_equal(name_of(status->map->nodes[i]->host), host))
+            continue;
+        if (reply != NULL && reply->initialised)
+            return false;
+        count++;
+    }
+    if (count > 1)
+        (void)snprintf(ret_name, CLUSTER_HOST_SIZE, "%s", host.text);
+    return count > 1;
 }
 
 bool admin_names_former_node(const struct cluster_map *map, const char *name)

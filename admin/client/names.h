@@ -11,6 +11,7 @@
 #ifndef TORC_ADMIN_CLIENT_NAMES_H
 #define TORC_ADMIN_CLIENT_NAMES_H
 
+#include "admin/client/status.h"
 #include "ring/cluster/map.h"
 
 /* Marks the nodes of the names, which commas separate. Earlier marks stay. */
@@ -22,6 +23,15 @@ int admin_names_mark_with_zones(const struct cluster_map *map, const char *names
 
 /* Whether one name stands for this node. It prints nothing. */
 bool admin_names_match(const struct cluster_map_node *node, const char *name);
+/* Whether one name, which may have a prefix, stands for any node. It prints nothing. */
+bool admin_names_has(const struct cluster_map *map, const char *name);
+/* False for a number, and for a name with a prefix. */
+bool admin_names_may_be_address(const char *name);
+
+/* For advice about a dead node. If its host has several nodes and none answers with a map, writes the host and returns
+ * true. Otherwise writes the node's number. */
+bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
+                              char ret_name[CLUSTER_HOST_SIZE]);
 
 /* For a command that takes one node. Returns NULL after it has printed that the name is unknown, or which
  * nodes it stands for. */

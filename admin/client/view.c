@@ -9,6 +9,11 @@
 #include "admin/client/names.h"
 #include "ring/cluster/codec.h"
 
+enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply)
+{
+    return reply == NULL ? CLUSTER_SILENT : reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
+}
+
 static void take_status(struct admin_view *view)
 {
     const Torc__Wire__Map *map = view->status.map;
@@ -24,9 +29,7 @@ static void take_status(struct admin_view *view)
                 found = reply;
         }
         view->replies[at] = found;
-        view->liveness[at] = found == NULL      ? CLUSTER_SILENT
-                             : found->disk_full ? CLUSTER_FULL
-                                                : CLUSTER_ALIVE;
+        view->liveness[at] = admin_view_liveness(found);
     }
 }
 

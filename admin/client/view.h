@@ -29,6 +29,9 @@ void admin_view_close(struct admin_view *view);
  * map, and neither refresh nor close the view. */
 bool admin_view_borrow(struct admin_view *view, const struct admin_status *status);
 
+/* `reply` may be NULL. */
+enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply);
+
 /* These return NULL if the node does not answer, or reports no such replica. */
 const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node);
 const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,

@@ -11,6 +11,7 @@
 #include "admin/change/grow/commands.h"
 #include "admin/change/rebalance/pace.h"
 #include "admin/cli/agree.h"
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/devcluster/dev.h"
@@ -73,6 +74,7 @@ static int plan(struct growth *job)
     if (code == 0 && job->joiner_count == 0)
         code = plan_new(job, &view.map);
     admin_view_close(&view);
+    json_t *nodes = json_array();
     for (uint32_t i = 0; i < job->joiner_count && code == 0; i++) {
         char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE];
         uint32_t index = job->joiners[i];
@@ -82,7 +84,11 @@ static int plan(struct growth *job)
                 index < job->first_new
                     ? "gets the rest of its share: an earlier command has not finished"
                     : "starts as a new node, and gets its share");
+        json_array_append_new(nodes, json_pack("{s:s, s:I, s:s}", "process", name, "node",
+                                               (json_int_t)admin_dev_node_id(&job->dev, index),
+                                               "address", address));
     }
+    admin_json_plan(json_pack("{s:o}", "nodes", nodes));
     return code;
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/cli/agree.h"
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/change/nodes/commands.h"
@@ -143,6 +144,8 @@ static int preview(struct replacement *job, FILE *out)
         out,
         "%s becomes the empty node %u, which the other nodes fill. Its old data is then deleted.\n",
         job->name, job->new_id);
+    admin_json_plan(
+        json_pack("{s:s, s:I}", "process", job->name, "node_then", (json_int_t)job->new_id));
     return admin_dry_run_stops();
 }
 

@@ -85,8 +85,10 @@ const struct admin_main_command admin_main_commands[] = {
 
     {&scaling, "grow", "MACHINE...: add machines, and give them their share", admin_grow_main,
      true},
-    {&scaling, "shrink", "NODE...: move all data off nodes, and take them out", admin_shrink_main,
-     true},
+    {&scaling, "shrink", "MACHINE...: move all data off machines, and take them out",
+     admin_shrink_main, true},
+    {&scaling, "replace", "OLD --with NEW: replace a running, dead or wiped machine",
+     admin_replace_main, true},
     {&scaling, "shard list", "the shards: vnodes, leaders, replicas", admin_shard_list_main, true},
     {&scaling, "shard add", "add shards to a running cluster", admin_shard_add_main, true},
     {&scaling, "shard remove", "remove a shard that owns nothing", admin_shard_remove_main, true},

@@ -17,7 +17,7 @@ static const char common_commands[] =
     "Change its size:\n"
     "  grow             MACHINE...: add machines, and give them their share\n"
     "  shrink           MACHINE...: move all data off machines, and take them out\n"
-    "  node replace     NODE --with MACHINE: replace a dead or wiped node\n"
+    "  replace          OLD --with NEW: replace a running, dead or wiped machine\n"
     "  shard add        add shards on the present machines\n"
     "  rebalance        move keys until each shard has its share\n"
     "\n"

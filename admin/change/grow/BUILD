@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# The commands `grow` and `shrink`.
+# The commands `grow`, `shrink` and `replace`.
 cc_library(
     name = "grow",
     srcs = glob(["*.c"]),
@@ -16,10 +16,12 @@ cc_library(
         "//admin/change/shards",
         "//admin/cli",
         "//admin/client",
+        "//admin/inspect/status",
         "//lib/base",
         "//lib/base:jansson",
         "//ring",
         "//ring/cluster",
+        "//ring/order",
         "//ring/plan/nodes",
     ],
 )

@@ -1,11 +1,8 @@
 #include "admin/change/grow/choice.h"
 
 #include "lib/base/assert.h"
-#include "ring/plan/nodes/repair.h"
 
 enum {
-    /* From so many shards for each node on, one more leader is at most a quarter more work. */
-    MANY_SHARDS_PER_NODE = 4,
     /* A load that has ended can seem to keep an eighth of its mean, since leaders age their counts in steps. */
     LASTING_PART = 4,
     BUSY_LOAD = 100 * 60, /* A hundred small reads per second. */
@@ -13,56 +10,9 @@ enum {
 /* Load is noisier than size, so size wins a close call. */
 #define LOAD_MARGIN 1.1
 
-static uint32_t round_up(uint32_t number, uint32_t step)
-{
-    return (number + step - 1) / step * step;
-}
-
-uint32_t admin_choose_more_shards(uint32_t shards, uint32_t nodes, uint32_t shards_max)
-{
-    TORC_ASSERT(nodes > 0);
-    if (shards >= MANY_SHARDS_PER_NODE * nodes || shards >= shards_max)
-        return shards;
-    return round_up(shards, nodes) < shards_max ? round_up(shards, nodes) : shards_max;
-}
-
-uint32_t admin_choose_fewer_shards(uint32_t shards, uint32_t nodes, uint64_t bytes)
-{
-    TORC_ASSERT(nodes > 0);
-    uint32_t fewer = shards / nodes * nodes;
-    bool stays = shards >= MANY_SHARDS_PER_NODE * nodes || fewer == 0 ||
-                 bytes / fewer > CLUSTER_REPAIR_SHARD_BYTES_MAX;
-    return stays ? shards : fewer;
-}
-
 static size_t position_of(const struct cluster_map *map, uint32_t shard)
 {
     return (size_t)(cluster_map_find_group(map, shard) - map->groups);
-}
-
-void admin_choose_removed_shards(const struct cluster_map *map, uint32_t count, uint32_t *ret_ids)
-{
-    enum { EMPTY_RANK = CLUSTER_REPLICAS_MAX + 2 };
-    uint8_t ranks[CLUSTER_GROUPS_MAX] = {0}; /* 0: the group stays. */
-    bool is_target[CLUSTER_GROUPS_MAX] = {false};
-    for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++)
-        is_target[position_of(map, map->targets[vnode])] = true;
-    for (uint32_t g = 1; g < map->group_count; g++) {
-        const struct cluster_map_group *group = &map->groups[g];
-        unsigned rank = 1;
-        for (uint32_t i = 0; i < group->replica_count; i++)
-            rank +=
-                cluster_map_find_node(map, group->replicas[i].node)->state != CLUSTER_NODE_ACTIVE;
-        ranks[g] = (uint8_t)(group->closing ? 0 : is_target[g] ? rank : EMPTY_RANK);
-    }
-    uint32_t chosen = 0;
-    for (unsigned rank = EMPTY_RANK; rank > 0; rank--) {
-        for (uint32_t g = map->group_count - 1; g > 0 && chosen < count; g--) {
-            if (ranks[g] == rank)
-                ret_ids[chosen++] = map->groups[g].id;
-        }
-    }
-    TORC_ASSERT(chosen == count);
 }
 
 /* Returns the part of all bytes, or of all load, that the shard with the most has. Empty shards do not change it. */

@@ -1,37 +1,193 @@
-#include "admin/change/grow/plan.h"
-
-#include <string.h>
-
+/*
+ * Gathers the input of ring/order/ from the nodes, and adds the forecast to a plan.
+ */
 #include "admin/change/grow/choice.h"
-#include "admin/change/grow/plan_int.h"
+#include "admin/change/grow/run.h"
+#include "admin/change/rebalance/measure.h"
+#include "admin/change/rebalance/oversized.h"
+#include "admin/change/rebalance/ring_plan.h"
+#include "admin/change/shards/shard.h"
+#include "admin/cli/report.h"
+#include "admin/cli/wait.h"
+#include "admin/client/facts.h"
+#include "admin/client/size.h"
+#include "lib/base/assert.h"
+#include "ring/cluster/codec.h"
 
-static enum cluster_measure measure_of(const struct admin_resize_request *request)
+enum {
+    USAGE_WAIT_MS = 5000,
+    LOAD_INTERVAL_MS = 1000,
+    LOAD_INTERVALS = 4, /* Clients that pause for less than so many intervals still count. */
+};
+
+/* ---- Sizes and loads ---- */
+
+/* Leaders of earlier versions tell no sizes of vnodes. A plan by vnodes needs none, but the check of the disks does.
+ * So each vnode gets an equal part of its shard's estimated size. */
+static void estimate_sizes(const struct admin_view *view, struct admin_ring_usage *usage)
 {
-    if (admin_resize_chooses_measure(request))
-        return request->load_has_ended ? CLUSTER_BY_SIZE
-                                       : admin_choose_measure(&request->view->map, request->usage);
-    return request->has_by ? request->by : request->view->map.balancing.by;
+    const Torc__Wire__Map *map = view->status.map;
+    usage->knows_bytes = true;
+    for (size_t g = 1; g < map->n_groups; g++) {
+        uint32_t shard = map->groups[g]->id, owned = admin_shard_vnodes_of(map, shard).owned;
+        if (owned == 0)
+            continue;
+        const struct admin_size size = admin_size_ask(&view->status, shard);
+        usage->knows_bytes &= size.known;
+        for (uint32_t vnode = 0; vnode < usage->vnode_count; vnode++) {
+            if (map->ring->owners[vnode] != shard)
+                continue;
+            usage->vnodes[vnode].usage.bytes = size.bytes / owned;
+            usage->vnodes[vnode].usage.keys = size.keys / owned;
+        }
+    }
 }
 
-int admin_resize_plan_make(const struct admin_resize_request *request,
-                           struct admin_resize_plan *plan)
+void admin_resize_estimate(struct admin_resize *run)
 {
-    admin_resize_plan_free(plan);
-    plan->cause = request->joiners != NULL ? CLUSTER_CAUSE_GROW : CLUSTER_CAUSE_SHRINK;
-    plan->by = measure_of(request);
-    int code = admin_resize_plan_nodes(request, plan);
-    if (code == 0)
-        code = admin_resize_plan_shards(request, plan);
-    if (code == 0)
-        code = admin_resize_plan_replicas(request, plan);
-    plan->is_finished = code == 0 && admin_resize_is_finished(request, plan);
+    admin_usage_free(&run->usage);
+    admin_usage_ask(&run->command.view.status, &run->usage);
+    if (!run->usage.knows_bytes)
+        estimate_sizes(&run->command.view, &run->usage);
+}
+
+static int ask_usage(struct admin_resize *run)
+{
+    struct admin_view *view = &run->command.view;
+    const enum cluster_measure by = run->leavers.by;
+    if (by != CLUSTER_BY_VNODES &&
+        admin_usage_wait(&view->status, by == CLUSTER_BY_LOAD || run->chose_measure, USAGE_WAIT_MS,
+                         &run->usage))
+        return 0;
+    /* A shard without a leader must not keep the other shards from being repaired. */
+    if (by == CLUSTER_BY_VNODES || cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD)) {
+        admin_resize_estimate(run);
+        return 0;
+    }
+    admin_usage_free(&run->usage);
+    int code = admin_order_refresh(&run->command);
+    return code != 0 ? code : admin_plan_usage_ask(&view->status, by, &run->usage);
+}
+
+/* Measures again until the uneven load shows in new requests. Returns true if it never does. */
+static bool has_load_ended(const struct admin_view *view)
+{
+    struct admin_ring_usage earlier, later;
+    bool lasts = false;
+    admin_usage_ask(&view->status, &earlier);
+    for (unsigned i = 0; i < LOAD_INTERVALS && !lasts && admin_wait_delay(LOAD_INTERVAL_MS); i++) {
+        admin_usage_ask(&view->status, &later);
+        lasts = admin_uneven_load_lasts(&view->map, &earlier, &later, LOAD_INTERVAL_MS);
+        admin_usage_free(&earlier);
+        earlier = later;
+    }
+    admin_usage_free(&earlier);
+    return !lasts;
+}
+
+int admin_resize_measure(struct admin_resize *run)
+{
+    const struct admin_view *view = &run->command.view;
+    const struct cluster_map *map = &view->map;
+    const bool extends =
+        cluster_order_is_under_way(&map->order) && map->order.kind != CLUSTER_ORDER_REPLACE;
+    run->chose_measure = !run->has_by && !extends && !map->balancing.is_chosen &&
+                         map->feature_level >= CLUSTER_LEVEL_BALANCE &&
+                         run->leavers.kind != CLUSTER_ORDER_REPLACE;
+    if (!run->has_by)
+        run->leavers.by = extends              ? map->order.by
+                          : run->chose_measure ? CLUSTER_BY_SIZE
+                                               : map->balancing.by;
+    int code = ask_usage(run);
+    if (code == 0 && run->chose_measure &&
+        admin_choose_measure(map, &run->usage) == CLUSTER_BY_LOAD && !has_load_ended(view))
+        run->leavers.by = CLUSTER_BY_LOAD;
     return code;
 }
 
-void admin_resize_plan_free(struct admin_resize_plan *plan)
+/* ---- The planner's input ---- */
+
+static struct order_node node_of(const Torc__Wire__StatusReply *reply)
 {
-    if (plan->later.map.allocator != NULL)
-        cluster_map_fini(&plan->later.map);
-    admin_plan_free(&plan->vnodes);
-    memset(plan, 0, sizeof(*plan));
+    return (struct order_node){admin_view_liveness(reply), admin_facts_disk(reply)};
+}
+
+const struct order_facts *admin_resize_facts(const struct admin_resize *run)
+{
+    static struct order_facts facts;
+    static struct order_node nodes[2 * CLUSTER_MAP_NODES_MAX];
+    static uint32_t leaders[CLUSTER_GROUPS_MAX];
+    static struct cluster_map_node newcomers[CLUSTER_MAP_NODES_MAX];
+    const struct admin_view *view = &run->command.view;
+    const struct admin_discovery *discovery = &run->joiners.discovery;
+    TORC_ASSERT(run->usage.vnode_count == UINT32_C(1) << view->map.vnode_bits);
+    facts = (struct order_facts){.map = &view->map,
+                                 .order = &run->order,
+                                 .newcomers = newcomers,
+                                 .nodes = nodes,
+                                 .vnodes = run->usage.vnodes,
+                                 .leaders = leaders,
+                                 .unix_ms = admin_unix_ms(),
+                                 .is_held = admin_status_has_unfinished_recovery(&view->status)};
+    for (uint32_t at = 0; at < view->map.node_count; at++) {
+        /* A node that joins may still lack the map, and has then answered only the discovery. */
+        const struct admin_found *joiner = admin_resize_joiner(run, view->map.nodes[at].id);
+        nodes[at] = node_of(view->replies[at] == NULL && joiner != NULL ? joiner->reply
+                                                                        : view->replies[at]);
+    }
+    for (const struct admin_found *found = discovery->found;
+         found < discovery->found + discovery->count; found++) {
+        if (cluster_map_had_node(&view->map, found->node.id))
+            continue;
+        nodes[view->map.node_count + facts.newcomer_count] = node_of(found->reply);
+        newcomers[facts.newcomer_count++] = found->node;
+    }
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[g]);
+        leaders[g] = leader == NULL ? 0 : leader->node;
+    }
+    return &facts;
+}
+
+/* ---- The forecast ---- */
+
+/* Returns the present map with the plan's new nodes and shards. */
+static Torc__Wire__Map *map_before_moves(const struct cluster_map *present,
+                                         const struct order_plan *plan)
+{
+    const struct cluster_map *later = &plan->later;
+    struct cluster_map map;
+    struct base_bytes bytes;
+    cluster_map_init(&map, present->allocator);
+    cluster_map_copy(&map, present);
+    for (uint32_t at = 0; at < later->node_count; at++) {
+        if (!cluster_map_had_node(&map, later->nodes[at].id))
+            cluster_map_add_node(&map, &later->nodes[at]);
+    }
+    for (uint32_t g = later->group_count - plan->added_count; g < later->group_count; g++)
+        cluster_map_add_group(&map, &later->groups[g]);
+    cluster_map_encode(&map, map.allocator, &bytes);
+    Torc__Wire__Map *message = torc__wire__map__unpack(NULL, bytes.size, bytes.data);
+    TORC_ASSERT(message != NULL);
+    base_free(map.allocator, (void *)(uintptr_t)bytes.data, bytes.size);
+    cluster_map_fini(&map);
+    return message;
+}
+
+void admin_resize_forecast(struct admin_resize *run)
+{
+    const struct admin_view *view = &run->command.view;
+    run->forecast = (struct admin_plan_forecast){.size_known = true, .time_known = true};
+    if (!run->plan.vnodes.is_due)
+        return;
+    Torc__Wire__Map *map = map_before_moves(&view->map, &run->plan);
+    admin_plan_between(map, &run->plan.later, run->order.by, &run->usage, &run->vnodes);
+    torc__wire__map__free_unpacked(map, NULL);
+    run->vnodes.balance = run->plan.vnodes.balance;
+    if (run->vnodes.moves == 0)
+        return;
+    admin_oversized_name(&view->status, &run->vnodes);
+    admin_measure(&view->target, &run->vnodes);
+    run->forecast = admin_plan_forecast(
+        &run->vnodes, run->throttle != NULL ? run->bytes_max : view->map.moves.bytes_max);
 }

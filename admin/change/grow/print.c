@@ -1,5 +1,5 @@
 /*
- * Shows the plan of `grow` or `shrink`, for people and for programs.
+ * Shows the plan of `grow`, `shrink` or `replace`, for people and for programs.
  */
 #include <string.h>
 
@@ -12,16 +12,40 @@
 
 static bool joins(const struct admin_resize *run, const struct cluster_map_node *node)
 {
-    return cluster_map_find_node(&run->order.view.map, node->id) == NULL;
+    return cluster_map_find_node(&run->command.view.map, node->id) == NULL;
 }
 
 static bool leaves(const struct admin_resize *run, const struct cluster_map_node *node)
 {
-    for (size_t i = 0; i < run->request.leaver_count; i++) {
-        if (run->leavers[i] == node->id)
-            return true;
+    return cluster_order_removes(&run->order, node->id);
+}
+
+/* Returns the time at the rate that even busy nodes allow. The snapshots of a leader share its rate, and a node
+ * receives only a few at once. */
+static uint64_t copies_ms(const struct admin_resize *run, const struct order_copies *copies)
+{
+    const struct admin_view *view = &run->command.view;
+    uint64_t sent_ms[CLUSTER_MAP_NODES_MAX] = {0}, received_ms[CLUSTER_MAP_NODES_MAX] = {0},
+             most_ms = 0;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        const struct cluster_replica_move *move = &copies->moves[i];
+        const struct cluster_map_replica *leader =
+            admin_view_leader(view, cluster_map_find_group(&view->map, move->group));
+        const uint32_t sender =
+            cluster_spread_position(&view->map, leader != NULL ? leader->node : move->from);
+        const uint32_t receiver = cluster_spread_position(&run->plan.later, move->to);
+        const Torc__Wire__StatusReply *reply = view->replies[sender];
+        const uint64_t rate =
+            reply == NULL ? cluster_repair_rate(0, 0)
+                          : cluster_repair_rate(admin_status_counter(reply, "rebuild_rate_max"),
+                                                reply->processors);
+        const uint64_t ms = copies->sizes[i] * 1000 / rate;
+        sent_ms[sender] += ms;
+        received_ms[receiver] += ms / CLUSTER_REPAIR_RECEIVERS_MAX;
+        most_ms = sent_ms[sender] > most_ms ? sent_ms[sender] : most_ms;
+        most_ms = received_ms[receiver] > most_ms ? received_ms[receiver] : most_ms;
     }
-    return false;
+    return most_ms;
 }
 
 /* Returns the time beside the copies. It is mostly waiting: for a node's restart, an election, a change of members,
@@ -29,10 +53,10 @@ static bool leaves(const struct admin_resize *run, const struct cluster_map_node
 static uint64_t steps_ms(const struct admin_resize *run)
 {
     enum { JOIN_MS = 900, ADD_MS = 1100, MEMBERS_MS = 1000, REMOVE_MS = 2000, LEADERS_MS = 500 };
-    const struct admin_resize_plan *plan = &run->plan;
+    const struct order_plan *plan = &run->plan;
     uint64_t ms = LEADERS_MS;
-    for (uint32_t at = 0; at < plan->later.map.node_count; at++)
-        ms += joins(run, &plan->later.map.nodes[at]) ? JOIN_MS : 0;
+    for (uint32_t at = 0; at < plan->later.node_count; at++)
+        ms += joins(run, &plan->later.nodes[at]) ? JOIN_MS : 0;
     ms += plan->added_count > 0 ? ADD_MS : 0;
     ms += plan->early.count > 0 ? MEMBERS_MS : 0;
     ms += plan->late.count > 0 ? MEMBERS_MS : 0;
@@ -44,7 +68,7 @@ static struct admin_plan_forecast total_of(const struct admin_resize *run)
 {
     struct admin_plan_forecast total = run->forecast;
     total.bytes += run->plan.early.bytes + run->plan.late.bytes;
-    total.ms += run->plan.early.ms + run->plan.late.ms + steps_ms(run);
+    total.ms += copies_ms(run, &run->plan.early) + copies_ms(run, &run->plan.late) + steps_ms(run);
     return total;
 }
 
@@ -57,8 +81,8 @@ static const char *about(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
 
 static void print_nodes(const struct admin_resize *run, FILE *out)
 {
-    const struct admin_resize_plan *plan = &run->plan;
-    const struct cluster_map *map = &plan->later.map;
+    const struct order_plan *plan = &run->plan;
+    const struct cluster_map *map = &plan->later;
     char now[ADMIN_NUMBER_SIZE], then[ADMIN_NUMBER_SIZE];
     int width = (int)strlen("address");
     for (uint32_t at = 0; at < map->node_count; at++) {
@@ -73,41 +97,48 @@ static void print_nodes(const struct admin_resize *run, FILE *out)
                 admin_bytes(plan->now[at].bytes, now), admin_bytes(plan->then[at].bytes, then));
         if (joins(run, node))
             fprintf(out, "  joins%s%s", node->zone[0] == '\0' ? "" : " in zone ", node->zone);
-        fputs(leaves(run, node) ? "  leaves\n" : "\n", out);
+        if (cluster_order_role(&run->order, node->id) == CLUSTER_ROLE_DEAD)
+            fputs("  is dead, and leaves for good", out);
+        else if (leaves(run, node))
+            fputs(run->with.count > 0 ? "  STILL RUNS, and leaves" : "  leaves", out);
+        fputc('\n', out);
     }
 }
 
-static void print_shards(const struct admin_resize_plan *plan, FILE *out)
+static void print_shards(const struct admin_resize *run, FILE *out)
 {
+    const struct order_plan *plan = &run->plan;
     if (plan->shards_then == plan->shards_now)
         fprintf(out, "The cluster keeps its %u %s.\n", plan->shards_now,
                 plan->shards_now == 1 ? "shard" : "shards");
     else
-        fprintf(out, "The cluster goes from %u to %u shards; --shards chooses another number.\n",
-                plan->shards_now, plan->shards_then);
+        fprintf(out, "The cluster goes from %u to %u shards%s.\n", plan->shards_now,
+                plan->shards_then,
+                run->cancel || run->with.count > 0 ? "" : "; --shards chooses another number");
 }
 
 static void print_measure(const struct admin_resize *run, FILE *out)
 {
-    const struct cluster_map *map = &run->order.view.map;
-    const char *by = cluster_measure_name(run->plan.by);
-    if (admin_resize_chooses_measure(&run->request))
+    const struct cluster_map *map = &run->command.view.map;
+    const char *by = cluster_measure_name(run->order.by);
+    if (run->chose_measure)
         fprintf(out, "It is balanced by %s from now on%s; --by chooses another measure.\n", by,
-                run->plan.by == CLUSTER_BY_LOAD ? ", in which its shards differ most" : "");
-    else if (run->plan.vnodes.changes_choice && run->request.has_by)
+                run->order.by == CLUSTER_BY_LOAD ? ", in which its shards differ most" : "");
+    else if (run->plan.vnodes.changes_choice && run->has_by)
         fprintf(out, "It is balanced by %s from now on.\n", by);
     else
         fprintf(out, "It is balanced by %s%s.\n", by,
                 map->balancing.is_chosen ? ", as before" : "");
 }
 
-static void print_copies(const struct admin_resize_copies *copies, const char *when, FILE *out)
+static void print_copies(const struct admin_resize *run, const struct order_copies *copies,
+                         const char *when, FILE *out)
 {
     char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
     if (copies->count > 0)
         fprintf(out, "%u %s%s: about %s, in about %s at the rate of busy nodes.\n", copies->count,
                 copies->count == 1 ? "replica moves" : "replicas move", when,
-                admin_bytes(copies->bytes, bytes), about(copies->ms, time));
+                admin_bytes(copies->bytes, bytes), about(copies_ms(run, copies), time));
 }
 
 static void print_total(const struct admin_resize *run, FILE *out)
@@ -122,26 +153,26 @@ static void print_total(const struct admin_resize *run, FILE *out)
     fputs("\nClients continue reading and writing, and no request fails.\n", out);
 }
 
-void admin_resize_print(const struct admin_resize *run, FILE *out)
+static void print_plan(const struct admin_resize *run, FILE *out)
 {
-    const struct admin_resize_plan *plan = &run->plan;
-    const Torc__Wire__Map *map = run->order.view.status.map;
-    bool has_vnodes = plan->vnodes.moves > 0;
+    const struct order_plan *plan = &run->plan;
+    const Torc__Wire__Map *map = run->command.view.status.map;
+    bool has_vnodes = run->vnodes.moves > 0;
     char count[ADMIN_NUMBER_SIZE];
     print_nodes(run, out);
     fputc('\n', out);
-    print_shards(plan, out);
+    print_shards(run, out);
     if (plan->shards_then > plan->shards_now)
         admin_shard_explain_number(map->next_group, out);
     print_measure(run, out);
     fputc('\n', out);
     if (has_vnodes)
-        admin_plan_print(&plan->vnodes, &run->forecast, out);
+        admin_plan_print(&run->vnodes, &run->forecast, out);
     else if (admin_ring_moves_left(map->ring) > 0)
         fprintf(out, "%s vnodes are on their way already.\n",
                 admin_count(admin_ring_moves_left(map->ring), count));
-    print_copies(&plan->early, has_vnodes ? " before the vnodes" : "", out);
-    print_copies(&plan->late, has_vnodes ? " after the vnodes" : "", out);
+    print_copies(run, &plan->early, has_vnodes ? " before the vnodes" : "", out);
+    print_copies(run, &plan->late, has_vnodes ? " after the vnodes" : "", out);
     if (plan->replicas.lacks_room)
         fputs("WARNING: a disk has too little room, so the nodes end less even than they could.\n",
               out);
@@ -154,10 +185,10 @@ void admin_resize_print(const struct admin_resize *run, FILE *out)
 
 static json_t *nodes_json(const struct admin_resize *run)
 {
-    const struct admin_resize_plan *plan = &run->plan;
+    const struct order_plan *plan = &run->plan;
     json_t *nodes = json_array();
-    for (uint32_t at = 0; at < plan->later.map.node_count; at++) {
-        const struct cluster_map_node *node = &plan->later.map.nodes[at];
+    for (uint32_t at = 0; at < plan->later.node_count; at++) {
+        const struct cluster_map_node *node = &plan->later.nodes[at];
         json_array_append_new(nodes,
                               json_pack("{s:I, s:s, s:b, s:b, s:I, s:I, s:I, s:I}", "node",
                                         (json_int_t)node->id, "address", node->address, "joins",
@@ -170,9 +201,9 @@ static json_t *nodes_json(const struct admin_resize *run)
     return nodes;
 }
 
-static json_t *added_json(const struct admin_resize_plan *plan)
+static json_t *added_json(const struct order_plan *plan)
 {
-    const struct cluster_map *map = &plan->later.map;
+    const struct cluster_map *map = &plan->later;
     json_t *added = json_array();
     for (uint32_t g = map->group_count - plan->added_count; g < map->group_count; g++) {
         json_t *nodes = json_array();
@@ -184,7 +215,7 @@ static json_t *added_json(const struct admin_resize_plan *plan)
     return added;
 }
 
-static void append_copies(json_t *list, const struct admin_resize_copies *copies, bool is_early)
+static void append_copies(json_t *list, const struct order_copies *copies, bool is_early)
 {
     for (const struct cluster_replica_move *move = copies->moves;
          move < copies->moves + copies->count; move++)
@@ -194,22 +225,28 @@ static void append_copies(json_t *list, const struct admin_resize_copies *copies
                                         "before_vnodes", is_early));
 }
 
-json_t *admin_resize_json(const struct admin_resize *run)
+static json_t *plan_json(const struct admin_resize *run)
 {
-    const struct admin_resize_plan *plan = &run->plan;
+    const struct order_plan *plan = &run->plan;
     const struct admin_plan_forecast total = total_of(run);
     json_t *removed = json_array(), *replicas = json_array();
     for (uint32_t i = 0; i < plan->removed_count; i++)
         json_array_append_new(removed, json_integer(plan->removed[i]));
     append_copies(replicas, &plan->early, true /* is_early */);
     append_copies(replicas, &plan->late, false /* is_early */);
-    json_t *vnodes = admin_resize_orders_vnodes(plan)
-                         ? admin_plan_json(&plan->vnodes, &run->forecast)
-                         : json_null();
+    json_t *vnodes =
+        plan->vnodes.is_due ? admin_plan_json(&run->vnodes, &run->forecast) : json_null();
     return json_pack("{s:s, s:o, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "by",
-                     cluster_measure_name(plan->by), "nodes", nodes_json(run), "shards",
+                     cluster_measure_name(run->order.by), "nodes", nodes_json(run), "shards",
                      (json_int_t)plan->shards_now, "shards_then", (json_int_t)plan->shards_then,
                      "added", added_json(plan), "removed", removed, "vnodes", vnodes, "replicas",
                      replicas, "bytes", admin_json_number(total.size_known, total.bytes), "ms",
                      admin_json_number(total.time_known, total.ms));
+}
+
+void admin_resize_show(struct admin_resize *run)
+{
+    admin_resize_forecast(run);
+    print_plan(run, admin_order_out(&run->command));
+    run->plan_json = plan_json(run);
 }

@@ -1,59 +1,96 @@
 /*
- * admin/change/grow/run -- one run of `grow` or `shrink`.
+ * admin/change/grow/run -- one run of `grow`, `shrink` or `replace`.
  *
- * The functions return 0, or the exit status after they have printed what is wrong.
+ * Functions that return an int return 0, or the exit status after they have printed what is wrong.
  */
 #ifndef TORC_ADMIN_CHANGE_GROW_RUN_H
 #define TORC_ADMIN_CHANGE_GROW_RUN_H
 
-#include "admin/change/grow/plan.h"
 #include "admin/change/nodes/joiners.h"
+#include "admin/change/rebalance/plan.h"
+#include "ring/order/plan.h"
 
-struct admin_resize { /* It is large, and points into itself: keep it in static memory. */
-    struct admin_order order;
-    struct admin_target_options where;
-    bool dry_run;
+struct admin_resize {           /* It is large, and points into itself: keep it in static memory. */
+    struct admin_order command; /* The view, and the options that all commands for nodes have. */
+    struct admin_texts with;
+    bool dry_run, watch, cancel, force, dead, has_by, has_timeout;
     const char *throttle; /* NULL: the cluster's throttle stays. */
     uint64_t bytes_max;   /* The limit that `throttle` gives. */
+
     struct admin_joiners joiners;
-    uint32_t leavers[CLUSTER_MAP_NODES_MAX];
+    struct cluster_order leavers; /* The command line as an order, without the joiners. */
+    struct cluster_order order;   /* The cluster's order as this command makes it. */
+    bool chose_measure;
+    bool takes_steps; /* The cluster cannot store `order`. */
     /* All plans of a run use one measurement. A vnode's load is unknown for a while after its move. */
     struct admin_ring_usage usage;
-    struct admin_resize_request request;
-    struct admin_resize_plan plan;
-    struct admin_plan_forecast forecast; /* For the vnodes of the plan that is shown. */
-    uint32_t decided_before; /* The number of the last decision before the first step. */
+    struct order_plan plan;
+    struct admin_plan vnodes; /* The plan's vnodes, for showing them. All zero if they stay. */
+    struct admin_plan_forecast forecast;
+    json_t *plan_json; /* NULL: no plan was shown. */
+    bool is_done;
 };
 
-/* ---- wait.c ---- */
+static inline bool admin_resize_is_stored(const struct admin_resize *run)
+{
+    return run->command.view.map.feature_level >= CLUSTER_LEVEL_ORDERS;
+}
 
-/* Whether all active nodes answer, apart from the named ones of `grow`. */
-bool admin_resize_nodes_answer(const struct admin_resize *run);
-int admin_resize_wait_for_nodes(struct admin_resize *run);
-/* Waits until no replica is on its way, all shards have begun, and all active nodes answer. */
-int admin_resize_wait_for_rest(struct admin_resize *run);
-/* Shows the moving vnodes until all have arrived. A map below `map_version` lacks their order. */
-int admin_resize_wait_for_vnodes(struct admin_resize *run, uint64_t map_version);
+static inline const char *admin_resize_name(const struct admin_resize *run)
+{
+    return cluster_order_kind_name(run->leavers.kind);
+}
 
-/* ---- steps.c ---- */
+/* ---- machines.c ---- */
 
-/* Plans for the present view. */
-int admin_resize_plan(struct admin_resize *run);
-/* Takes all steps that are left. Each step plans again, so other commands may run meanwhile. */
-int admin_resize_carry_out(struct admin_resize *run);
+/* Fills `joiners`, and the nodes of `leavers`. */
+int admin_resize_find_machines(struct admin_resize *run);
+/* Whether --dead was given, and the cluster's order runs on after its first step has removed dead nodes. */
+bool admin_resize_has_outlived_dead(const struct admin_resize *run);
+/* Returns the joiner with this number, or NULL. */
+const struct admin_found *admin_resize_joiner(const struct admin_resize *run, uint32_t node);
+
+/* ---- plan.c ---- */
+
+/* Fills `usage`, and chooses the measure in `leavers` unless --by has. */
+int admin_resize_measure(struct admin_resize *run);
+/* Fills `usage` with whatever the nodes know now. */
+void admin_resize_estimate(struct admin_resize *run);
+/* Returns the planner's input for the view and `order`. It is valid until the next call or refresh. */
+const struct order_facts *admin_resize_facts(const struct admin_resize *run);
+/* Fills `vnodes` and `forecast` for the plan. */
+void admin_resize_forecast(struct admin_resize *run);
 
 /* ---- print.c ---- */
 
-void admin_resize_print(const struct admin_resize *run, FILE *out);
-/* The caller releases the result with json_decref. */
-json_t *admin_resize_json(const struct admin_resize *run);
+/* Prints the plan, and fills `plan_json`. */
+void admin_resize_show(struct admin_resize *run);
+
+/* ---- send.c ---- */
+
+int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change);
+/* Sets the throttle, if one was given. */
+int admin_resize_set_throttle(struct admin_resize *run);
+/* Below CLUSTER_LEVEL_ORDERS: takes one step of `order`, as the leader of shard 0 otherwise does. */
+void admin_resize_step(struct admin_resize *run, struct order_verdict *ret_verdict);
+
+/* ---- follow.c ---- */
+
+/* Shows the progress of `order` until it ends, and then its outcome. With --detach, only says how to do that. */
+int admin_resize_follow(struct admin_resize *run);
+
+/* ---- give.c and cancel.c ---- */
+
+int admin_resize_give(struct admin_resize *run);
+int admin_resize_cancel(struct admin_resize *run);
 
 #define ADMIN_RESIZE_FIELDS                                                                        \
     "Fields of --json, when the cluster answers:\n"                                                \
     "  done                 whether nothing is left to do\n"                                       \
     "  error, exit_status   what did not work, or null; the exit status\n"                         \
     "  elapsed_ms           the time of the whole command\n"                                       \
-    "  plan                 null if nothing was left, else an object with:\n"                      \
+    "  order                the cluster's last order, as in `torc-admin status --json`\n"          \
+    "  plan                 null if nothing was planned, else an object with:\n"                   \
     "  by                   size, load or vnodes\n"                                                \
     "  nodes[]              node, address, joins, leaves; replicas, bytes and each with _then\n"   \
     "  shards, shards_then  the number of shards\n"                                                \

@@ -19,6 +19,7 @@ cc_library(
         "//ring",
         "//ring/cluster",
         "//ring/cluster:map",
+        "//ring/order",
         "//ring/plan/nodes",
     ],
 )

@@ -10,6 +10,7 @@
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/order.h"
 #include "admin/change/nodes/rule.h"
+#include "admin/inspect/status/order.h"
 #include "ring/cluster/balancing_codec.h"
 #include "ring/plan/nodes/disks.h"
 #include "ring/plan/nodes/replica_plan.h"
@@ -210,6 +211,8 @@ static int balance(struct admin_order *order)
     const struct admin_view *view = &order->view;
     enum cluster_measure by;
     int code = admin_facts_read_by(order->text, &view->map, &by);
+    if (code == 0)
+        code = admin_status_order_refuse(view->status.map);
     /* A plan leaves out groups whose members change, such as those of an interrupted run. */
     if (code == 0 && !admin_is_dry_run && !order->detach)
         code = admin_order_wait(order, &(struct admin_goal){.all_groups = true});

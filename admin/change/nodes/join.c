@@ -1,6 +1,7 @@
 /*
  * The commands that tell a cluster about a node at a new address: `node add`, `node replace` and `node address`.
  */
+#include "admin/change/nodes/guard.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -257,12 +258,8 @@ static int replace_with(struct admin_order *order, struct admin_joiners *joiners
         return admin_fail("the replicas of node %u already go to node %u, which does not answer. "
                           "Start it, or run `torc-admin node replace %u --with %s`",
                           old->id, heir, heir, node.address);
-    /* The new node would get a number, and the command would then wait in vain for the map to change. */
-    if (is_new && admin_view_leader(view, &view->map.groups[0]) == NULL &&
-        !cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[0]))
-        return admin_fail("shard 0 has no majority, so no node can be replaced, and nothing was "
-                          "changed. Start the missing nodes with their data. If that is gone, "
-                          "`torc-admin recover --lost NODES` prints a plan");
+    if (is_new && admin_guard_majority(view) != 0)
+        return 1;
     if (is_new) {
         describe_replacement(order, old->id, &node);
         if (admin_joiners_check(joiners, &view->map) != 0 ||

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/change/nodes/guard.h"
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
 
@@ -35,6 +36,30 @@ void admin_joiner_inherit_zone(const struct cluster_map *map, uint32_t replaces,
     memcpy(node->zone, giver->zone, sizeof(node->zone));
 }
 
+/* Returns the node whose place the map is to give to this one at once, or 0. */
+static uint32_t replaced_by(const struct admin_joiners *joiners, const struct cluster_map *map,
+                            const struct cluster_map_node *node)
+{
+    const struct cluster_map_node *owner = admin_newcomer_owner(map, node->address);
+    return admin_newcomer_may_replace(joiners->leavers, owner) ? owner->id : joiners->replaces;
+}
+
+/* Returns the replaced node whose zone the node inherits. 0: there is none, or the leavers have several zones. */
+static uint32_t zone_giver(const struct admin_joiners *joiners, const struct cluster_map *map,
+                           const struct cluster_map_node *node)
+{
+    const uint32_t replaced = replaced_by(joiners, map, node);
+    const struct cluster_map_node *giver = NULL;
+    for (uint32_t at = 0; replaced == 0 && joiners->leavers != NULL && at < map->node_count; at++) {
+        if (cluster_order_role(joiners->leavers, map->nodes[at].id) == CLUSTER_ROLE_NONE)
+            continue;
+        if (giver != NULL && strcmp(giver->zone, map->nodes[at].zone) != 0)
+            return 0;
+        giver = &map->nodes[at];
+    }
+    return giver == NULL ? replaced : giver->id;
+}
+
 static int find(struct admin_joiners *joiners, struct admin_view *view, uint64_t patience_ms)
 {
     struct admin_discovery *discovery = &joiners->discovery;
@@ -49,9 +74,11 @@ static int find(struct admin_joiners *joiners, struct admin_view *view, uint64_t
     /* Another command may have added the node just now. By the older map it would have to be formatted. */
     if (has_unknown_member(discovery, &view->map))
         admin_view_refresh(view);
-    code = admin_newcomers_check(&view->map, discovery);
+    code = admin_newcomers_check(&view->map, joiners->leavers, discovery);
     for (size_t i = 0; i < discovery->count && code == 0; i++)
-        admin_joiner_inherit_zone(&view->map, joiners->replaces, &discovery->found[i].node);
+        admin_joiner_inherit_zone(&view->map,
+                                  zone_giver(joiners, &view->map, &discovery->found[i].node),
+                                  &discovery->found[i].node);
     return code;
 }
 
@@ -80,10 +107,13 @@ int admin_joiners_check(const struct admin_joiners *joiners, const struct cluste
     for (size_t i = 0; i < joiners->discovery.count; i++) {
         const struct cluster_map_node *node = &joiners->discovery.found[i].node;
         const struct cluster_map_node *known = admin_map_node_with(map, &node->storage);
+        if (known != NULL && admin_guard_stays(map, known->id) != 0)
+            return 1;
         if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
             return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
                               known->id, known->id);
-        if (known == NULL && check_address(map, node->address, joiners->replaces) != 0)
+        if (known == NULL &&
+            check_address(map, node->address, replaced_by(joiners, map, node)) != 0)
             return 1;
     }
     return 0;
@@ -159,7 +189,8 @@ int admin_joiners_take_in(struct admin_joiners *joiners, struct admin_order *ord
     for (uint32_t tries = 0; tries < CLUSTER_MAP_NODES_MAX; tries++) {
         int code = 0;
         for (size_t i = 0; i < discovery->count && code == 0; i++)
-            code = take_in(order, &discovery->found[i], joiners->replaces);
+            code = take_in(order, &discovery->found[i],
+                           replaced_by(joiners, &order->view.map, &discovery->found[i].node));
         if (code != ADMIN_ORDER_STALE)
             return code;
         fputs("Another command has added a node meanwhile, so the numbers are chosen again.\n",

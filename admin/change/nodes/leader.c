@@ -85,7 +85,7 @@ static int balance(struct admin_view *view, enum cluster_measure by, bool is_dry
     if (!json)
         admin_facts_print(stdout, &view->map, &plan.figures, by, "leaders");
     if (!is_dry)
-        code = admin_leaders_balance(view, &facts.facts, &plan, CLUSTER_CAUSE_OPERATOR);
+        code = admin_leaders_balance(view, &facts.facts, &plan);
     json_object_set_new(fields, "moved", json_integer(count));
     if (code == 0 && json)
         admin_json_print(json_incref(fields));

@@ -1,7 +1,6 @@
 #include "admin/change/nodes/leaders.h"
 
 #include "admin/cli/report.h"
-#include "admin/change/nodes/order.h"
 #include "admin/cli/wait.h"
 #include "admin/client/facts.h"
 #include "ring/cluster/balancing_codec.h"
@@ -179,10 +178,8 @@ static bool all_can_lead(const struct cluster_facts *facts)
     return true;
 }
 
-/* Gives the map the plan's wanted leaders, unless it has them. `leader balance` holds for any version of
- * the map. Two `grow` at once reach this step together, and would pull the leaders to and fro. */
-static int store_wanted(const struct admin_view *view, const struct cluster_leader_plan *plan,
-                        enum cluster_cause cause)
+/* Gives the map the plan's wanted leaders, unless it has them. */
+static int store_wanted(const struct admin_view *view, const struct cluster_leader_plan *plan)
 {
     static struct transfers wanted;
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -198,7 +195,7 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     if (view->status.map == NULL)
         return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
     struct cluster_decision decision =
-        cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, cause);
+        cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, CLUSTER_CAUSE_OPERATOR);
     decision.time_ms = admin_unix_ms();
     Torc__Wire__Decision message = cluster_decision_message(&decision);
     Torc__Wire__WantedLeaders leaders = TORC__WIRE__WANTED_LEADERS__INIT;
@@ -208,14 +205,13 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     leaders.nodes = wanted.nodes;
     leaders.n_groups = leaders.n_nodes = wanted.count;
     change.leaders = &leaders;
-    change.map_version = cause == CLUSTER_CAUSE_OPERATOR ? 0 : view->map.version;
     change.decision = plan->figures.count > 0 ? &message : NULL;
     place.id = 1;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
     place.set_leaders = &change;
     enum torc_status status = admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
-    if (status == TORC_OK || status == TORC_STALE)
-        return status == TORC_OK ? 0 : ADMIN_ORDER_STALE;
+    if (status == TORC_OK)
+        return 0;
     return admin_fail("the map has not taken the wanted leaders, so the nodes may undo this "
                       "balance: %s",
                       text);
@@ -235,7 +231,7 @@ static int check_all_are_led(const struct admin_view *view)
 }
 
 int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *facts,
-                          const struct cluster_leader_plan *plan, enum cluster_cause cause)
+                          const struct cluster_leader_plan *plan)
 {
     static struct transfers moves;
     moves.count = 0;
@@ -249,9 +245,7 @@ int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *f
         admin_print(stderr, "Some replicas cannot lead now, so the nodes will not keep to these "
                             "leaders. Run `torc-admin leader balance` again when all can.\n");
     /* The map comes first, or a node would hand back what it has just got. */
-    int stored = stores ? store_wanted(view, plan, cause) : 0;
-    if (stored == ADMIN_ORDER_STALE)
-        return stored;
+    int stored = stores ? store_wanted(view, plan) : 0;
     unpin_all(view);
     int code = carry_out(view, &moves);
     if (code == 0)

@@ -19,11 +19,9 @@ int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t nod
  * Ends all pins, and carries out a plan that was made with CLUSTER_FROM_PRESENT from facts of this view
  * (admin/change/nodes/facts.h). The map gets the plan's wanted leaders, so that the nodes return to them. While a replica
  * cannot lead, the map keeps its earlier ones: the nodes would otherwise shun that replica for good.
- *
- * Unless the cause is OPERATOR, returns ADMIN_ORDER_STALE and does nothing if the map is newer than the view.
  */
 int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *facts,
-                          const struct cluster_leader_plan *plan, enum cluster_cause cause);
+                          const struct cluster_leader_plan *plan);
 
 /* Asks the leaders that a broken link keeps from the goal to hand over. Unlike the others, it neither waits nor
  * refreshes the view. *next_ms starts as 0, and spaces the tries of one command out. */

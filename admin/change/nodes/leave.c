@@ -2,6 +2,7 @@
  * The commands `node drain` and `node remove`. They only set the node's state in the map. The leader of the
  * placement group then orders successors for its replicas.
  */
+#include "admin/change/nodes/guard.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/change/nodes/commands.h"
@@ -10,33 +11,6 @@
 #include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/rule.h"
 #include "admin/inspect/status/room.h"
-
-/* Refuses what could not end even if all other nodes ran. */
-static int check_nodes(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
-{
-    uint32_t others = 0;
-    *ret_replicas = 0;
-    for (uint32_t i = 0; i < map->node_count; i++)
-        others += map->nodes[i].id != node && map->nodes[i].state == CLUSTER_NODE_ACTIVE;
-    for (const struct cluster_map_group *group = map->groups;
-         group < map->groups + map->group_count; group++) {
-        uint32_t wanted = 0;
-        for (uint32_t i = 0; i < group->replica_count; i++)
-            wanted += group->replicas[i].fate != CLUSTER_LEAVES;
-        *ret_replicas += cluster_map_replica_on(group, node) != NULL;
-        if (wanted > others && cluster_map_replica_on(group, node) != NULL)
-            return admin_fail(
-                "group %u needs %u nodes, and only %u would be left, so nothing was changed. First "
-                "add one with `torc-admin node add ADDRESS`%s, or use `torc-admin node replace %u "
-                "--with ADDRESS`",
-                group->id, wanted, others,
-                others + 1 < map->node_count
-                    ? ", or keep a drained one with `torc-admin node drain ID --cancel`"
-                    : "",
-                node);
-    }
-    return 0;
-}
 
 static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node)
 {
@@ -50,9 +24,12 @@ static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node
 }
 
 static void describe(const struct admin_order *order, const struct cluster_map_node *node,
-                     uint32_t replicas, enum cluster_node_state state)
+                     enum cluster_node_state state)
 {
     FILE *out = admin_order_out(order);
+    uint32_t replicas = 0;
+    for (uint32_t g = 0; g < order->view.map.group_count; g++)
+        replicas += cluster_map_replica_on(&order->view.map.groups[g], node->id) != NULL;
     fprintf(out, "Node %u at %s ", node->id, node->address);
     if (replicas == 0)
         fputs("has no replicas", out);
@@ -70,13 +47,13 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
                  enum cluster_node_state state, const char *result)
 {
     const struct admin_goal goal = {.leaver = node->id};
-    uint32_t replicas;
     admin_preview(&order->view, (struct admin_preview){.emptied = node->id,
                                                        .leaves = state == CLUSTER_NODE_REMOVED});
     if (node->state < state) {
-        if (check_nodes(&order->view.map, node->id, &replicas) != 0)
+        if (admin_guard_count(&order->view.map, node->id) != 0 ||
+            (order->flag && admin_guard_majority(&order->view) != 0))
             return 1;
-        describe(order, node, replicas, state);
+        describe(order, node, state);
         if (!admin_agree(order->agreed, "Continue?") ||
             admin_order_node_state(order, node->id, state) != 0)
             return 1;
@@ -101,7 +78,8 @@ static int drain(struct admin_order *order)
              "The node may get replicas again. `torc-admin node add %s` gives it its share.",
              node->address);
     admin_preview(&order->view, (struct admin_preview){0});
-    if (admin_order_stops_dry(order, "The node may get replicas again."))
+    if (admin_guard_stays(&order->view.map, node->id) != 0 ||
+        admin_order_stops_dry(order, "The node may get replicas again."))
         return 1;
     int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
     return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
@@ -144,8 +122,7 @@ static int remove_node(struct admin_order *order)
         return 2;
     bool answers = admin_view_node(&order->view, node->id) != NULL;
     if (node->state == CLUSTER_NODE_ACTIVE && answers && order->flag)
-        return admin_fail("node %u is not dead: it answers. Check the number, or leave --dead out",
-                          node->id);
+        return admin_guard_refuse_living(node->id);
     if (node->state == CLUSTER_NODE_ACTIVE && !answers && !order->flag)
         return admin_fail("node %u does not answer. If it is gone for good, run `torc-admin node "
                           "remove %u --dead`",

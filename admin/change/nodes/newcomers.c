@@ -17,6 +17,13 @@ const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *ma
     return NULL;
 }
 
+bool admin_newcomer_may_replace(const struct cluster_order *leavers,
+                                const struct cluster_map_node *owner)
+{
+    return leavers != NULL && owner != NULL &&
+           cluster_order_role(leavers, owner->id) == CLUSTER_ROLE_DEAD;
+}
+
 /* Returns NULL if the node answers, and is of this cluster. */
 static const char *failure_of(const struct cluster_map *map, const struct admin_found *found)
 {
@@ -77,25 +84,20 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
     return 0;
 }
 
-static bool has_replica(const struct cluster_map *map, uint32_t node)
-{
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        if (cluster_map_replica_on(&map->groups[g], node) != NULL)
-            return true;
-    }
-    return false;
-}
-
 /* Whether another node of the named one's machine joins with it. A node of the map does if an interrupted
  * `node add` may have left it without its share. */
-static bool comes_along(const struct cluster_map *map, const struct admin_found *found)
+static bool comes_along(const struct cluster_map *map, const struct cluster_order *leavers,
+                        const struct admin_found *found)
 {
     const struct cluster_map_node *owner = admin_newcomer_owner(map, found->reached);
     if (failure_of(map, found) != NULL)
         return owner == NULL;
     const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);
     if (known != NULL)
-        return known->joined && known->state == CLUSTER_NODE_ACTIVE && !has_replica(map, known->id);
+        return known->joined && known->state == CLUSTER_NODE_ACTIVE &&
+               !cluster_map_has_replicas_on(map, known->id);
+    if (admin_newcomer_may_replace(leavers, owner))
+        return !found->reply->initialised;
     if (owner != NULL && !found->reply->initialised)
         admin_print(stderr,
                     "The new node at %s stays out: it has the address of node %u, and waits for "
@@ -104,13 +106,14 @@ static bool comes_along(const struct cluster_map *map, const struct admin_found 
     return owner == NULL && !found->reply->initialised;
 }
 
-int admin_newcomers_check(const struct cluster_map *map, struct admin_discovery *discovery)
+int admin_newcomers_check(const struct cluster_map *map, const struct cluster_order *leavers,
+                          struct admin_discovery *discovery)
 {
     int code = 0;
     size_t kept = 0;
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->is_named || comes_along(map, found))
+        if (found->is_named || comes_along(map, leavers, found))
             memmove(&discovery->found[kept++], found, sizeof(*found));
         else
             torc__wire__status_reply__free_unpacked(found->reply, NULL);

@@ -16,9 +16,10 @@ enum {
 /*
  * Checks the nodes that admin_discover has asked: each must be in the map or free to join it. Keeps the named
  * nodes, and the other new nodes of their machines. Each gets its number in node.id, and the map has that number
- * only if it has this very node.
+ * only if it has this very node. `leavers` is as in struct admin_joiners.
  */
-int admin_newcomers_check(const struct cluster_map *map, struct admin_discovery *discovery);
+int admin_newcomers_check(const struct cluster_map *map, const struct cluster_order *leavers,
+                          struct admin_discovery *discovery);
 /* Checks that `moved` runs at the address. *ret_node is that node with this address. */
 int admin_moved_find(const struct cluster_map *map, const char *address,
                      const struct cluster_map_node *moved, struct cluster_map_node *ret_node);
@@ -26,5 +27,8 @@ int admin_moved_find(const struct cluster_map *map, const char *address,
 /* The node of the map that has this address, or NULL. */
 const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *map,
                                                     const char *address);
+/* Whether a new node may take the address of `owner`. Both arguments may be NULL. */
+bool admin_newcomer_may_replace(const struct cluster_order *leavers,
+                                const struct cluster_map_node *owner);
 
 #endif /* TORC_ADMIN_CHANGE_NODES_NEWCOMERS_H */

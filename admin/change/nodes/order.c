@@ -29,6 +29,17 @@ int admin_order_open(struct admin_order *order, const struct admin_target_option
     return code;
 }
 
+int admin_order_refresh(struct admin_order *order)
+{
+    struct admin_wait wait = admin_wait_for(order->patience_ms, LOOK_INTERVAL_MS);
+    do {
+        admin_view_refresh(&order->view);
+    } while (order->view.status.map == NULL && admin_wait_next(&wait));
+    if (order->view.status.map != NULL)
+        return 0;
+    return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+}
+
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
                      int (*run)(struct admin_order *order), int argc, char **argv)
 {

@@ -47,6 +47,8 @@ struct admin_order {
 
 /* Opens the view of a command that reads its options itself. Close the view in any case. */
 int admin_order_open(struct admin_order *order, const struct admin_target_options *where);
+/* Refreshes the view until a node answers with a map, for the command's patience at most. */
+int admin_order_refresh(struct admin_order *order);
 
 /* Runs a command. `own` is its one own option, without a target; or NULL. */
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,

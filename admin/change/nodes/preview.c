@@ -32,9 +32,7 @@ static void change_nodes(const struct admin_view *view, const struct admin_previ
                 reply = preview->joiners->found[i].reply;
         }
         later->replies[at] = reply;
-        later->liveness[at] = reply == NULL      ? CLUSTER_SILENT
-                              : reply->disk_full ? CLUSTER_FULL
-                                                 : CLUSTER_ALIVE;
+        later->liveness[at] = admin_view_liveness(reply);
         if (map->nodes[at].id == preview->emptied)
             map->nodes[at].state = CLUSTER_NODE_DRAINING;
     }

@@ -1,6 +1,7 @@
 /*
  * The command `replica replace`.
  */
+#include "admin/change/nodes/guard.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
 #include "admin/change/nodes/commands.h"
@@ -66,7 +67,8 @@ static int replace(struct admin_order *order)
     if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
         return admin_fail(
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);
-    if (check_rule(order, group, from, to) != 0)
+    if ((to != from && admin_guard_stays(&view->map, to->id) != 0) ||
+        check_rule(order, group, from, to) != 0)
         return 1;
     if (to == from)
         fprintf(admin_order_out(order),

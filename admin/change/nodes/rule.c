@@ -1,6 +1,10 @@
 #include "admin/change/nodes/rule.h"
 
+#include <string.h>
+
+#include "admin/change/nodes/guard.h"
 #include "admin/cli/report.h"
+#include "ring/order/guard.h"
 
 int admin_rule_check_level(const struct cluster_map *map)
 {
@@ -21,20 +25,29 @@ static void print_spoiler(FILE *out, const struct cluster_map_node *node)
                 node->zone, node->host);
 }
 
-static void warn_of_limits(FILE *out, const struct cluster_spread *before,
-                           const struct cluster_spread *after, uint32_t size)
+static void copy_without_zones(const struct cluster_map *map, struct cluster_map *ret_copy)
 {
-    const struct cluster_spread_limit old = before->limits[size], new = after->limits[size];
-    if (new.host > old.host)
-        fprintf(
-            out,
-            "WARNING: a shard may then have %u of its %u replicas on one host, instead of %u.\n",
-            new.host, size, old.host);
-    if (new.zone > old.zone)
-        fprintf(
-            out,
-            "WARNING: a shard may then have %u of its %u replicas in one zone, instead of %u.\n",
-            new.zone, size, old.zone);
+    cluster_map_init(ret_copy, map->allocator);
+    cluster_map_copy(ret_copy, map);
+    for (uint32_t at = 0; at < map->node_count; at++)
+        ret_copy->nodes[at].zone[0] = '\0';
+}
+
+/* The guard names one risk, and that of zones first. An operator who may accept the risks must learn of hosts too. */
+static void warn_of_spread(FILE *out, const struct cluster_map *map,
+                           const struct cluster_map *later)
+{
+    char first[ORDER_TEXT_SIZE], of_hosts[ORDER_TEXT_SIZE];
+    struct cluster_map before, after;
+    if (order_guard_spread(map, later, first))
+        return;
+    admin_print(out, "WARNING: %s.\n", first);
+    copy_without_zones(map, &before);
+    copy_without_zones(later, &after);
+    if (!order_guard_spread(&before, &after, of_hosts) && strcmp(first, of_hosts) != 0)
+        admin_print(out, "WARNING: %s.\n", of_hosts);
+    cluster_map_fini(&before);
+    cluster_map_fini(&after);
 }
 
 /* Counts the replicas of the leaver that the joiner cannot take. */
@@ -59,26 +72,12 @@ void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
          (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id))))
         return; /* The map has no labels, or does not get the node. */
     struct cluster_map later;
-    cluster_map_init(&later, map->allocator);
-    cluster_map_copy(&later, map);
-    if (leaver != 0)
-        later.nodes[cluster_spread_position(&later, leaver)].state = CLUSTER_NODE_REMOVED;
+    admin_guard_map_without(map, leaver, &later);
     if (joiner != NULL)
         cluster_map_add_node(&later, joiner);
-    struct cluster_spread before, after;
-    cluster_spread_init(&before, map);
+    warn_of_spread(out, map, &later);
+    struct cluster_spread after;
     cluster_spread_init(&after, &later);
-    bool warned[CLUSTER_REPLICAS_MAX + 1] = {false};
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        uint32_t size = cluster_spread_set_of(map, &map->groups[g]).count;
-        if (!warned[size])
-            warn_of_limits(out, &before, &after, size);
-        warned[size] = true;
-    }
-    if (joiner != NULL && before.zone_count > 0 && after.zone_spoiler != 0) {
-        fputs("WARNING: zones no longer count then, because ", out);
-        print_spoiler(out, joiner);
-    }
     uint32_t misfits =
         leaver != 0 && joiner != NULL ? count_misfits(&after, leaver, joiner->id) : 0;
     if (misfits > 0)

@@ -16,6 +16,7 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//admin/inspect/status",
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:log",

@@ -144,7 +144,6 @@ static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish
 {
     const Torc__Wire__BalanceChoice *choice = choice_of(map);
     plan->by = admin_plan_measure(map, wish);
-    plan->sizes_first = wish->sizes_first;
     plan->chooses = map->feature_level >= CLUSTER_LEVEL_BALANCE && (wish->has_by || choice != NULL);
     plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
     if (!plan->chooses || plan->changes_choice)
@@ -288,6 +287,22 @@ void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
     plan_begin(map, ret_plan);
     for (uint32_t v = 0; v < ret_plan->vnode_count; v++)
         ret_plan->targets[v] = ret_plan->places[v].owner;
+    moves_count(ret_plan);
+}
+
+void admin_plan_between(const Torc__Wire__Map *map, const struct cluster_map *later,
+                        enum cluster_measure by, const struct admin_ring_usage *usage,
+                        struct admin_plan *ret_plan)
+{
+    plan_begin(map, ret_plan);
+    usage_take(ret_plan, usage);
+    ret_plan->by = by;
+    for (size_t i = 0; i < ret_plan->shard_count; i++) {
+        const struct cluster_map_group *group =
+            cluster_map_find_group(later, ret_plan->shards[i].id);
+        ret_plan->shards[i].weight = group == NULL ? 0 : cluster_map_weight(group);
+    }
+    memcpy(ret_plan->targets, later->targets, ret_plan->vnode_count * sizeof(*later->targets));
     moves_count(ret_plan);
 }
 

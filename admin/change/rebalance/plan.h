@@ -15,7 +15,7 @@
 #include "admin/client/usage.h"
 #include "admin/change/rebalance/pace.h"
 #include "lib/base/search.h"
-#include "ring/cluster/balancing.h"
+#include "ring/cluster/map.h"
 #include "shard/move/pace.h"
 #include "ring/plan/vnodes/balancer.h"
 #include "ring/plan/vnodes/planner.h"
@@ -36,8 +36,6 @@ struct admin_weights { /* A weight of 0 empties the shard. */
 struct admin_plan_wish {
     bool has_by;
     enum cluster_measure by;
-    bool
-        sizes_first; /* A plan by load begins with even sizes. It moves more bytes, and fills new disks. */
     struct admin_weights weights;
 };
 
@@ -77,7 +75,6 @@ struct admin_plan_speed { /* The results of admin/change/rebalance/measure. */
 struct admin_plan {
     uint64_t map_version;
     enum cluster_measure by;
-    bool sizes_first;    /* As in the wish. */
     bool chooses;        /* The order carries `by` and the weights, and the map keeps them. */
     bool changes_choice; /* The map has other ones so far. */
     uint32_t vnode_count;
@@ -114,6 +111,11 @@ const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_
 extern const char admin_plan_no_room[];
 /* Makes the plan that stops all moves: every vnode stays where it is. The caller frees it. */
 void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
+/* Describes the moves from `map` to the targets and weights of `later`, which another planner has chosen. `map` has
+ * all shards of both. The caller frees the plan. */
+void admin_plan_between(const Torc__Wire__Map *map, const struct cluster_map *later,
+                        enum cluster_measure by, const struct admin_ring_usage *usage,
+                        struct admin_plan *ret_plan);
 void admin_plan_free(struct admin_plan *plan);
 
 /* Returns NULL if the plan has no such shard. */

@@ -106,34 +106,6 @@ static void fresh_plan_try(const struct ring_balance_request *request,
     base_free(system, targets, size);
 }
 
-/* Changes a request by load as if a plan by size had been carried out. A vnode that both plans move is still copied
- * only once. */
-static void sizes_even(const struct ring_balance_request *by_load,
-                       struct ring_balance_vnode *vnodes, uint64_t *rooms, struct admin_plan *plan,
-                       char *text)
-{
-    struct ring_balance_request by_size = *by_load;
-    by_size.by_load = false;
-    by_size.tolerance_per_mille = SIZE_TOLERANCE_PER_MILLE;
-    by_size.goal_per_mille = SIZE_TOLERANCE_PER_MILLE / 2;
-    by_size.noise = SIZE_NOISE;
-    for (uint32_t v = 0; v < plan->vnode_count; v++)
-        vnodes[v].amount = vnodes[v].bytes;
-    bool is_planned = checked_balance(&by_size, plan->targets, &plan->balance, text) == NULL;
-    for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        vnodes[v].amount = plan->data[v].load;
-        if (!is_planned)
-            continue;
-        const struct admin_plan_shard *to = admin_plan_shard(plan, plan->targets[v]);
-        for (uint32_t i = 0; i < to->node_count && to->id != vnodes[v].owner; i++) {
-            uint64_t *room = &rooms[to->nodes[i]];
-            if (*room != UINT64_MAX)
-                *room -= *room < vnodes[v].bytes ? *room : vnodes[v].bytes;
-        }
-        vnodes[v].owner = vnodes[v].target = to->id;
-    }
-}
-
 const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_facts facts,
                                struct admin_plan *plan, char *text)
 {
@@ -169,8 +141,6 @@ const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_fac
         .tolerance_per_mille = tolerance,
         .goal_per_mille = tolerance / 2,
         .noise = by_load ? load_noise(plan, facts.usage->load_span_ms) : SIZE_NOISE};
-    if (by_load && plan->sizes_first)
-        sizes_even(&request, vnodes, rooms, plan, text);
     const char *flaw = checked_balance(&request, plan->targets, &plan->balance, text);
     if (flaw == NULL)
         fresh_plan_try(&request, vnodes, plan, text);

@@ -15,6 +15,7 @@
 #include "admin/change/rebalance/past_moves.h"
 #include "admin/change/rebalance/ring_plan.h"
 #include "admin/change/rebalance/watch.h"
+#include "admin/inspect/status/order.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
 
@@ -523,6 +524,9 @@ static int rebalance(struct rebalance *run)
 static int options_follow(struct rebalance *run)
 {
     const struct options *options = &run->options;
+    bool plans = !options->pause && !options->resume && !options->watch;
+    if (plans && admin_status_order_refuse(run->status.map) != 0)
+        return 1;
     if (options->cancel)
         return cancel(run);
     if (options->pause || options->resume)

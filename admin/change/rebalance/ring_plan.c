@@ -20,7 +20,7 @@ enum { USAGE_WAIT_MS = 20000 };
 int admin_wish_read(const char *by, const struct admin_texts *weights,
                     struct admin_plan_wish *ret_wish)
 {
-    ret_wish->has_by = ret_wish->sizes_first = false;
+    ret_wish->has_by = false;
     ret_wish->weights.count = 0;
     for (uint32_t measure = CLUSTER_BY_VNODES; by != NULL && measure <= CLUSTER_BY_LOAD;
          measure++) {

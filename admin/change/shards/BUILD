@@ -13,7 +13,9 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//admin/inspect/status",
         "//lib/base",
         "//ring/cluster",
+        "//ring/plan/nodes",
     ],
 )

@@ -10,6 +10,7 @@
 #include "admin/client/call.h"
 #include "admin/client/look.h"
 #include "admin/change/shards/shard.h"
+#include "admin/inspect/status/order.h"
 
 enum {
     LEVEL_CLOSES = 3, /* From this feature level on, the shard itself decides whether it can go. */
@@ -93,6 +94,13 @@ static bool is_still_needed(const struct admin_target *target, uint32_t shard, c
 
 /* ---- The command ---- */
 
+struct admin_shard_removal {
+    struct admin_target_options where;
+    uint32_t shard;
+    uint64_t timeout_ms;
+    bool agreed, detach;
+};
+
 /* Returns why the shard cannot go, or NULL. Below LEVEL_CLOSES, only the map and the nodes tell, so
  * this takes a second look. From that level on the shard decides by itself. */
 static const char *obstacle(const struct admin_target *target,
@@ -113,6 +121,8 @@ static int order_removal(const struct admin_target *target, const struct admin_s
     const Torc__Wire__Map *map = status->map;
     Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    if (admin_status_order_refuse(map) != 0)
+        return 1;
     if (admin_shard_needed(status, removal->shard, text, sizeof(text)) != NULL)
         return admin_fail("shard %u is not removed: %s", removal->shard, text);
     snprintf(question, sizeof(question), "Shard %u owns nothing. Remove it?", removal->shard);
@@ -169,7 +179,7 @@ static int wait_until_gone(const struct admin_shard_removal *removal)
     }
 }
 
-int admin_shard_remove(const struct admin_shard_removal *removal)
+static int remove_shard(const struct admin_shard_removal *removal)
 {
     static struct admin_target target;
     static struct admin_status status;
@@ -240,7 +250,7 @@ int admin_shard_remove_main(int argc, char **argv)
                             "`torc-admin shard list` shows them",
                             argv[1]);
     removal.shard = (uint32_t)shard;
-    code = admin_shard_remove(&removal);
+    code = remove_shard(&removal);
     if (code == 0 && json)
         admin_json_print(json_pack("{s:I}", "removed", (json_int_t)shard));
     else if (code == 0)

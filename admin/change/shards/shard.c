@@ -12,6 +12,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/look.h"
+#include "admin/inspect/status/order.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
@@ -76,11 +77,19 @@ const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, 
 
 /* ---- Adding ---- */
 
+struct admin_shard_addition {
+    uint32_t id, nodes[ADMIN_SHARD_REPLICAS_MAX];
+    uint32_t replica_count;
+    uint32_t consensus; /* enum cluster_consensus. */
+    uint64_t command;   /* See added_by in ring/cluster/map.h. */
+};
+
 struct additions {
     struct admin_shard_addition items[ADD_COUNT_MAX];
     uint32_t count, replica_count;
     uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
     uint64_t command;   /* Random, and not 0. Tells this command's shards from those of others. */
+    uint32_t roomless;  /* As in struct admin_shard_nodes. */
     bool may_crowd, is_crowded; /* --force was given; it was needed. */
 };
 
@@ -143,6 +152,7 @@ static int additions_place(const struct admin_status *status, struct additions *
 {
     static struct admin_shard_nodes nodes;
     admin_shard_nodes_read(status, &nodes);
+    admin_shard_nodes_mind_room(status, additions->count, &nodes);
     for (uint32_t i = 0; i < additions->count; i++) {
         struct admin_shard_addition *addition = &additions->items[i];
         *addition = (struct admin_shard_addition){.id = status->map->next_group + i,
@@ -155,6 +165,7 @@ static int additions_place(const struct admin_status *status, struct additions *
             additions->is_crowded = true;
         }
     }
+    additions->roomless = nodes.roomless;
     return additions->is_crowded && !additions->may_crowd
                ? refuse_for_nodes(&nodes, additions->replica_count, true /* force_helps */)
                : 0;
@@ -199,6 +210,11 @@ static void additions_print(const struct additions *additions, FILE *out)
             out,
             "WARNING: that is too many replicas on one host or in one zone. `torc-admin replica "
             "balance` moves them once all nodes are back\n");
+    if (additions->roomless != 0)
+        fprintf(out,
+                "WARNING: node %u has too little room on its disk for a new shard's share of the "
+                "data\n",
+                additions->roomless);
     if (additions->replica_count < SAFE_REPLICAS)
         fprintf(out,
                 "WARNING: with %u %s a shard stops serving when one node stops, and the loss of a "
@@ -236,8 +252,10 @@ static bool is_made(const struct admin_target_options *where, const Torc__Wire__
     return own;
 }
 
-enum torc_status admin_shard_add(const Torc__Wire__Map *map, struct admin_shard_addition addition,
-                                 char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
+/* TORC_EXISTS: another command has taken the id, or this one in an earlier try. */
+static enum torc_status addition_send(const Torc__Wire__Map *map,
+                                      struct admin_shard_addition addition,
+                                      char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
 {
     Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -259,7 +277,7 @@ static int additions_make(const struct admin_target_options *where, const Torc__
     for (uint32_t i = 0; i < additions->count; i++) {
         const struct admin_shard_addition *addition = &additions->items[i];
         bool repeated;
-        enum torc_status status = admin_shard_add(map, *addition, text, &repeated);
+        enum torc_status status = addition_send(map, *addition, text, &repeated);
         if (status == TORC_OK ||
             (status == TORC_EXISTS && repeated && is_made(where, map, addition)))
             continue;
@@ -272,7 +290,8 @@ static int additions_make(const struct admin_target_options *where, const Torc__
     return 0;
 }
 
-int admin_shard_wait(const struct admin_target_options *where, uint32_t shard, uint64_t deadline_ms)
+static int wait_until_serving(const struct admin_target_options *where, uint32_t shard,
+                              uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
@@ -326,6 +345,8 @@ static int add(const struct add_options *options, struct additions *additions)
         return code;
     code = admin_shard_level_check(status.map);
     if (code == 0)
+        code = admin_status_order_refuse(status.map);
+    if (code == 0)
         code = consensus_choose(status.map, additions);
     if (code == 0)
         code = additions_plan(&status, additions);
@@ -340,7 +361,7 @@ static int add(const struct add_options *options, struct additions *additions)
     admin_status_free(&status);
     uint64_t deadline_ms = admin_now_ms() + options->timeout_ms;
     for (uint32_t i = 0; i < additions->count && code == 0 && !options->detach; i++)
-        code = admin_shard_wait(&options->where, additions->items[i].id, deadline_ms);
+        code = wait_until_serving(&options->where, additions->items[i].id, deadline_ms);
     if (code != 0)
         return code;
     if (options->json)

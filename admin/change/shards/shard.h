@@ -41,33 +41,6 @@ const char *admin_shard_needed(const struct admin_status *status, uint32_t shard
  * printed that the map's level is too low. */
 int admin_shard_level_check(const Torc__Wire__Map *map);
 
-struct admin_shard_addition {
-    uint32_t id, nodes[ADMIN_SHARD_REPLICAS_MAX];
-    uint32_t replica_count;
-    uint32_t consensus; /* enum cluster_consensus. */
-    uint64_t command;   /* See added_by in ring/cluster/map.h. */
-};
-
-/* Asks the placement group to add the shard, and returns as admin_place_repeated does. TORC_EXISTS: another
- * command has taken the id, or this one in an earlier try. */
-enum torc_status admin_shard_add(const Torc__Wire__Map *map, struct admin_shard_addition addition,
-                                 char ret_text[ADMIN_PLACE_TEXT_SIZE],
-                                 bool *ret_repeated) TORC_MUST_CHECK;
-/* Waits until a new shard serves, and prints what it still lacks whenever that changes. Returns 0, or the exit
- * status after it has printed what is wrong. */
-int admin_shard_wait(const struct admin_target_options *where, uint32_t shard,
-                     uint64_t deadline_ms);
-
-struct admin_shard_removal {
-    struct admin_target_options where;
-    uint32_t shard;
-    uint64_t timeout_ms;
-    bool agreed, detach;
-};
-
-/* Does the work of `shard remove`, and returns its exit status. Prints nothing on standard output. */
-int admin_shard_remove(const struct admin_shard_removal *removal);
-
 /* The main functions of the commands. */
 int admin_shard_list_main(int argc, char **argv);
 int admin_shard_add_main(int argc, char **argv);

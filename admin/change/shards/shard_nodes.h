@@ -10,6 +10,7 @@
 
 #include "admin/client/status.h"
 #include "ring/cluster/spread.h"
+#include "ring/plan/nodes/disks.h"
 
 enum { ADMIN_SHARD_REPLICAS_MAX = 7 };
 
@@ -26,11 +27,18 @@ struct admin_shard_nodes { /* It points into itself. */
     /* The rule reads only the states and labels of the nodes, so this map has nothing else. */
     struct cluster_map map;
     struct cluster_map_node places[ADMIN_TARGET_NODES_MAX];
+    struct cluster_disks disks;
+    uint64_t shard_bytes; /* The share of a new shard. 0: room does not count. */
+    uint32_t roomless;    /* A node that was chosen although it lacks that room, or 0. */
 };
 
 /* Lists the nodes of the status' map, with their replicas. A node takes no new replica if it does
  * not answer, takes part in nothing, or has a full disk. */
 void admin_shard_nodes_read(const struct admin_status *status, struct admin_shard_nodes *ret_nodes);
+/* After this call, nodes without room for the share of one of so many new shards are chosen last. `grow` has the same
+ * rule for room. */
+void admin_shard_nodes_mind_room(const struct admin_status *status, uint32_t added_count,
+                                 struct admin_shard_nodes *nodes);
 
 /*
  * Chooses the nodes of one more shard: those with the fewest replicas that keep the rule, and the lower id

@@ -7,8 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     textual_hdrs = ["problems.def"],
     visibility = [
-        "//admin/change/balance:__pkg__",
-        "//admin/change/nodes:__pkg__",
+        "//admin/change:__subpackages__",
         "//admin/devcluster:__pkg__",
         "//admin/inspect/report:__pkg__",
         "//admin/inspect/verify:__pkg__",
@@ -35,6 +34,7 @@ cc_library(
         "//ring/balancer",
         "//ring/cluster",
         "//ring/cluster:map",
+        "//ring/order",
         "//ring/plan/nodes",
         "//router/acl",
     ],

@@ -7,9 +7,11 @@
 #include "admin/client/keys.h"
 #include "admin/client/lookup.h"
 #include "admin/client/mark.h"
+#include "admin/client/names.h"
 #include "admin/client/pacing.h"
 #include "admin/client/target.h"
 #include "admin/inspect/status/blocked.h"
+#include "admin/inspect/status/order.h"
 #include "admin/inspect/status/rebuilds.h"
 #include "admin/inspect/status/history.h"
 #include "admin/inspect/status/room.h"
@@ -441,11 +443,12 @@ static const char *start_help(const struct admin_status_node *node, char text[HE
 static void wiped_judge(const struct admin_status *status, const struct admin_status_node *node,
                         struct admin_health *health)
 {
-    char help[HELP_SIZE];
+    char help[HELP_SIZE] = "", name[CLUSTER_HOST_SIZE];
+    const char *noun = admin_names_dead_machine(status, node->id, name) ? "" : "node ";
     if (can_be_replaced(status, node->id))
-        snprintf(help, sizeof(help),
-                 "If the data is lost, run `torc-admin node replace %u --with %s`", node->id,
-                 node->address);
+        admin_text_add(help, sizeof(help),
+                       "If the data is lost, run `torc-admin %sreplace %s --with %s`", noun, name,
+                       node->address);
     else
         no_majority_help(status, help);
     admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
@@ -462,7 +465,8 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
 static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
                        struct admin_health *health)
 {
-    char start[HELP_SIZE], more[HELP_SIZE];
+    char start[HELP_SIZE], more[HELP_SIZE], name[CLUSTER_HOST_SIZE];
+    const bool is_machine = admin_names_dead_machine(status, node->id, name);
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     if (!can_be_replaced(status, node->id))
         admin_health_add(health, silent,
@@ -474,16 +478,17 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
     else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
         admin_health_add(health, silent,
                          "node %u at %s %s, and has no replicas: " ADMIN_ADVICE
-                         "%s, or run `torc-admin node remove %u --dead`",
-                         node->id, node->address, node->reason, start_help(node, start), node->id);
+                         "%s, or run `torc-admin %s %s --dead`",
+                         node->id, node->address, node->reason, start_help(node, start),
+                         is_machine ? "shrink" : "node remove", name);
     else
         admin_health_add(health, silent,
                          "node %u at %s %s: " ADMIN_ADVICE
                          "%s; if it exits, its log says why. If it runs, check its address and the "
                          "firewall. If it is gone for good, run "
-                         "`torc-admin node replace %u --with ADDRESS`%s",
-                         node->id, node->address, node->reason, start_help(node, start), node->id,
-                         silence_text(status, node->id, more));
+                         "`torc-admin %sreplace %s --with ADDRESS`%s",
+                         node->id, node->address, node->reason, start_help(node, start),
+                         is_machine ? "" : "node ", name, silence_text(status, node->id, more));
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -976,6 +981,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);
     replacements_judge(status, ret_health);
+    admin_status_order_judge(status, ret_health);
     admin_room_judge(status, ret_health);
     admin_routers_judge(status, ret_health);
     admin_history_judge(status, admin_unix_ms(), ret_health);

@@ -11,6 +11,7 @@
 #include "admin/configure/config/survey.h"
 #include "admin/inspect/status/balancer.h"
 #include "admin/inspect/status/history.h"
+#include "admin/inspect/status/order.h"
 #include "admin/inspect/status/places.h"
 #include "admin/inspect/status/rebuilds.h"
 #include "admin/inspect/status/show.h"
@@ -277,6 +278,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     if (status->map != NULL) {
         protocols_print(status->map, out);
         fprintf(out, "feature level: %u\n", feature_level_of(status->map));
+        admin_status_order_show(
+            status, &(struct admin_screen){.out = out, .columns = ADMIN_SCREEN_COLUMNS});
         moves_print(status->map, out);
         admin_balancer_print(status, out);
         admin_history_show(status, admin_unix_ms(),
@@ -483,6 +486,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
     json_object_set_new(json, "pacing", admin_pacing_json(status));
+    json_object_set_new(json, "order", admin_status_order_json(status));
     json_object_set_new(json, "balancer", admin_balancer_json(status));
     admin_history_json_add(json, status, admin_unix_ms());
     json_object_update(json, verdict.places);

@@ -6,6 +6,7 @@
 #include "admin/configure/config/survey.h"
 #include "admin/inspect/status/balancer.h"
 #include "admin/inspect/status/history.h"
+#include "admin/inspect/status/order.h"
 #include "admin/inspect/status/rebuilds.h"
 #include "admin/inspect/status/tables.h"
 #include "admin/inspect/status/verdict.h"
@@ -129,6 +130,7 @@ static void work_print(const struct admin_status *status, struct admin_screen *s
     char text[ADMIN_BALANCER_TEXT_SIZE];
     struct admin_rebuilds rebuilds = {0};
     uint32_t moves = admin_ring_moves_left(status->map->ring);
+    admin_status_order_show(status, screen);
     if (moves > 0)
         admin_screen_text(screen,
                           "running:  %s %s to move; `torc-admin move list` shows the progress",

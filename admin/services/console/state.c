@@ -9,6 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
 #include "admin/configure/config/survey.h"
+#include "admin/inspect/status/order.h"
 #include "admin/services/console/fields.h"
 #include "admin/change/rebalance/moves.h"
 #include "admin/inspect/status/balancer.h"
@@ -224,6 +225,20 @@ static void balancing_add(json_t *state, const struct admin_view *view)
     json_object_set_new(state, "balancer", balancer);
 }
 
+static json_t *order_json(const struct admin_view *view)
+{
+    char hint[ADMIN_ORDER_TITLE_SIZE];
+    json_t *order = cluster_order_is_under_way(&view->map.order)
+                        ? admin_status_order_json(&view->status)
+                        : json_null();
+    if (json_is_object(order)) {
+        json_object_set_new(order, "text", admin_console_text(field_text(order, "text")));
+        json_object_set_new(order, "hint",
+                            admin_console_text(admin_status_order_hint(&view->map.order, hint)));
+    }
+    return order;
+}
+
 /* Splits the text into what is wrong and what to do. A text without advice gets that of its code. */
 static json_t *problem_json(const struct admin_problem *problem)
 {
@@ -301,6 +316,7 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     routers_add(state, &view->status);
     settings_add(state, &view->status);
     balancing_add(state, view);
+    json_object_set_new(state, "order", order_json(view));
     admin_history_json_add(state, &view->status, at_ms);
     return state;
 }

@@ -40,7 +40,7 @@ def run_dry(*cases):
     for line, plan in cases:
         done = admin(f"{line} --dry-run -y --json")
         assert plan in done.stderr and json.loads(done.stdout), done
-        if line.startswith(("node", "shard", "replica replace", "balance")):
+        if line.startswith(("dev", "node", "shard", "replica replace", "balance")):
             assert json.loads(done.stdout)["plan"], done
         assert state() == before, line
 

@@ -6,6 +6,7 @@ import { el, input, show } from "./dom.js";
 import { count, latency, plural, short } from "./format.js";
 import { showHistory } from "./history.js";
 import { nodeTable } from "./nodes.js";
+import { showOrder } from "./order.js";
 import { showProblems } from "./problems.js";
 import { showRingCard } from "./ring_card.js";
 import { showRouters } from "./routers.js";
@@ -68,6 +69,7 @@ export function showOverview({ series, events }, cluster) {
   const spanS = Number(input("span").value);
   showProblems(cluster);
   showTiles(series, cluster);
+  showOrder(cluster);
   showHistory(cluster);
   showRingCard(cluster, "overview-ring");
   rates.show(series, spanS);

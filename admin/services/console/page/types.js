@@ -31,6 +31,7 @@
  * @property {Decision[]} decisions The oldest first.
  * @property {boolean} keeps_decisions The feature level is high enough for that.
  * @property {string} balanced_by vnodes, size or load.
+ * @property {Order | null} order Only while it is under way.
  * @property {Balancer | null} balancer
  * @property {(Progress & {archive: string, oldest_ms: number | null, journal_bytes: number, journal_size_max: number}) | null} history
  * @property {(Progress & {paused: boolean}) | null} standby
@@ -89,6 +90,8 @@
  *   decided_by has null for a vnode whose decision is not kept, and 0 or nothing for one that has never moved.
  * @typedef {{number: number, time_ms: number, moves: string, count: number, text: string}} Decision
  *   As in `torc-admin ring show --json`.
+ * @typedef {{title: string, state: string, began_ms: number, step: string, text: string, hint: string, blocked: boolean,
+ *   bytes_left: number | null, left_ms: number | null}} Order As in `torc-admin status --json`.
  * @typedef {{mode: string, by: string, tolerance_percent: number, after_ms: number, window: string | null, text: string,
  *   recommendation: Decision | null}} Balancer As in `torc-admin status --json`.
  */

@@ -39,7 +39,7 @@ static void a_blocked_drain_says_what_helps(void)
     SHELL_SAYS(shell_admin(0, "node remove 1 --yes"), "it runs on without work");
     cluster_wait_problem_ends(&cluster, "group_misplaced");
     SHELL_SAYS(shell_admin(0, "node remove 1 --json"), "\"done\":true");
-    SHELL_SAYS(shell_admin(1, "node drain 2 --yes"), "only 2 would be left");
+    SHELL_SAYS(shell_admin(1, "node drain 2 --yes"), "would have only 2");
 }
 
 static void read_keys(void)

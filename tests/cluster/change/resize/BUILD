@@ -15,6 +15,9 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         ("interrupted_test", "resize.py", ["commands_are_killed_and_repeated", "ctrl_c_leaves_the_moves_running"], ["long"]),
         ("bulk_load_test", "resize.py", ["new_shards_get_new_keys_after_a_bulk_load"], ["long"]),
         ("at_once_test", "resize.py", ["two_commands_run_at_once"], ["long"]),
+        ("operator_test", "orders.py", ["an_operator_grows_errs_and_repairs"], ["long"]),
+        ("replace_test", "orders.py", ["machines_are_wiped_replaced_and_lost"], ["long"]),
+        ("blocked_test", "orders.py", ["a_machine_dies_during_an_order"], ["long"]),
         ("zones_test", "resize.py", ["zones_stay_apart"], ["long"]),
     ]
 ]

@@ -4,8 +4,10 @@ import json
 import os
 import pty
 import select
+import signal
 import subprocess
 import time
+from collections import Counter
 
 from tests.cluster.lib.processes import ADMIN, SHARD, Cluster
 from tests.cluster.lib.waiting import wait_until
@@ -51,6 +53,12 @@ class Command:
         os.write(self.terminal, f"{word}\n".encode())
         return self
 
+    def close_terminal(self, after):
+        wait_until(lambda: after in self.output.read_text(), f"the command prints {after}")
+        os.close(self.terminal)
+        self.process.send_signal(signal.SIGHUP)
+        assert self.process.wait(COMMAND_SECONDS) == 3
+
     def finish(self, expect=0):
         """Returns all output, with single blanks between its words."""
         self.read_until(None)
@@ -75,18 +83,38 @@ class Machines(Cluster):
         self.settings.update(host=f"machine{place}", zone=self.zones.get(place, ""))
         super().start(node, place, stderr)
 
+    def boot_node(self, key, place, port, **more):
+        directory = self.dir / f"data{key}"
+        words = [SHARD, "format", "--dir", directory, "--cluster", self.id, "--segment-size", "20971520"]
+        subprocess.check_output(words)
+        self.settings.update(host=f"machine{place}", zone=self.zones.get(place, ""))
+        settings = {"cluster": self.id, "dir": str(directory), "listen": f"tcp://{self.net}.{place}:{port}", **more}
+        (self.dir / f"{key}.log").unlink(missing_ok=True)
+        self.launch(key, SHARD, {**settings, **self.settings}, None)
+        wait_until(lambda: "event=started" in self.log(key), f"machine {place} starts")
+
     def boot(self, *places):
         """Starts nodes without numbers, and returns their addresses."""
         for place in places:
-            directory = self.dir / f"data{place}"
-            words = [SHARD, "format", "--dir", directory, "--cluster", self.id, "--segment-size", "20971520"]
-            subprocess.check_output(words)
-            self.settings.update(host=f"machine{place}", zone=self.zones.get(place, ""))
-            settings = {"cluster": self.id, "dir": str(directory), "listen": self.at(place), **self.settings}
-            self.launch(place, SHARD, settings, None)
-        for place in places:
-            wait_until(lambda: "event=started" in self.log(place), f"machine {place} starts")
+            self.boot_node(place, place, self.port)
         return [self.at(place) for place in places]
+
+    def boot_machine(self, place, nodes):
+        """Starts the nodes PLACE.0, PLACE.1 and so on unless they run, and returns the address of the first."""
+        ports = list(range(self.port, self.port + nodes))
+        for i, port in enumerate(ports):
+            if f"{place}.{i}" not in self.running:
+                self.boot_node(f"{place}.{i}", place, port, host_ports=ports)
+        return self.at(place).removeprefix("tcp://")
+
+    def kill_machine(self, place):
+        self.stop(*[key for key in self.running if str(key).startswith(f"{place}.")])
+
+    def hosts(self):
+        return Counter(row["host"] for row in self.nodes().values())
+
+    def order(self):
+        return self.status()["order"]
 
     def run(self, *words):
         return Command(self, *words)

@@ -3,74 +3,10 @@
 
 import re
 import signal
-import threading
 
-from machines import Machines
+from loaded import TENANTS, VALUE, Loaded
 from tests.cluster.lib.processes import run
 from tests.cluster.lib.waiting import wait_until
-
-TENANTS, READS, VALUE = 60, 100, b"v" * 2000
-
-
-class Loaded(Machines):
-    """The tenants' sizes fall as 1/n, and the busy ones are all in shard 1."""
-
-    def admin(self, *words, **more):
-        return super().admin(*words, *(["--vnodes", 256] if words[0] == "init" else []), **more)
-
-    def fill(self, shards=3):
-        self.create(shards=shards)
-        self.keys = [f"{{tenant{n}}}:{i}" for n in range(1, TENANTS + 1) for i in range(600 // (n + 4))]
-        for at in range(0, len(self.keys), 200):
-            assert self.client().mset(dict.fromkeys(self.keys[at : at + 200], VALUE))
-        tags = (f"{{busy{n}}}" for n in range(1000))
-        self.counts = {}
-        while len(self.counts) < 10:
-            tag = next(tags)
-            if self.shard_of(tag) == 1:
-                self.counts[tag] = 0
-        self.failures, self.ended = [], threading.Event()
-        self.worker = threading.Thread(target=self.work, daemon=True)
-        self.worker.start()
-        # By then the busy tenants outweigh the writes of the filling, however slow the machine is.
-        wait_until(lambda: min(self.counts.values()) >= 30 or self.failures, "the load has lasted")
-
-    def work(self):
-        client = self.client()
-        while not self.ended.wait(0.1):
-            pipeline = client.pipeline(transaction=False)
-            for tag in self.counts:
-                self.counts[tag] += 1
-                pipeline.incr(tag).mget([tag] * READS)
-            replies = pipeline.execute(raise_on_error=False)
-            if replies != [reply for count in self.counts.values() for reply in (count, [b"%d" % count] * READS)]:
-                self.failures.append(replies)
-
-    def check_data(self):
-        assert self.worker.is_alive()
-        self.ended.set()
-        self.worker.join()
-        assert not self.failures, self.failures[0]
-        assert self.client().mget(self.keys) == [VALUE] * len(self.keys)
-
-    def layout(self):
-        ring = self.json("ring", "show")
-        return ring["owners"], {shard["group"]: sorted(shard["nodes"]) for shard in ring["groups"]}
-
-    def causes(self, moves):
-        return [row["cause"] for row in self.json("ring", "show")["decisions"] if row["moves"] == moves]
-
-    def check_size(self, nodes, shards):
-        owners, places = self.layout()
-        assert len(self.nodes()) == nodes and len(places) == shards and set(owners) == set(places), places
-        assert all(len(set(replicas)) == 3 for replicas in places.values()), places
-        assert {node for replicas in places.values() for node in replicas} == set(self.nodes()), places
-
-    def check_repeat(self, *words):
-        """An election may have left a new node without leaders. The first repeat then moves leaders, and no data."""
-        before = self.layout()
-        wait_until(lambda: self.json(*words, "--yes")["plan"] is None, "a repeat has nothing to do")
-        assert self.layout() == before
 
 
 def a_loaded_cluster_grows_and_shrinks(cluster):
@@ -129,7 +65,7 @@ def kill_at_each_step(cluster, *words):
         command = cluster.run(*words, "--yes", "--json")
         new = []
         while not new and command.read_some():
-            new = [line for line in re.findall(r"((?:Node|Shard|Moving) \d.*)\n", command.said) if line not in seen]
+            new = [line for line in re.findall(r"(does the work|step \w+)", command.said) if line not in seen]
         if not new:
             assert command.json()["done"]
             print(*sorted(seen), sep="\n")
@@ -143,12 +79,12 @@ def kill_at_each_step(cluster, *words):
 def commands_are_killed_and_repeated(cluster):
     cluster.fill(shards=6)
     grow = ["grow", *cluster.boot(4, 5), "--by", "size"]
-    assert kill_at_each_step(cluster, *grow) >= 4
+    assert kill_at_each_step(cluster, *grow) >= 2
     cluster.check_size(nodes=5, shards=10)
     assert all(row["replicas"] >= 5 for row in cluster.nodes().values()), cluster.nodes()
     assert cluster.causes("vnodes") == ["grow"]
     cluster.check_repeat(*grow)
-    assert kill_at_each_step(cluster, "shrink", 4, 5, "--shards", 6) >= 3
+    assert kill_at_each_step(cluster, "shrink", 4, 5, "--shards", 6) >= 2
     cluster.check_size(nodes=3, shards=6)
     assert cluster.causes("vnodes") == ["grow", "shrink"]
     cluster.check_data()
@@ -197,7 +133,7 @@ def zones_stay_apart(cluster):
     assert "too few zones" in cluster.run("shrink", 3, "--yes").finish(expect=1)
     cluster.check_data()
     cluster.stop(4)
-    assert "node remove 4 --dead" in cluster.run("shrink", 5, "--by=vnodes", "--yes", "--patience=1").finish(expect=1)
+    assert "shrink 4 --dead" in cluster.run("shrink", 5, "--by=vnodes", "--yes", "--patience=1").finish(expect=1)
 
 
 run(a_loaded_cluster_grows_and_shrinks, commands_are_killed_and_repeated, ctrl_c_leaves_the_moves_running,

@@ -46,7 +46,7 @@ class Help(unittest.TestCase):
         lines, commands = admin("--help").splitlines(), commands_in(admin("--help"))
         self.assertLessEqual(len(lines), 40)
         self.assertLessEqual(max(map(len, lines)), 80)
-        self.assertEqual(commands[:4], ["status", "console", "explain", "grow"])
+        self.assertEqual(commands[:6], ["status", "console", "explain", "grow", "shrink", "replace"])
         for command in commands:
             self.assertIn(f" {command} ", admin(f"help {command}"))
 
@@ -66,7 +66,10 @@ class Help(unittest.TestCase):
 
     def test_an_incomplete_command_gets_advice(self):
         self.assertIn("config unset", admin("config", 2))
-        self.assertIn("did you mean 'node replace'?", admin("replace a --with b", 2))
+        self.assertIn("did you mean 'node drain'?", admin("drain a", 2))
+        self.assertIn("--with MACHINE is missing", admin("replace a", 2))
+        self.assertIn("a MACHINE is missing", admin("shrink --dead", 2))
+        self.assertIn("needs --cancel", admin("shrink a --force", 2))
         self.assertIn("no command 'nonsense'", admin("help nonsense", 2))
         self.assertIn("a command is missing", admin("--profile status", 2))
         self.assertIn("a command is missing", admin("--profile", 2))

@@ -11,6 +11,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "guard_test",
+    deps = [
+        "//admin/change/nodes",
+        "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
     name = "joiners_test",
     deps = ["//admin/change/nodes"],
 )

@@ -15,7 +15,7 @@ Test(newcomers, a_silent_node_of_the_map_is_named)
     static struct admin_discovery discovery;
     cr_assert_eq(admin_discovery_add(&discovery, node.address, strlen(node.address)), 0);
     discovery.found[0].failure = "does not answer";
-    cr_assert_eq(admin_newcomers_check(&map, &discovery), 1);
+    cr_assert_eq(admin_newcomers_check(&map, NULL /* leavers */, &discovery), 1);
     cr_assert_not_null(strstr(admin_said(), "node replace 4 --with"), "%s", admin_said());
     admin_discovery_free(&discovery);
 }

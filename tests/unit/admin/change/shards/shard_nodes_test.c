@@ -41,6 +41,20 @@ Test(shard_nodes, obstacles_are_passed_over)
     cr_assert_eq(ids[1], 3);
 }
 
+Test(shard_nodes, a_disk_without_room_is_chosen_last)
+{
+    const struct admin_shard_node items[] = {{1, 0, NULL}, {2, 9, NULL}};
+    fill(items, 2);
+    nodes.shard_bytes = 1 << 20;
+    nodes.disks.firsts[1] = 1;
+    nodes.disks.rooms[1][CLUSTER_RESERVE_LEAST] = nodes.disks.rooms[1][CLUSTER_RESERVE_AMPLE] =
+        INT64_C(1) << 40;
+    cr_assert(admin_shard_nodes_choose(&nodes, 1, ids));
+    cr_assert(ids[0] == 2 && nodes.roomless == 0);
+    cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
+    cr_assert_eq(nodes.roomless, 1);
+}
+
 /* The two emptiest nodes share a host, so only one of them is chosen. */
 Test(shard_nodes, a_host_gets_one_replica)
 {

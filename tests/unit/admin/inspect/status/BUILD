@@ -64,3 +64,12 @@ torc_unit_test(
         "//tests/unit/admin:three_nodes",
     ],
 )
+
+torc_unit_test(
+    name = "order_test",
+    deps = [
+        "//admin/inspect/status",
+        "//tests/lib:simple_map",
+        "//tests/unit/admin:three_nodes",
+    ],
+)

@@ -1,0 +1,101 @@
+/*
+ * The option --cancel: takes the cluster's order back, or with --force ends it as it stands.
+ */
+#include "admin/change/grow/run.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/report.h"
+#include "admin/client/names.h"
+#include "admin/inspect/status/order.h"
+#include "ring/cluster/order_change.h"
+
+static int report_no_order(struct admin_resize *run)
+{
+    const struct cluster_order *last = &run->command.view.map.order;
+    if (last->state == CLUSTER_ORDER_DONE && last->kind == run->leavers.kind)
+        return admin_fail(
+            "the last %s is done, so it is too late for a cancel. %s", admin_resize_name(run),
+            last->kind == CLUSTER_ORDER_GROW
+                ? "`torc-admin shrink MACHINE` takes a machine out again"
+                : "To get a machine back, stop its nodes, delete their data directories, set the "
+                  "machine up again, and run `torc-admin grow MACHINE`");
+    fputs("No order is under way, so there is nothing to cancel.\n",
+          admin_order_out(&run->command));
+    run->is_done = true;
+    return 0;
+}
+
+/* The operator may have another order in mind than the one that is under way. */
+static int check_meaning(const struct admin_resize *run, const char *title)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    bool is_meant = map->order.kind == run->leavers.kind;
+    for (size_t i = 0; i < run->command.argument_count && is_meant; i++) {
+        bool named[CLUSTER_MAP_NODES_MAX] = {false};
+        if (admin_names_former_node(map, run->command.arguments[i]))
+            continue;
+        if (admin_names_mark(map, run->command.arguments[i], named) != 0)
+            return 2;
+        is_meant = false;
+        for (uint32_t at = 0; at < map->node_count; at++)
+            is_meant |= named[at] &&
+                        cluster_order_role(&map->order, map->nodes[at].id) != CLUSTER_ROLE_NONE;
+    }
+    return is_meant ? 0
+                    : admin_fail("the order that is under way is \"%s\", so nothing was changed; "
+                                 "`torc-admin %s --cancel` takes that order back",
+                                 title, cluster_order_kind_name(map->order.kind));
+}
+
+static int describe_cancel(struct admin_resize *run, const char *title)
+{
+    FILE *out = admin_order_out(&run->command);
+    const char *text;
+    if (cluster_order_cancel(&run->order, &text) != TORC_OK)
+        return admin_fail("%s", text);
+    fprintf(out, "The cluster takes the whole order \"%s\" back.\n", title);
+    if (cluster_order_has_role(&run->order, CLUSTER_ROLE_JOINS))
+        fputs("The new nodes leave the cluster, and need empty data directories to join again.\n",
+              out);
+    if (cluster_order_has_role(&run->order, CLUSTER_ROLE_DEAD))
+        fputs("The dead nodes leave all the same, and new nodes stay in their place.\n", out);
+    admin_resize_estimate(run);
+    if (order_plan_make(admin_resize_facts(run), &run->plan) == TORC_OK)
+        admin_resize_show(run);
+    else
+        admin_print(out, "WARNING: the cancel may have to wait: %s.\n", run->plan.refusal);
+    return 0;
+}
+
+int admin_resize_cancel(struct admin_resize *run)
+{
+    const struct admin_view *view = &run->command.view;
+    char title[ADMIN_ORDER_TITLE_SIZE];
+    run->order = view->map.order;
+    if (!cluster_order_is_under_way(&run->order))
+        return report_no_order(run);
+    const bool is_repeated = run->order.state == CLUSTER_ORDER_CANCELLING && !run->force;
+    int code = check_meaning(run, admin_status_order_title(view->status.map, &run->order, title));
+    if (code != 0)
+        return code;
+    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
+    if (run->force) {
+        fprintf(admin_order_out(&run->command),
+                "The order \"%s\" ends as it stands. Moves that are under way continue, and "
+                "nothing is taken back.\n",
+                title);
+        change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_STOP;
+        change.stop = run->order.number;
+        run->order.state = CLUSTER_ORDER_STOPPED;
+    } else {
+        code = describe_cancel(run, title);
+        change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
+        change.cancel = run->order.number;
+    }
+    if (code != 0 || run->dry_run)
+        return code;
+    if (!admin_agree(run->command.agreed || is_repeated, "Continue?"))
+        return 1;
+    if (admin_resize_send(run, &change) != 0 || admin_resize_set_throttle(run) != 0)
+        return 1;
+    return admin_resize_follow(run);
+}

@@ -1,0 +1,225 @@
+/*
+ * Shows the plan of a new order, asks the operator, takes the new nodes in, and gives the order.
+ */
+#include "admin/change/grow/run.h"
+#include "admin/change/nodes/guard.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/interrupt.h"
+#include "admin/cli/report.h"
+#include "admin/cli/wait.h"
+#include "admin/client/names.h"
+#include "ring/cluster/order_change.h"
+#include "ring/cluster/order_codec.h"
+#include "ring/cluster/settings.h"
+
+enum { LOOK_INTERVAL_MS = 200 };
+
+/* ---- The order ---- */
+
+static bool has_dead(const struct admin_resize *run)
+{
+    return cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD);
+}
+
+/* Sets run->order to what the map would make of the command line. */
+static int try_order(struct admin_resize *run, struct cluster_order *ret_wish)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    const struct cluster_order *leavers = &run->leavers;
+    bool fits = true;
+    *ret_wish = *leavers;
+    ret_wish->node_count = 0;
+    ret_wish->began_ms = admin_unix_ms();
+    for (uint32_t i = 0; i < leavers->node_count; i++) {
+        /* Only a wish without living leavers can extend an order. */
+        if (leavers->roles[i] == CLUSTER_ROLE_DEAD || !has_dead(run) ||
+            !admin_guard_is_ordered_out(map, leavers->nodes[i]))
+            fits &= cluster_order_set_role(ret_wish, leavers->nodes[i],
+                                           (enum cluster_role)leavers->roles[i]);
+    }
+    for (size_t i = 0; i < run->joiners.discovery.count; i++)
+        fits &= cluster_order_set_role(ret_wish, run->joiners.discovery.found[i].node.id,
+                                       CLUSTER_ROLE_JOINS);
+    if (!fits)
+        return admin_fail("an order names at most %d nodes", CLUSTER_ORDER_NODES_MAX);
+    const char *text;
+    run->order = map->order;
+    return cluster_order_give(&run->order, map, ret_wish, &text) == TORC_OK
+               ? 0
+               : admin_fail("%s", text);
+}
+
+static bool is_given(const struct admin_resize *run)
+{
+    return run->order.revision == run->command.view.map.order.revision;
+}
+
+/* ---- The plan ---- */
+
+/* Returns 0 if there is none. A joiner may still lack the map, and the first step waits for that. */
+static uint32_t silent_node(const struct admin_resize *run)
+{
+    const struct admin_view *view = &run->command.view;
+    for (uint32_t at = 0; at < view->map.node_count; at++) {
+        const struct cluster_map_node *node = &view->map.nodes[at];
+        bool has_just_joined = cluster_order_fills(&run->order, node->id) &&
+                               !cluster_map_has_replicas_on(&view->map, node->id);
+        if (node->state == CLUSTER_NODE_ACTIVE && view->replies[at] == NULL && !has_just_joined &&
+            admin_resize_joiner(run, node->id) == NULL &&
+            cluster_order_role(&run->order, node->id) != CLUSTER_ROLE_DEAD)
+            return node->id;
+    }
+    return 0;
+}
+
+static int refuse_silent(const struct admin_view *view, uint32_t node)
+{
+    char name[CLUSTER_HOST_SIZE];
+    if (admin_view_is_in_trouble(view, node))
+        return admin_fail("node %u " ADMIN_VIEW_TROUBLE, node);
+    admin_names_dead_machine(&view->status, node, name);
+    return admin_fail("node %u does not answer, and the plan needs all nodes. Start it; if it is "
+                      "gone for good, run `torc-admin shrink %s --dead` or `torc-admin replace %s "
+                      "--with MACHINE`. Then run this command again",
+                      node, name, name);
+}
+
+static int refuse_plan(const struct admin_resize *run)
+{
+    if (!run->dead)
+        return admin_fail("%s", run->plan.refusal);
+    return admin_fail(
+        "%s. `torc-admin replace %s --with MACHINE` puts a new machine in the place of a dead one",
+        run->plan.refusal, run->command.arguments[0]);
+}
+
+/* A command that has ended has nothing to do, also while a node is down. One dead machine must not keep the operator
+ * from replacing another. Any other plan needs all nodes. */
+static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
+{
+    struct admin_wait wait = admin_wait_for(run->command.patience_ms, LOOK_INTERVAL_MS);
+    for (;;) {
+        int code = try_order(run, ret_wish);
+        if (code != 0 || is_given(run))
+            return code;
+        const enum torc_status status = order_plan_preview(admin_resize_facts(run), &run->plan);
+        const uint32_t silent = silent_node(run);
+        if (status == TORC_OK && (silent == 0 || run->plan.is_needless || has_dead(run)))
+            return 0;
+        if (status == TORC_INVALID)
+            return admin_refuse("%s", run->plan.refusal);
+        if (silent != 0)
+            admin_wait_say(&wait, "waiting for node %u, which does not answer", silent);
+        if (silent == 0 || !admin_wait_next(&wait))
+            return silent == 0 || has_dead(run) ? refuse_plan(run)
+                                                : refuse_silent(&run->command.view, silent);
+        if (admin_order_refresh(&run->command) != 0)
+            return 1;
+    }
+}
+
+/* ---- The three outcomes of a plan ---- */
+
+static int do_nothing(struct admin_resize *run)
+{
+    fprintf(admin_order_out(&run->command), "Nothing is left to do: the %s.\n",
+            run->leavers.kind == CLUSTER_ORDER_SHRINK
+                ? "nodes have left the cluster"
+                : "new nodes are in the cluster, and have got their share");
+    run->is_done = true;
+    return 0;
+}
+
+static int join_order(struct admin_resize *run)
+{
+    FILE *out = admin_order_out(&run->command);
+    run->order = run->command.view.map.order;
+    fputs("The cluster has this order already.\n", out);
+    if (run->has_by && run->leavers.by != run->order.by)
+        fputs("WARNING: the order keeps its measure, so --by has no effect.\n", out);
+    if (run->plan_json == NULL && (run->dry_run || run->command.json)) {
+        admin_resize_estimate(run);
+        if (order_plan_make(admin_resize_facts(run), &run->plan) == TORC_OK)
+            admin_resize_show(run);
+    }
+    if (run->dry_run)
+        return 0;
+    return admin_resize_set_throttle(run) != 0 ? 1 : admin_resize_follow(run);
+}
+
+/* The operator may have taken long to agree, so the guards apply again. */
+static int give_order(struct admin_resize *run)
+{
+    struct cluster_order wish;
+    /* A terminal that closes now must not leave new nodes in the cluster without their order. */
+    admin_interrupt_catch(ADMIN_INTERRUPT_HANGUP | ADMIN_INTERRUPT_ONCE);
+    if (admin_order_refresh(&run->command) != 0 || try_order(run, &wish) != 0)
+        return 1;
+    if (admin_resize_set_throttle(run) != 0 ||
+        admin_joiners_take_in(&run->joiners, &run->command) != 0)
+        return 1;
+    if (admin_order_refresh(&run->command) != 0 || make_plan(run, &wish) != 0)
+        return 1;
+    if (is_given(run))
+        return join_order(run);
+    if (run->plan.is_needless && !has_dead(run))
+        return do_nothing(run);
+    Torc__Wire__Order message = cluster_order_message(&wish);
+    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
+    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
+    change.give = &message;
+    run->takes_steps = !admin_resize_is_stored(run);
+    return !run->takes_steps && admin_resize_send(run, &change) != 0 ? 1 : admin_resize_follow(run);
+}
+
+static int propose(struct admin_resize *run)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    FILE *out = admin_order_out(&run->command);
+    admin_resize_show(run);
+    /* Without new shards and vnodes, only a repair makes sense. */
+    if (cluster_map_is_loading(map) && run->leavers.kind != CLUSTER_ORDER_REPLACE && !has_dead(run))
+        return admin_fail("%s", cluster_loading_text(map));
+    if (map->moves.paused && run->vnodes.moves > 0 && !has_dead(run))
+        return admin_fail("moves of vnodes are paused, so nothing was changed; `torc-admin "
+                          "rebalance --resume` lets them continue");
+    if (silent_node(run) != 0)
+        fprintf(out,
+                "WARNING: node %u does not answer either, and the order will wait for that node.\n",
+                silent_node(run));
+    if (cluster_order_is_under_way(&map->order))
+        fprintf(out, "This becomes part of the %s that is under way.\n",
+                cluster_order_kind_name(map->order.kind));
+    if (!admin_resize_is_stored(run))
+        fprintf(out,
+                "Below feature level %d this command takes the steps itself, so keep it running.\n",
+                CLUSTER_LEVEL_ORDERS);
+    if (run->dry_run)
+        return 0;
+    return admin_agree(run->command.agreed, "Continue?") ? give_order(run) : 1;
+}
+
+int admin_resize_give(struct admin_resize *run)
+{
+    const struct admin_view *view = &run->command.view;
+    struct cluster_order wish;
+    int code = admin_resize_find_machines(run);
+    if (code == 0 && view->status.map == NULL)
+        code = admin_order_refresh(&run->command);
+    if (code != 0)
+        return code;
+    if (run->leavers.node_count + run->joiners.discovery.count == 0)
+        return admin_resize_has_outlived_dead(run) ? join_order(run) : do_nothing(run);
+    code = try_order(run, &wish);
+    if (code == 0 && has_dead(run))
+        code = admin_guard_majority(view);
+    if (code == 0 && !is_given(run))
+        code = admin_resize_measure(run);
+    if (code == 0)
+        code = make_plan(run, &wish);
+    if (code != 0)
+        return code;
+    if (is_given(run))
+        return join_order(run);
+    return run->plan.is_needless ? do_nothing(run) : propose(run);
+}

@@ -1,0 +1,304 @@
+#include "admin/inspect/status/order.h"
+
+#include <string.h>
+
+#include "admin/cli/json.h"
+#include "admin/client/names.h"
+#include "ring/cluster/order_change.h"
+#include "ring/cluster/order_codec.h"
+
+enum {
+    NAMES_MAX = 4,
+    BLOCKED_MS = 30000,  /* A restart of a node blocks an order for less. */
+    OVERDUE_MS = 600000, /* For a pause, and for waits that should end by themselves. */
+};
+
+/* All zero if the map has none. */
+static struct cluster_order order_of(const Torc__Wire__Map *map)
+{
+    struct cluster_order order;
+    return map != NULL && map->order != NULL && cluster_order_read(map->order, &order)
+               ? order
+               : (struct cluster_order){0};
+}
+
+/* ---- Progress ---- */
+
+static enum order_wait wait_named(const char *name)
+{
+#define WAIT_ITEM(wait, ...) ORDER_WAIT_##wait,
+    static const enum order_wait waits[] = {ORDER_WAIT_LIST(WAIT_ITEM)};
+#undef WAIT_ITEM
+    for (size_t i = 0; i < sizeof(waits) / sizeof(waits[0]); i++) {
+        if (strcmp(order_wait_name(waits[i]), name) == 0)
+            return waits[i];
+    }
+    return ORDER_WAIT_NONE;
+}
+
+static void set_texts(struct admin_order_progress *progress, const char *step, const char *wait,
+                      const char *text)
+{
+    snprintf(progress->step, sizeof(progress->step), "%s", step);
+    snprintf(progress->wait_name, sizeof(progress->wait_name), "%s", wait);
+    snprintf(progress->text, sizeof(progress->text), "%s", text);
+    progress->wait = wait_named(wait);
+}
+
+/* The leader's text calls the node dead, also if it has only just joined, and names no machine. */
+static void advise_on_node(const struct admin_status *status, struct admin_order_progress *progress)
+{
+    char name[CLUSTER_HOST_SIZE], *text = progress->text;
+    admin_names_dead_machine(status, progress->subject, name);
+    snprintf(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
+    if (progress->is_blocked && admin_status_reply(status, progress->subject) != NULL)
+        admin_text_add(text, ORDER_TEXT_SIZE,
+                       ", which runs, but does not report to the leader of shard 0. Check its log, "
+                       "and that the other nodes reach its address");
+    else if (progress->is_blocked)
+        admin_text_add(text, ORDER_TEXT_SIZE,
+                       ", which does not answer. Start it; if it is gone for good, run `torc-admin "
+                       "replace %s --with MACHINE` or `torc-admin shrink %s --dead`",
+                       name, name);
+}
+
+static bool is_copying(const struct admin_order_progress *progress)
+{
+    return !progress->is_blocked &&
+           (progress->wait == ORDER_WAIT_VNODES || progress->wait == ORDER_WAIT_REPLICAS);
+}
+
+/* A node holds copies back before its disk is full, which the leader of shard 0 does not see. */
+static void note_missing_room(const struct admin_status *status,
+                              struct admin_order_progress *progress)
+{
+    char bytes[ADMIN_NUMBER_SIZE];
+    for (size_t i = 0; i < status->count && !progress->lacks_room; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply == NULL)
+            continue;
+        const uint64_t missing = progress->wait == ORDER_WAIT_VNODES
+                                     ? admin_status_counter(reply, "moves_missing_bytes")
+                                     : admin_status_counter(reply, "rebuilds_missing_bytes");
+        progress->lacks_room = missing > 0;
+        if (progress->lacks_room)
+            admin_text_add(progress->text, sizeof(progress->text),
+                           ", and the disk of node %u lacks %s of room", reply->node,
+                           admin_bytes(missing, bytes));
+    }
+}
+
+void admin_status_order_progress(const struct admin_status *status,
+                                 const struct cluster_order *order,
+                                 struct admin_order_progress *ret_progress)
+{
+    size_t at;
+    const bool is_led = admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) != NULL;
+    const Torc__Wire__OrderStatus *told = is_led ? status->nodes[at].reply->order : NULL;
+    if (told == NULL || told->number != order->number) {
+        *ret_progress = (struct admin_order_progress){.is_blocked = !is_led};
+        set_texts(ret_progress, cluster_step_name(order->step), "unknown",
+                  is_led ? "the leader of shard 0 has not reported yet"
+                         : "shard 0 has no leader that answers");
+        return;
+    }
+    *ret_progress = (struct admin_order_progress){.subject = told->subject,
+                                                  .bytes_left = told->bytes_left,
+                                                  .left_ms = told->is_blocked ? 0 : told->left_ms,
+                                                  .waited_ms = told->waited_ms,
+                                                  .is_blocked = told->is_blocked};
+    set_texts(ret_progress, told->step, told->wait, told->text);
+    if (ret_progress->wait == ORDER_WAIT_NODE)
+        advise_on_node(status, ret_progress);
+    if (is_copying(ret_progress))
+        note_missing_room(status, ret_progress);
+}
+
+void admin_status_order_verdict(const struct order_verdict *verdict,
+                                struct admin_order_progress *ret_progress)
+{
+    *ret_progress = (struct admin_order_progress){.subject = verdict->subject,
+                                                  .bytes_left = verdict->bytes_left,
+                                                  .is_blocked = order_wait_blocks(verdict->wait)};
+    set_texts(ret_progress, cluster_step_name(verdict->step), order_wait_name(verdict->wait),
+              verdict->text);
+}
+
+/* ---- For people ---- */
+
+static bool is_leaver(enum cluster_role role)
+{
+    return role == CLUSTER_ROLE_LEAVES || role == CLUSTER_ROLE_DEAD;
+}
+
+/* Returns the node's host if the order names all nodes of that host, or else NULL. */
+static const char *machine_of(const Torc__Wire__Map *map, const struct cluster_order *order,
+                              uint32_t node)
+{
+    const char *host = NULL;
+    for (size_t i = 0; i < map->n_nodes; i++)
+        host = map->nodes[i]->id == node && map->nodes[i]->host[0] != '\0' ? map->nodes[i]->host
+                                                                           : host;
+    for (size_t i = 0; i < map->n_nodes && host != NULL; i++) {
+        if (strcmp(map->nodes[i]->host, host) == 0 &&
+            cluster_order_role(order, map->nodes[i]->id) == CLUSTER_ROLE_NONE)
+            return NULL;
+    }
+    return host;
+}
+
+static void add_names(const Torc__Wire__Map *map, const struct cluster_order *order,
+                      bool of_leavers, const char *lead, char text[ADMIN_ORDER_TITLE_SIZE])
+{
+    const char *hosts[CLUSTER_ORDER_NODES_MAX];
+    size_t count = 0;
+    for (uint32_t i = 0; i < order->node_count; i++) {
+        const char *host = machine_of(map, order, order->nodes[i]);
+        bool is_new = is_leaver((enum cluster_role)order->roles[i]) == of_leavers;
+        for (size_t j = 0; j < count && host != NULL; j++)
+            is_new &= hosts[j] == NULL || strcmp(hosts[j], host) != 0;
+        if (!is_new)
+            continue;
+        const char *gap = count == 0 ? lead : ", ";
+        if (count < NAMES_MAX && host != NULL)
+            admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, "%s%s", gap, host);
+        else if (count < NAMES_MAX)
+            admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, "%snode %u", gap, order->nodes[i]);
+        hosts[count++] = host;
+    }
+    if (count > NAMES_MAX)
+        admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, " and %zu more", count - NAMES_MAX);
+}
+
+const char *admin_status_order_title(const Torc__Wire__Map *map, const struct cluster_order *order,
+                                     char text[ADMIN_ORDER_TITLE_SIZE])
+{
+    const bool grows = order->kind == CLUSTER_ORDER_GROW;
+    snprintf(text, ADMIN_ORDER_TITLE_SIZE, "%s", cluster_order_kind_name(order->kind));
+    add_names(map, order, !grows /* of_leavers */, " ", text);
+    add_names(map, order, grows /* of_leavers */,
+              grows                                 ? ", and remove "
+              : order->kind == CLUSTER_ORDER_SHRINK ? ", and add "
+                                                    : " with ",
+              text);
+    return text;
+}
+
+const char *admin_status_order_line(const struct admin_order_progress *progress,
+                                    char text[ADMIN_ORDER_LINE_SIZE])
+{
+    char number[ADMIN_NUMBER_SIZE];
+    snprintf(text, ADMIN_ORDER_LINE_SIZE, "step %s%s: %s", progress->step,
+             progress->is_blocked ? " is blocked" : "", progress->text);
+    if (progress->bytes_left > 0 && !progress->is_blocked)
+        admin_text_add(text, ADMIN_ORDER_LINE_SIZE, "; %s left",
+                       admin_bytes(progress->bytes_left, number));
+    if (progress->left_ms > 0 && !progress->is_blocked)
+        admin_text_add(text, ADMIN_ORDER_LINE_SIZE, ", about %s",
+                       admin_duration(progress->left_ms, number));
+    return text;
+}
+
+const char *admin_status_order_hint(const struct cluster_order *order,
+                                    char text[ADMIN_ORDER_TITLE_SIZE])
+{
+    const char *command = cluster_order_kind_name(order->kind);
+    snprintf(text, ADMIN_ORDER_TITLE_SIZE,
+             "`torc-admin %s --watch` follows the order, and `torc-admin %s --cancel%s", command,
+             command,
+             order->state == CLUSTER_ORDER_CANCELLING ? " --force` ends it as it stands"
+                                                      : "` takes it back");
+    return text;
+}
+
+void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen)
+{
+    char title[ADMIN_ORDER_TITLE_SIZE], hint[ADMIN_ORDER_TITLE_SIZE], line[ADMIN_ORDER_LINE_SIZE];
+    const struct cluster_order order = order_of(status->map);
+    struct admin_order_progress progress;
+    if (!cluster_order_is_under_way(&order))
+        return;
+    admin_status_order_progress(status, &order, &progress);
+    admin_screen_text(
+        screen, "order:    %s%s; %s. %s", admin_status_order_title(status->map, &order, title),
+        order.state == CLUSTER_ORDER_CANCELLING ? " is being taken back" : "",
+        admin_status_order_line(&progress, line), admin_status_order_hint(&order, hint));
+}
+
+void admin_status_order_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char title[ADMIN_ORDER_TITLE_SIZE], hint[ADMIN_ORDER_TITLE_SIZE], waited[ADMIN_NUMBER_SIZE];
+    const struct cluster_order order = order_of(status->map);
+    struct admin_order_progress progress;
+    if (!cluster_order_is_under_way(&order))
+        return;
+    admin_status_order_progress(status, &order, &progress);
+    const enum order_wait wait = progress.wait;
+    if ((is_copying(&progress) && !progress.lacks_room) ||
+        progress.waited_ms <
+            (progress.is_blocked && wait != ORDER_WAIT_PAUSED ? BLOCKED_MS : OVERDUE_MS))
+        return;
+    const bool is_of_node =
+        wait == ORDER_WAIT_NODE || wait == ORDER_WAIT_ROOM || wait == ORDER_WAIT_SUCCESSOR;
+    admin_health_add(
+        health,
+        admin_about_node(ADMIN_ORDER_BLOCKED, is_of_node ? progress.subject : ADMIN_NO_NODE),
+        "the order \"%s\" has waited for %s: %s. " ADMIN_ADVICE
+        "The cluster continues when that cause is gone; %s",
+        admin_status_order_title(status->map, &order, title),
+        admin_duration(progress.waited_ms, waited), progress.text,
+        admin_status_order_hint(&order, hint));
+}
+
+int admin_status_order_refuse(const Torc__Wire__Map *map)
+{
+    const struct cluster_order order = order_of(map);
+    return cluster_order_is_under_way(&order) ? admin_fail("%s", cluster_order_busy_text(&order))
+                                              : 0;
+}
+
+/* ---- For programs ---- */
+
+static json_t *nodes_json(const struct cluster_order *order, enum cluster_role first,
+                          enum cluster_role last)
+{
+    json_t *nodes = json_array();
+    for (uint32_t i = 0; i < order->node_count; i++) {
+        if (order->roles[i] >= first && order->roles[i] <= last)
+            json_array_append_new(nodes, json_integer(order->nodes[i]));
+    }
+    return nodes;
+}
+
+json_t *admin_status_order_json(const struct admin_status *status)
+{
+    char title[ADMIN_ORDER_TITLE_SIZE];
+    const struct cluster_order order = order_of(status->map);
+    const bool runs = cluster_order_is_under_way(&order);
+    struct admin_order_progress progress = {.is_blocked = false};
+    if (order.number == 0)
+        return json_null();
+    if (runs)
+        admin_status_order_progress(status, &order, &progress);
+    json_t *json = json_pack("{s:I, s:s, s:o, s:I, s:s}", "number", (json_int_t)order.number,
+                             "kind", cluster_order_kind_name(order.kind), "title",
+                             admin_json_label(admin_status_order_title(status->map, &order, title)),
+                             "began_ms", (json_int_t)order.began_ms, "state",
+                             cluster_order_state_name(order.state));
+    json_object_set_new(json, "joining",
+                        nodes_json(&order, CLUSTER_ROLE_JOINS, CLUSTER_ROLE_GAINS));
+    json_object_set_new(json, "leaving",
+                        nodes_json(&order, CLUSTER_ROLE_LEAVES, CLUSTER_ROLE_DEAD));
+    json_object_set_new(json, "dead", nodes_json(&order, CLUSTER_ROLE_DEAD, CLUSTER_ROLE_DEAD));
+    json_object_set_new(json, "shards", admin_json_number(order.shards != 0, order.shards));
+    json_object_set_new(json, "step", admin_json_label(progress.step));
+    json_object_set_new(json, "wait", admin_json_label(progress.wait_name));
+    json_object_set_new(json, "text", admin_json_label(progress.text));
+    json_object_set_new(json, "blocked", runs ? json_boolean(progress.is_blocked) : json_null());
+    json_object_set_new(json, "waited_ms", admin_json_number(runs, progress.waited_ms));
+    json_object_set_new(json, "bytes_left",
+                        admin_json_number(progress.bytes_left != 0, progress.bytes_left));
+    json_object_set_new(json, "left_ms",
+                        admin_json_number(progress.left_ms != 0, progress.left_ms));
+    return json;
+}

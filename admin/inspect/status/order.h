@@ -1,0 +1,59 @@
+/*
+ * admin/inspect/status/order -- shows the cluster's order to grow, shrink or replace, and what the leader of the
+ * placement group says about its progress.
+ */
+#ifndef TORC_ADMIN_INSPECT_STATUS_ORDER_H
+#define TORC_ADMIN_INSPECT_STATUS_ORDER_H
+
+#include <jansson.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/status.h"
+#include "admin/inspect/status/problems.h"
+#include "admin/inspect/status/screen.h"
+#include "ring/order/verdict.h"
+
+#define ADMIN_ORDER_JSON_HELP                                                                      \
+    "  order       the last grow, shrink or replace, or null: number, kind, title, began_ms,\n"    \
+    "              state (running, cancelling, done, cancelled or stopped), joining[],\n"          \
+    "              leaving[] and dead[] (nodes), shards; while it is under way, else null:\n"      \
+    "              step, wait, text, blocked, waited_ms, bytes_left, left_ms\n"
+
+enum { ADMIN_ORDER_TITLE_SIZE = 256, ADMIN_ORDER_LINE_SIZE = ORDER_TEXT_SIZE + 128 };
+
+struct admin_order_progress {
+    char step[ADMIN_NUMBER_SIZE], wait_name[ADMIN_NUMBER_SIZE], text[ORDER_TEXT_SIZE];
+    enum order_wait wait; /* NONE also if this version does not know the name. */
+    uint32_t subject;
+    uint64_t bytes_left, left_ms, waited_ms; /* 0: not known. */
+    bool is_blocked;
+    bool lacks_room; /* Some copies wait for room, while others may continue. */
+};
+
+/* The progress by the leader's report, or by a verdict of the caller's own. */
+void admin_status_order_progress(const struct admin_status *status,
+                                 const struct cluster_order *order,
+                                 struct admin_order_progress *ret_progress);
+void admin_status_order_verdict(const struct order_verdict *verdict,
+                                struct admin_order_progress *ret_progress);
+
+/* These three return `text`. The title is such as "replace db2 with db4". */
+const char *admin_status_order_title(const Torc__Wire__Map *map, const struct cluster_order *order,
+                                     char text[ADMIN_ORDER_TITLE_SIZE]);
+/* The step, the work or the obstacle, and what is left. */
+const char *admin_status_order_line(const struct admin_order_progress *progress,
+                                    char text[ADMIN_ORDER_LINE_SIZE]);
+/* The commands that follow and end the order. */
+const char *admin_status_order_hint(const struct cluster_order *order,
+                                    char text[ADMIN_ORDER_TITLE_SIZE]);
+
+/* Prints nothing unless an order is under way. */
+void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen);
+json_t *admin_status_order_json(const struct admin_status *status);
+/* An order that has waited for long is a problem. */
+void admin_status_order_judge(const struct admin_status *status, struct admin_health *health);
+
+/* For commands that would work against an order. Returns 1, after it has said why, while one is under way. */
+int admin_status_order_refuse(const Torc__Wire__Map *map);
+
+#endif /* TORC_ADMIN_INSPECT_STATUS_ORDER_H */

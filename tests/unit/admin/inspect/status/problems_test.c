@@ -30,7 +30,7 @@ Test(problems, released_codes_stay)
         "clock_wrong cluster_id_shared cluster_unreachable commands_failing copy_differs disk_full "
         "disk_low group_clock_wrong group_degraded group_leaderless "
         "group_misplaced group_overloaded group_unreachable "
-        "history_behind history_damaged history_incomplete import_stopped "
+        "history_ahead history_behind history_damaged history_incomplete import_stopped "
         "journal_full link_down log_contradicted no_router "
         "node_address_wrong node_copying node_inactive "
         "node_mapless node_removed node_silent node_slow order_blocked recorder_missing "
@@ -39,7 +39,8 @@ Test(problems, released_codes_stay)
         "replacement_blocked "
         "replica_differs replica_lost requesters_refused restore_unfinished "
         "router_cut_off router_link_down "
-        "router_refused router_unreachable standby_behind standby_loader_missing standby_stuck "
+        "router_refused router_unreachable standby_behind standby_loader_missing "
+        "standby_not_promotable standby_promoted standby_stuck "
         "state_damaged time_unknown transaction_old writes_refused ");
 }
 

@@ -34,6 +34,13 @@ static bool harm_count(struct recorder_damage *damage, const struct admin_histor
     return damage->harmed_count > 0 || recorder_damage_breaks(damage, &state->head);
 }
 
+void recorder_damage_inherit(struct recorder_damage *damage)
+{
+    TORC_ASSERT(!damage->is_healing);
+    damage->is_healing = true;
+    snprintf(damage->cause, sizeof(damage->cause), "the archive's newest point cannot be read");
+}
+
 static void healing_begin(struct recorder_damage *damage, const char *cause)
 {
     if (damage->is_healing)

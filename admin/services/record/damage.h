@@ -27,6 +27,8 @@ struct recorder_damage { /* Set `context`, and all else to zero. */
 };
 
 void recorder_damage_fini(struct recorder_damage *damage);
+/* For a recorder that starts behind an unreadable point: it claims no earlier point, without waiting for a round. */
+void recorder_damage_inherit(struct recorder_damage *damage);
 
 /* `state` is that of the newest durable point. */
 void recorder_damage_take(struct recorder_damage *damage, const struct admin_history_state *state,

@@ -196,7 +196,8 @@ static struct admin_history_head head_make(const struct admin_recorder *recorder
 {
     const struct cluster_map *map = recorder->context.map;
     const struct admin_history_packer *packer = recorder_changes_packer(recorder->changes);
-    uint64_t last_ms = recorder->state.head.time_ms;
+    /* Readers search by time, so the time must not fall behind an unreadable point either. */
+    uint64_t last_ms = recorder->newest != 0 ? last_head(recorder)->time_ms : 0;
     struct admin_history_head head = {.number = recorder->newest + 1,
                                       .cut = recorder->cut,
                                       .history = recorder->claim.history,
@@ -547,6 +548,8 @@ struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *co
     recorder->images.damage = &recorder->damage;
     recorder->progress = (struct recorder_progress){
         .context = context, .damage = &recorder->damage, .failing_us = BASE_NEVER};
+    if (config->newest != config->state->head.number)
+        recorder_damage_inherit(&recorder->damage);
     notes_read(recorder);
     return recorder;
 }

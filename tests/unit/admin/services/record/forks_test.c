@@ -71,12 +71,14 @@ Test(recorder_forks, a_running_recorder_turns_a_forgotten_history_on_again)
     cr_assert_eq(admin_history_rewinds(rig.state->head.recovery), 1);
 }
 
-Test(recorder_forks, the_count_outlasts_a_lost_state)
+Test(recorder_forks, the_count_and_the_time_outlast_a_lost_state)
 {
     rig.config.last_head = state.head;
     rig.config.last_head.recovery = admin_history_lineage(0, 2);
+    rig.config.last_head.time_ms += 30000;
     admin_history_state_fini(&state);
     cr_assert_eq(rewinds_after_restart(), 2);
+    cr_assert_eq(rig.state->head.time_ms, rig.config.last_head.time_ms);
 }
 
 Test(recorder_forks, only_the_notice_for_this_history_counts)

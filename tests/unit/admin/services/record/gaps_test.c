@@ -161,6 +161,9 @@ Test(recorder_gaps, a_lost_state_makes_gaps)
     rig_delete("key1");
     rig.config.state = &empty;
     rig_start_recorder();
+    uint64_t started_ms = trio_wall_ms(rig.trio);
+    admin_recorder_set_kept(rig.recorder, 1 /* oldest_ms */, 0 /* keep_ms */);
     rig_expect_model();
     cr_assert_eq(rig.state->head.last_gap, number + 1);
+    cr_assert_geq(rig_status()->tools[0]->oldest_ms, started_ms, "the lost point is claimed");
 }

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 """Makes the archive of stored data for the commit that is checked out.
 
-It starts a cluster, and kills it while clients write, vnodes move and shards are removed. README.md beside this file
-describes the archive.
+It starts a cluster, and kills it while clients write, vnodes move, shards are removed and an order waits.
+README.md beside this file describes the archive.
 """
 
 import argparse
+import atexit
 import base64
 import contextlib
 import hashlib
@@ -28,6 +29,7 @@ WAIT_S = 120
 KEYS = 1500
 WRITERS = 4
 PROCESS_OF_NODE = {1: "s1", 4: "s2", 5: "s3"}  # After the recovery.
+SPARE_NODE = 6
 PAUSE_S = 0.03  # Between the writes of one writer, so that the archive stays small.
 PART_SIZE = 256 << 10  # A value of this size fills a part of a long transaction.
 FILL = b"for i = 1, ARGV[2] do redis.call('SET', ARGV[1] .. i, string.rep('x', ARGV[3])) end"
@@ -321,6 +323,33 @@ def store_settings(cluster: Cluster) -> None:
     cluster.admin("config", "set", "scrub_interval=100h", "rebuild_rate_max=900MiB", "slowlog-max-len=77")
 
 
+def add_spare_node(cluster: Cluster, port: int) -> subprocess.Popen:
+    """Adds a node without replicas, whose data is not in the archive. Returns its process."""
+    program, directory = f"{HERE}/../../bazel-bin/shard/driver/torc-shard", f"{cluster.directory}-spare"
+    settings = {"cluster": json.loads(cluster.run("admin", "--", "status", "--json", check=False))["cluster"],
+                "dir": directory, "listen": f"tcp://127.0.0.1:{port + 9}", "zone": "zone-1", "memory": "256MiB"}
+    words = ["format", "--dir", directory, "--cluster", settings["cluster"], "--segment-size", str(SEGMENT_SIZE)]
+    subprocess.run([program, *words], check=True, stdout=subprocess.DEVNULL)
+    with open(f"{directory}.yaml", "w") as file:
+        file.writelines(f"{name}: {json.dumps(value)}\n" for name, value in settings.items())
+    process = subprocess.Popen([program, "--config", f"{directory}.yaml"], stderr=subprocess.DEVNULL)
+    atexit.register(process.kill)
+    cluster.admin("node", "add", settings["listen"], "--empty", "--yes")
+    return process
+
+
+def give_order(cluster: Cluster, spare: subprocess.Popen) -> None:
+    """Leaves a shrink that has removed its dead node, and waits for the shard whose only replica is down. No other
+    kind of order can be given while a node is down."""
+    def step() -> str:
+        return json.loads(cluster.run("admin", "--", "status", "--json", check=False))["order"]["step"]
+
+    spare.kill()
+    spare.wait()
+    cluster.admin("shrink", str(SPARE_NODE), "--dead", "--shards", "4", "--yes", "--detach")
+    wait("the order has taken its first step", lambda: step() == "add_shards")
+
+
 class Stages:
     """Two long transactions in one shard. The larger one still sends parts when the smaller one commits."""
 
@@ -381,17 +410,18 @@ def make(commit, port, directory):
     with record(f"{HERE}/../../bazel-bin/admin/torc-admin", directory):  # The journals keep all later changes.
         collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
         collections |= write_fields_and_producers(port)
+    spare = add_spare_node(cluster, port)
     load = Load(port)
     remove_shards(cluster, added)
     choose_balancing(cluster)
     _, removed, ready, closing = (item["shard"] for item in added)
     # The supervisor is killed first, so that it does not react to the end of the others.
     pids = [cluster.supervisor(), *cluster.running().values()]
-    assert cluster.admin("move", "list")["left"] > 0
     assert removed not in cluster.shards()
     assert "being removed" in cluster.shards()[closing]["problem"]
-    # The shard closes at once, and leaves the map 300 ms later. The kill may come in between.
     cluster.admin("shard", "remove", str(ready), "--yes", "--detach")
+    give_order(cluster, spare)  # Last, since the map refuses `shard remove` beside an order.
+    assert cluster.admin("move", "list")["left"] > 0
     stages = Stages(port)
     load.killed = True
     cluster.kill(pids)

@@ -30,7 +30,8 @@ enum {
     LEVEL_PLACES = 10,
     LEVEL_BALANCE = 16,
     LEVEL_CONFIG = 17,
-    LEVEL_HISTORY = 19
+    LEVEL_HISTORY = 19,
+    LEVEL_ORDERS = 20
 };
 
 struct released {
@@ -204,6 +205,17 @@ static void check_config(const struct released *released)
         cluster_fail("config get:\n%s", output);
 }
 
+/* The archive has a shrink that waits for a node. The cluster must finish it by itself. */
+static void end_order(const struct released *released)
+{
+    run(released, "shrink", (const char *[]){"--watch", NULL});
+    run(released, "shrink", (const char *[]){"--watch", "--json", NULL});
+    if (strstr(output, "\"kind\":\"shrink\"") == NULL ||
+        strstr(output, "\"state\":\"done\"") == NULL || strstr(output, "\"dead\":[6]") == NULL ||
+        strstr(output, "\"shards\":4") == NULL)
+        cluster_fail("shrink --watch:\n%s", output);
+}
+
 static void check_recovery(const struct released *released)
 {
     const char *words[] = {"recover", NULL}, *arguments[] = {"--report", NULL};
@@ -284,6 +296,8 @@ static void open_archive(const char *script_path, const char *archive)
     if (level >= LEVEL_MOVES)
         end_moves(&released, level);
     end_removals(&released, level);
+    if (level >= LEVEL_ORDERS)
+        end_order(&released);
     if (level >= LEVEL_ACCESS)
         check_access_keys(&released);
     if (level >= LEVEL_PLACES) {

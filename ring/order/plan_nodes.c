@@ -5,10 +5,7 @@
 
 #include "ring/cluster/order_change.h"
 #include "ring/order/plan_int.h"
-
-enum {
-    LOAD_TOLERANCE_PERCENT = 10
-}; /* Two measurements of a steady load differ by some percent. */
+#include "ring/order/tolerance.h"
 
 /* An order waits for replicas that are on their way before it moves others. So the plan takes them as arrived. */
 static void settle(struct cluster_map *map)
@@ -82,12 +79,9 @@ struct cluster_facts order_plan_survey(const struct order_facts *facts, struct o
 
 struct cluster_plan_options order_plan_options(enum cluster_measure by)
 {
-    bool by_load = by == CLUSTER_BY_LOAD;
-    return (struct cluster_plan_options){
-        .by = by,
-        .tolerance_percent = by_load ? LOAD_TOLERANCE_PERCENT : CLUSTER_TOLERANCE_PERCENT_DEFAULT,
-        .slight = by_load ? RING_USAGE_IDLE_LOAD : CLUSTER_SLIGHT_BYTES,
-        .work_max = CLUSTER_WORK_IN_LOOP};
+    struct cluster_plan_options options = order_tolerance_of_nodes(by);
+    options.work_max = CLUSTER_WORK_IN_LOOP;
+    return options;
 }
 
 bool order_plan_removes_shard(const struct order_plan *plan, uint32_t shard)

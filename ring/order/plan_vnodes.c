@@ -6,18 +6,13 @@
 
 #include "ring/order/choice.h"
 #include "ring/order/plan_int.h"
+#include "ring/order/tolerance.h"
 #include "ring/plan/nodes/disks.h"
 #include "ring/plan/nodes/shares.h"
 #include "ring/plan/vnodes/balancer_check.h"
 #include "ring/plan/vnodes/planner.h"
 
-enum {
-    STEPS_MAX = 4000000, /* Holds a node's loop up for some 20 ms. */
-    SIZE_TOLERANCE_PER_MILLE = 40,
-    SIZE_NOISE = 4096,
-    LOAD_TOLERANCE_PER_MILLE = 100,
-    LOAD_NOISE_MIN = 10 * 60, /* Ten reads per second. */
-};
+enum { STEPS_MAX = 4000000 }; /* Holds a node's loop up for some 20 ms. */
 
 struct work {
     const struct order_facts *facts;
@@ -128,43 +123,26 @@ static const char *spread_by_number(struct work *work)
                              : "the cluster has more shards than vnodes";
 }
 
-/* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
-static uint64_t load_noise(const struct work *work)
-{
-    uint64_t total = 0, span_ms = UINT32_MAX, root = 0;
-    for (uint32_t v = 0; v < work->vnode_count; v++) {
-        total += amount_of(work, CLUSTER_BY_LOAD, v);
-        if (work->facts->vnodes[v].load_span_ms < span_ms)
-            span_ms = work->facts->vnodes[v].load_span_ms;
-    }
-    uint64_t mean = total / (work->map->group_count - 1);
-    uint64_t variance =
-        (mean < CLUSTER_AMOUNT_MAX ? mean : CLUSTER_AMOUNT_MAX) * 60000 / (span_ms + 1);
-    for (uint64_t bit = UINT64_C(1) << 31; bit > 0; bit /= 2)
-        root += (root + bit) * (root + bit) <= variance ? bit : 0;
-    return LOAD_NOISE_MIN + 4 * root;
-}
-
 static const char *balance(struct work *work, enum cluster_measure by,
                            struct ring_balance_vnode *vnodes)
 {
     struct cluster_map *map = work->map;
     struct ring_balance_result *result = &work->plan->vnodes.balance;
-    bool by_load = by == CLUSTER_BY_LOAD;
-    uint32_t tolerance = by_load ? LOAD_TOLERANCE_PER_MILLE : SIZE_TOLERANCE_PER_MILLE;
-    for (uint32_t v = 0; v < work->vnode_count; v++)
+    uint32_t span_ms = UINT32_MAX;
+    for (uint32_t v = 0; v < work->vnode_count; v++) {
         vnodes[v].amount = amount_of(work, by, v);
-    const struct ring_balance_request request = {.by_load = by_load,
-                                                 .vnodes = vnodes,
-                                                 .vnode_count = work->vnode_count,
-                                                 .shards = work->shards + 1,
-                                                 .shard_count = map->group_count - 1,
-                                                 .disk_rooms = work->rooms,
-                                                 .disk_count = map->node_count,
-                                                 .tolerance_per_mille = tolerance,
-                                                 .goal_per_mille = tolerance / 2,
-                                                 .noise = by_load ? load_noise(work) : SIZE_NOISE,
-                                                 .steps_max = STEPS_MAX};
+        if (work->facts->vnodes[v].load_span_ms < span_ms)
+            span_ms = work->facts->vnodes[v].load_span_ms;
+    }
+    struct ring_balance_request request = {.by_load = by == CLUSTER_BY_LOAD,
+                                           .vnodes = vnodes,
+                                           .vnode_count = work->vnode_count,
+                                           .shards = work->shards + 1,
+                                           .shard_count = map->group_count - 1,
+                                           .disk_rooms = work->rooms,
+                                           .disk_count = map->node_count,
+                                           .steps_max = STEPS_MAX};
+    order_tolerance_of_vnodes(&request, span_ms);
     if (ring_balance(map->allocator, &request, map->targets, result) != TORC_OK)
         return no_weight;
     if (result->stranded > 0)

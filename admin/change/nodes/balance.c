@@ -14,6 +14,7 @@
 #include "ring/cluster/balancing_codec.h"
 #include "ring/plan/nodes/disks.h"
 #include "ring/plan/nodes/replica_plan.h"
+#include "ring/order/tolerance.h"
 
 enum { PRINTED_MOVES_MAX = 20, ORDER_TRIES_MAX = 10 };
 
@@ -56,7 +57,7 @@ static void describe_steps(const struct cluster_facts *facts, struct cluster_rep
 static void plan_make(const struct cluster_facts *facts, enum cluster_measure by,
                       struct cluster_replica_plan *plan)
 {
-    const struct cluster_plan_options options = admin_facts_options(by);
+    const struct cluster_plan_options options = order_tolerance_of_nodes(by);
     if (by != CLUSTER_BY_VNODES) {
         cluster_replica_plan(facts, &options, CLUSTER_DRAINED_STAY, plan);
         return;
@@ -96,7 +97,7 @@ static void print_limits(FILE *out, enum cluster_measure by,
         admin_print(out, "The table has the load after `torc-admin leader balance --by load`, "
                          "which is enough.\n");
     else if (plan->figures.by != CLUSTER_BY_VNODES && !plan->figures.is_cut &&
-             most > 1000 + 10 * admin_facts_options(by).tolerance_percent)
+             most > 1000 + 10 * order_tolerance_of_nodes(by).tolerance_percent)
         admin_print(out,
                     "A node keeps %u %% of its share. No further move helps: shards are too few or "
                     "too unequal, or their replicas must stay apart or in place.\n",

@@ -5,10 +5,7 @@
 #include "admin/cli/report.h"
 #include "ring/cluster/decision.h"
 
-enum {
-    USAGE_WAIT_MS = 15000,
-    LOAD_TOLERANCE_PERCENT = 10, /* Two measurements of a steady load differ by some percent. */
-};
+enum { USAGE_WAIT_MS = 15000 };
 
 int admin_facts_read_by(const char *text, const struct cluster_map *map,
                         enum cluster_measure *ret_by)
@@ -20,15 +17,6 @@ int admin_facts_read_by(const char *text, const struct cluster_map *map,
         }
     }
     return admin_refuse("--by takes size, load or vnodes, not '%s'", text == NULL ? "" : text);
-}
-
-struct cluster_plan_options admin_facts_options(enum cluster_measure by)
-{
-    bool by_load = by == CLUSTER_BY_LOAD;
-    return (struct cluster_plan_options){
-        .by = by,
-        .tolerance_percent = by_load ? LOAD_TOLERANCE_PERCENT : CLUSTER_TOLERANCE_PERCENT_DEFAULT,
-        .slight = by_load ? RING_USAGE_IDLE_LOAD : CLUSTER_SLIGHT_BYTES};
 }
 
 /* ---- Gathering ---- */

@@ -23,8 +23,6 @@
  * what is wrong. */
 int admin_facts_read_by(const char *text, const struct cluster_map *map,
                         enum cluster_measure *ret_by);
-/* Returns the options with which tools plan. */
-struct cluster_plan_options admin_facts_options(enum cluster_measure by);
 
 /* Calls admin_facts_of with the usage that the measure needs. Returns 0, or 1 after it has printed what is unknown. */
 int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,

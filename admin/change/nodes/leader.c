@@ -9,6 +9,7 @@
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/leaders.h"
 #include "admin/change/nodes/rule.h"
+#include "ring/order/tolerance.h"
 
 #define LEADER_HELP                                                                                \
     "Requests of a shard wait for a moment while its leader changes, and none fails.\n"            \
@@ -70,7 +71,7 @@ static int balance(struct admin_view *view, enum cluster_measure by, bool is_dry
 {
     static struct admin_facts facts;
     static struct cluster_leader_plan plan;
-    const struct cluster_plan_options options = admin_facts_options(by);
+    const struct cluster_plan_options options = order_tolerance_of_nodes(by);
     if (by != CLUSTER_BY_VNODES && view->map.feature_level < CLUSTER_LEVEL_BALANCE)
         return admin_fail("the cluster has feature level %u, and its nodes spread leaders by "
                           "numbers below level %d. `torc-admin upgrade` raises it",

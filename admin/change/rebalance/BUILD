@@ -25,6 +25,7 @@ cc_library(
         "//ring/balancer",
         "//ring/cluster",
         "//ring/cluster:map",
+        "//ring/order",
         "//ring/plan/nodes",
         "//ring/plan/vnodes",
         "//shard/move:pace",

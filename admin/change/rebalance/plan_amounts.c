@@ -4,15 +4,9 @@
 
 #include "admin/client/facts.h"
 #include "lib/base/alloc.h"
+#include "ring/order/tolerance.h"
 #include "ring/plan/nodes/room.h"
 #include "ring/plan/vnodes/balancer_check.h"
-
-enum {
-    SIZE_TOLERANCE_PER_MILLE = 40,
-    SIZE_NOISE = 4096,
-    LOAD_TOLERANCE_PER_MILLE = 100,
-    LOAD_NOISE_MIN = 10 * 60, /* Ten reads per second. */
-};
 
 uint64_t admin_plan_disk_room(const Torc__Wire__StatusReply *reply, enum cluster_measure by)
 {
@@ -47,18 +41,6 @@ static uint64_t node_room(const Torc__Wire__Map *map, const struct admin_status 
                    other->disk_size_bytes == reply->disk_size_bytes;
     }
     return room / sharers;
-}
-
-/* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
-static uint64_t load_noise(const struct admin_plan *plan, uint32_t span_ms)
-{
-    uint64_t total = 0, root = 0;
-    for (uint32_t v = 0; v < plan->vnode_count; v++)
-        total += plan->data[v].load;
-    double variance = (double)total / (double)plan->shard_count * 60000 / (span_ms + 1.0);
-    for (uint64_t bit = UINT64_C(1) << 40; bit > 0; bit /= 2)
-        root += (double)(root + bit) * (double)(root + bit) <= variance ? bit : 0;
-    return LOAD_NOISE_MIN + 4 * root;
 }
 
 static const char *checked_balance(const struct ring_balance_request *request,
@@ -129,18 +111,14 @@ const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_fac
     }
     for (size_t n = 0; n < map->n_nodes; n++)
         rooms[n] = node_room(map, facts.status, map->nodes[n], plan->by);
-    uint32_t tolerance = by_load ? LOAD_TOLERANCE_PER_MILLE : SIZE_TOLERANCE_PER_MILLE;
-    const struct ring_balance_request request = {
-        .by_load = by_load,
-        .vnodes = vnodes,
-        .vnode_count = plan->vnode_count,
-        .shards = shards,
-        .shard_count = (uint32_t)plan->shard_count,
-        .disk_rooms = rooms,
-        .disk_count = (uint32_t)map->n_nodes,
-        .tolerance_per_mille = tolerance,
-        .goal_per_mille = tolerance / 2,
-        .noise = by_load ? load_noise(plan, facts.usage->load_span_ms) : SIZE_NOISE};
+    struct ring_balance_request request = {.by_load = by_load,
+                                           .vnodes = vnodes,
+                                           .vnode_count = plan->vnode_count,
+                                           .shards = shards,
+                                           .shard_count = (uint32_t)plan->shard_count,
+                                           .disk_rooms = rooms,
+                                           .disk_count = (uint32_t)map->n_nodes};
+    order_tolerance_of_vnodes(&request, facts.usage->load_span_ms);
     const char *flaw = checked_balance(&request, plan->targets, &plan->balance, text);
     if (flaw == NULL)
         fresh_plan_try(&request, vnodes, plan, text);

@@ -24,6 +24,8 @@ enum {
     /* A table file goes to the disk in pieces of this size, and a sync of the log may wait for one or two.
      * Smaller pieces would slow down flushes and compactions on a disk that takes a millisecond for each. */
     FILE_SYNC_SIZE = 256 << 10,
+    /* With the same threshold, the pieces of RocksDB 9.10 are up to one block larger than those of 7.8. */
+    FILE_SYNC_THRESHOLD = FILE_SYNC_SIZE - (ROCKSDB_MAJOR < 8 ? 0 : BLOCK_SIZE),
     /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
     MANIFEST_STEP = 64 << 10,
 };
@@ -141,7 +143,7 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_max_background_jobs(options, config->compaction_threads + 1 /* flushes */);
     /* Level 0 has only one compaction at a time, so threads must share that one by ranges of keys. */
     rocksdb_options_set_max_subcompactions(options, (uint32_t)config->compaction_threads);
-    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
+    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_THRESHOLD);
     /* RocksDB syncs only when it empties this buffer, which would otherwise have 1 MiB. */
     rocksdb_options_set_writable_file_max_buffer_size(options, FILE_SYNC_SIZE);
     rocksdb_options_compaction_readahead_size(options, COMPACTION_READ_SIZE);

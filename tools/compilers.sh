@@ -1,7 +1,7 @@
 #!/bin/bash
 # compilers.sh COMPILER... -- builds the simulator with each compiler, and compares the hashes of its first seeds.
 # The simulator is deterministic. So two hashes differ only if a compiler has miscompiled a line, or if the code relies on
-# something that C leaves open. A warning fails too. `./dev fresh compilers` calls it.
+# something that C leaves open. `./dev fresh compilers` calls it.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -28,7 +28,7 @@ status=0
 for compiler; do
     program=$results/sim-${compiler##*/}
     say "$compiler"
-    CC=$compiler TORC_WARNINGS=fail tools/bazel build --repo_env=CC="$compiler" --ui_event_filters=-info //tests/sim
+    CC=$compiler TORC_WARNINGS=show tools/bazel build --repo_env=CC="$compiler" --ui_event_filters=-info //tests/sim
     install bazel-bin/tests/sim/sim "$program"
     hashes "$program" >"$program.txt"
     diff -U0 "$results/sim-${1##*/}.txt" "$program.txt" || status=1

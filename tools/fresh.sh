@@ -1,58 +1,48 @@
 #!/bin/bash
-# fresh.sh [root|user] -- runs the commands of a new user in freshly installed Debian 12 systems.
+# fresh.sh [12|13] [root|user] [compilers] [upgrade] -- tests torc in freshly installed Debian systems.
 # ./dev fresh calls it.
 #
 # mmdebstrap installs each system into a directory, with git as the only addition. The commands run
 # there under chroot, with their own mounts and processes, in a clone of HEAD. So uncommitted changes
-# are not tested. root runs `./dev test` first and then starts a cluster. An ordinary user with sudo
-# starts the cluster first, to test that `./dev up` also installs everything that it needs. The logs
-# are in .torc/fresh/.
+# are not tested. root runs `./dev test` first, then starts a cluster, and then builds and installs the packages.
+# An ordinary user with sudo starts the cluster first, to test that `./dev up` also installs everything that it
+# needs. The logs and the packages are in .torc/fresh/.
+#
+#   TORC_PORT               the port of the cluster's router, instead of 7379
+#   TORC_FRESH_TEST=help    replaces `./dev test`, to test this script sooner
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
+# shellcheck source=tools/debian.sh
+source tools/debian.sh
 
-# The new user's commands. To test this script quickly, TORC_FRESH_TEST=deps replaces `./dev test`.
-cluster_steps='
-step ./dev up --detach
+cluster_steps="
+step ./dev up --detach${TORC_PORT:+ --port $TORC_PORT}
 step ./dev ps --json
-step redis-cli -p 7379 ping
-step ./dev down'
-test_steps="step ./dev ${TORC_FRESH_TEST:-test}"
+step redis-cli -e -p ${TORC_PORT:-7379} SET greeting hello
+step ./dev down"
+test_steps="
+step ./dev ${TORC_FRESH_TEST:-test}"
+package_steps="
+step ./dev package /packages
+step add /packages/*.deb"
+compiler_steps="
+step bash -ec 'source tools/lib.sh; install_for_quick_tests; install_packages g++-12 g++-14 clang'
+step tools/compilers.sh gcc-12 gcc-14 clang"
+add="DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 install --no-install-recommends"
 
-# make_root FILE -- writes a root file system to a tar file, with this machine's package sources.
-make_root() {
-    local sources=() options=() line file
-    for file in /etc/apt/sources.list /etc/apt/sources.list.d/debian.sources; do
-        [[ ! -s $file ]] || sources+=("$file")
-    done
-    while read -r line; do
-        options+=("--aptopt=$line")
-    done < <(apt-config dump | grep -E '^Acquire::(http|https)::Proxy ' || true)
-    say "making a pristine Debian 12"
-    mmdebstrap --quiet --variant=apt --include=git "${options[@]}" bookworm "$1" "${sources[@]}"
+# new_root RELEASE -- replaces the system in $root with a fresh one.
+new_root() {
+    [[ -e $work/$1.tar ]] || debian_make "$1" "$work/$1.tar" --include=git
+    rm -rf --one-file-system "$root"
+    mkdir -m 755 "$root"
+    tar -C "$root" -xf "$work/$1.tar"
 }
 
-# enter ROOT COMMAND... -- runs the command as root in that system, with this machine's network.
-enter() {
-    # The inner shell expands these.
-    # shellcheck disable=SC2016
-    unshare --mount --pid --fork --kill-child --propagation private bash -euc '
-        root=$1
-        shift
-        mount -t proc proc "$root/proc"
-        mount --rbind /dev "$root/dev"
-        mount -t tmpfs tmpfs "$root/dev/shm"
-        mount -t tmpfs tmpfs "$root/run"
-        cat /etc/resolv.conf >"$root/etc/resolv.conf"
-        cat /etc/hosts >"$root/etc/hosts"
-        exec chroot "$root" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 "$@"
-    ' enter "$@" </dev/null
-}
-
-# session COMMANDS -- prints a script that runs the commands, and ends at the first one that fails.
-session() {
-    cat <<END
+# run_steps USER STEPS -- clones the tree in that system, runs the steps, and stops at the first one that fails.
+run_steps() {
+    cat >"$root/steps" <<END
 set -euo pipefail
 step() {
     echo "\$ \$*"
@@ -60,40 +50,90 @@ step() {
     "\$@"
     echo "(\$((SECONDS - started)) s)"
 }
+add() {
+    $add "\$@"
+}
 cd
-step git -c advice.detachedHead=false clone --quiet /torc.bundle torc
+step git -c advice.detachedHead=false -c init.defaultBranch=main clone --quiet /torc.bundle torc
 cd torc
-$1
+$2
 END
+    chmod 644 "$root/steps"
+    install -m 644 "$work/torc.bundle" "$root"
+    debian_enter "$root" su --login "$1" --command 'bash /steps'
 }
 
-# try_as root|user -- runs the session. Its exit status is that of the session.
-try_as() {
-    local who=$1 root="$work/$1" log="$logs/$1.log" login
-    mkdir "$root"
-    tar -C "$root" -xf "$work/root.tar"
-    cp "$work/torc.bundle" "$root/torc.bundle"
-    if [[ $who == root ]]; then
-        login=(bash -l /session)
-        session "$test_steps$cluster_steps" >"$root/session"
-    else
-        enter "$root" bash -euc '
-            apt-get -qq update
-            DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 install --no-install-recommends sudo
-            useradd --create-home --shell /bin/bash newcomer
-            echo "newcomer ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/newcomer' >"$log" 2>&1 || return 1
-        login=(su --login newcomer --command 'bash /session')
-        session "$cluster_steps
-$test_steps" >"$root/session"
-    fi
-    enter "$root" "${login[@]}" >>"$log" 2>&1
+# make_packages RELEASE STEPS -- runs the steps as root, and then keeps the packages of that release.
+make_packages() {
+    new_root "$1"
+    run_steps root "$2$package_steps"
+    rm -rf "$logs"/packages-*-"$1"
+    mv "$root/packages" "$packages-$1"
 }
 
-who=${1:-root user}
-[[ $who == root || $who == user || $who == "root user" ]] || refuse "fresh: root or user, not '$who'"
+try_root() {
+    make_packages "$1" "$test_steps$cluster_steps"
+}
+
+try_user() {
+    new_root "$1"
+    debian_enter "$root" bash -euc "apt-get -qq update
+        $add sudo passwd
+        useradd --create-home --shell /bin/bash newcomer
+        echo 'newcomer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/newcomer"
+    run_steps newcomer "$cluster_steps$test_steps"
+}
+
+try_compilers() {
+    new_root 13
+    run_steps root "$compiler_steps"
+}
+
+# The machines of the test reach no mirror, so their system downloads all of Debian 13 beforehand.
+try_upgrade() {
+    local release
+    for release in 12 13; do
+        [[ -d $packages-$release ]] || make_packages "$release" ""
+    done
+    new_root 12
+    for release in 12 13; do
+        install -D -m 644 -t "$root/packages/$release" "$packages-$release"/torc-{server,admin}_*.deb
+    done
+    debian_enter "$root" bash -euc "apt-get -qq update
+        $add /packages/12/*.deb
+        sed -i s/bookworm/trixie/ /etc/apt/sources.list
+        apt-get -qq update
+        apt-get -qq --download-only --no-install-recommends full-upgrade /packages/13/*.deb"
+    install_for_a_cluster # This machine runs torc-admin, and needs its libraries.
+    install_packages python3-redis iproute2
+    echo '$ tests/cluster/install/packages/next_debian.py'
+    TORC_TEST_SYSTEM=$root TEST_TMPDIR=$work PYTHONPATH=. PYTHONDONTWRITEBYTECODE=1 tests/cluster/install/packages/next_debian.py
+}
+
+releases=() users=() others=() runs=()
+for word; do
+    case $word in
+    12 | 13) releases+=("$word") ;;
+    root | user) users+=("$word") ;;
+    compilers | upgrade) others+=("$word") ;;
+    *) refuse "fresh: 12, 13, root, user, compilers or upgrade, not '$word'" ;;
+    esac
+done
+if (($# == 0 || $# > ${#others[@]})); then
+    ((${#releases[@]} > 0)) || releases=(12 13)
+    ((${#users[@]} > 0)) || users=(root user)
+    for release in "${releases[@]}"; do
+        for who in "${users[@]}"; do
+            runs+=("$who-$release")
+        done
+    done
+fi
+(($# > 0)) || others=(compilers upgrade)
+runs+=("${others[@]}")
+
 if ((EUID != 0)); then
     command -v sudo >/dev/null || fail "fresh needs root (mmdebstrap, chroot), and there is no sudo"
-    exec sudo TORC_FRESH_TEST="${TORC_FRESH_TEST:-}" tools/fresh.sh "$@"
+    exec sudo TORC_FRESH_TEST="${TORC_FRESH_TEST:-}" TORC_PORT="${TORC_PORT:-}" tools/fresh.sh "$@"
 fi
 install_packages mmdebstrap git
 
@@ -102,25 +142,35 @@ mkdir -p "$logs"
 work=$(mktemp -d -p /var/tmp torc-fresh.XXXXXX)
 chmod 755 "$work"
 trap 'rm -rf --one-file-system "$work"' EXIT
+root=$work/root
 commit=$(git rev-parse --short HEAD)
+packages=$logs/packages-$commit
 git bundle create --quiet "$work/torc.bundle" HEAD
-make_root "$work/root.tar"
 
-status=0
 verdicts=()
-for name in $who; do
-    started=$SECONDS
-    say "as $name: $logs/$name.log"
-    : >"$logs/$name.log"
-    if try_as "$name"; then
-        verdict=works
+for name in "${runs[@]}"; do
+    started=$SECONDS log=$logs/$name.log
+    say "$name: $log"
+    echo '$ mmdebstrap' >"$log"
+    # In a condition, the shell would continue after a command of the function has failed.
+    set +e
+    (
+        set -e
+        "try_${name%-*}" "${name#*-}"
+    ) >>"$log" 2>&1 </dev/null
+    status=$?
+    set -e
+    if ((status != 0)); then
+        verdict="FAILED at: $(grep -a '^\$ ' "$log" | tail -1)"
+    elif [[ $name == upgrade ]] && grep -aq '^SKIPPED' "$log"; then
+        verdict="FAILED: this machine cannot run the test"
+    elif [[ $name != compilers ]] && grep -aq ': warning: .*\[-W' "$log"; then
+        verdict="FAILED: it works, but the compiler warns"
     else
-        verdict="FAILED at: $(grep '^\$ ' "$logs/$name.log" | tail -1)"
-        status=1
+        verdict=works
     fi
-    cat "$logs/$name.log"
-    verdicts+=("fresh as $name, $commit: $verdict, $(((SECONDS - started) / 60)) min")
-    rm -rf --one-file-system "${work:?}/$name"
+    cat "$log"
+    verdicts+=("fresh $name, $commit: $verdict, $(((SECONDS - started) / 60)) min")
 done
 printf '%s\n' "${verdicts[@]}"
-exit "$status"
+[[ ${verdicts[*]} != *FAILED* ]]

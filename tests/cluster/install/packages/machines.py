@@ -24,13 +24,13 @@ HOSTS = "abcde"
 HOME = Path("/run/home")  # The folder of the case. Users other than root cannot reach its real path.
 NOBODY = 65534
 
-# $1 is the host, and $2 a new folder for an overlay of all files, or empty.
+# $1 is the host, and $2 a new folder for an overlay of the system in $3, or empty.
 BOOT = """
 hostname "$1"
 ip link set lo up
 [[ $2 ]] || { echo up; exec sleep infinity; }
 mkdir "$2" && cd "$2" && mkdir upper work root
-mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
+mount -t overlay overlay -o lowerdir="$3",upperdir=upper,workdir=work root
 mount -t proc proc root/proc
 mount --rbind /dev root/dev
 mount -t tmpfs tmpfs root/run
@@ -61,8 +61,8 @@ class Network:
     """With `overlays`, each machine has files of its own, and commands run as root. Otherwise all share the files,
     and commands run as nobody, if the test can change its user."""
 
-    def __init__(self, folder, overlays):
-        self.folder, self.overlays, self.booted = folder, overlays, {}
+    def __init__(self, folder, overlays, system="/"):
+        self.folder, self.overlays, self.system, self.booted = folder, overlays, system, {}
         is_root = os.environ["TORC_TEST_ISOLATED"] == "root"
         if overlays and (not is_root or os.path.exists("/etc/torc") or not packaged.has_overlays(folder)):
             print("SKIPPED: it needs root, overlays, and a machine without torc's packages")
@@ -96,8 +96,8 @@ class Network:
 
     def boot(self, host):
         overlay = self.folder / f"{host}-{time.monotonic_ns()}" if self.overlays else ""
-        process = subprocess.Popen([*"unshare --net --uts --mount bash -euc".split(), BOOT, "boot", host, overlay],
-                                   stdout=subprocess.PIPE, cwd=HOME)
+        words = [*"unshare --net --uts --mount bash -euc".split(), BOOT, "boot", host, overlay, self.system]
+        process = subprocess.Popen(words, stdout=subprocess.PIPE, cwd=HOME)
         assert process.stdout.readline() == b"up\n"
         self.booted[host] = process
         Path(f"/run/{host}.pid").write_text(str(process.pid))

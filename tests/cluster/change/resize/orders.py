@@ -30,12 +30,14 @@ def grow_and_close_the_terminal(cluster):
     grow = ["grow", cluster.boot_machine(4, nodes=4)]
     command = cluster.run(*grow, "--throttle", "4KiB").wait_for_question().answer()
     command.close_terminal(after="--cancel")
-    wait_until(lambda: cluster.order()["wait"] == "vnodes" and cluster.order()["left_ms"], "the time left is known")
-    assert re.search(r"order: grow machine4; step vnodes: .* left, about", cluster.admin("status")[1])
-    check_console(cluster, "grow machine4.*Step vnodes.* left, about .*grow --cancel")
+    wait_until(lambda: cluster.order()["wait"] == "vnodes", "the grow moves vnodes")
+    check_console(cluster, "grow machine4.*Step vnodes.*iB left.*grow --cancel")
     for rival in ["shrink", 3], ["shard", "add"], ["shard", "remove", 1], ["rebalance"], ["replica", "balance"]:
         assert "a grow is under way" in cluster.run(*rival, "--dry-run").finish(expect=1)
-    assert cluster.json(*grow, "--detach")["order"]["number"] == 1
+    assert cluster.json(*grow, "--detach", "--throttle", "32KiB")["order"]["number"] == 1
+    # The cluster tells the time only when enough vnodes have arrived to know their rate.
+    shown = r"order: grow machine4; step vnodes: .* left, about"
+    wait_until(lambda: re.search(shown, cluster.admin("status")[1]), "status shows the time left")
     assert cluster.json("grow", "--watch", "--throttle", "off")["done"]
     assert cluster.hosts() == {"machine1": 1, "machine2": 1, "machine3": 1, "machine4": 4}
     cluster.check_size(nodes=7, shards=7)

@@ -13,6 +13,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:log",
         "//lib/base:program",
         "//lib/base:wording",
         "//lib/wire:proto",

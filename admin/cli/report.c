@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/log_journal.h"
 #include "lib/base/units.h"
 #include "lib/base/wording.h"
 
@@ -142,7 +144,7 @@ static void say(const char *format, va_list arguments)
     char *text = text_format(format, arguments), *complete = text_complete(text);
     snprintf(said, sizeof(said), "%s", complete);
     fflush(stdout);
-    fprintf(stderr, "%s: ", admin_program);
+    fprintf(stderr, "%s%s: ", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program);
     text_show(stderr, text, "\n");
     free(complete);
     free(text);

@@ -18,6 +18,7 @@ cc_library(
         "//lib/access",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:log",
         "//lib/base:whole_file",
         "//lib/collection",
     ],

@@ -3,10 +3,12 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include "admin/cli/report.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/assert.h"
+#include "lib/base/log_journal.h"
 
 enum { DIGITS = ADMIN_BUCKET_FOLDER_SIZE - 1 };
 
@@ -238,8 +240,8 @@ bool admin_upload_finish(struct admin_upload *upload, struct base_bytes manifest
     if (!is_still_whole(upload))
         return false;
     if (!delete_data(objects, NULL, upload->folder))
-        fprintf(stderr, "warning: objects of an unfinished backup may stay: %s\n",
-                objects->failure);
+        fprintf(stderr, "%swarning: objects of an unfinished backup may stay: %s\n",
+                base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), objects->failure);
     return true;
 }
 
@@ -248,8 +250,8 @@ void admin_upload_close(struct admin_upload *upload)
     if (upload->object_count > 0 && !upload->may_be_finished) {
         upload->objects->is_cancelled = NULL;
         if (!delete_data(upload->objects, upload->folder, NULL))
-            fprintf(stderr, "warning: objects of the unfinished backup may stay: %s\n",
-                    upload->objects->failure);
+            fprintf(stderr, "%swarning: objects of the unfinished backup may stay: %s\n",
+                    base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), upload->objects->failure);
     }
     admin_objects_close(upload->objects);
     base_builder_fini(&upload->piece);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/interrupt.h"
@@ -21,6 +22,7 @@
 #include "admin/client/view.h"
 #include "admin/data/cut/cut.h"
 #include "admin/data/objects/open.h"
+#include "lib/base/log_journal.h"
 #include "ring/cluster/settings.h"
 
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
@@ -308,9 +310,10 @@ static void warn_of_spared(const struct backup *backup)
 {
     for (size_t i = 0; i < json_array_size(backup->spared); i++)
         fprintf(stderr,
-                "warning: the older backup %s stays in spite of --keep: it is over twice as "
+                "%swarning: the older backup %s stays in spite of --keep: it is over twice as "
                 "large as every newer one. If the data was deleted on purpose, delete that "
                 "directory.\n",
+                base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
                 json_string_value(json_array_get(backup->spared, i)));
 }
 

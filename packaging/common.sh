@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034
-# What debs.sh and archive.sh share. Sourcing it reads their arguments into `root`, `built` and `out`, sets `version`,
+# debs.sh and archive.sh source this file. It reads their arguments into `root`, `built` and `out`, sets `version`,
 # and enters a scratch folder that is removed at the exit.
 
 if (($# != 3)); then
@@ -23,7 +23,7 @@ dpkg --validate-version -- "$version" || exit 2
 
 work=$(mktemp -d)
 trap 'wait; rm -rf "$work"' EXIT
-cd "$work"
+cd "$work" || exit
 
 # The programs contain code of these packages, whose licences want their notices passed on.
 contained=(librocksdb-dev liblzf-dev liblua5.1-0-dev lua-bitop-dev uthash-dev libxxhash-dev)

@@ -1,4 +1,4 @@
-# A pod in which `kubectl exec` runs torc-admin. It has no volume, so it can start on any machine when others fail.
+# A pod in which `kubectl exec` runs torc-admin. It claims no volume, so it can start on any machine when others fail.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -39,6 +39,7 @@ spec:
           volumeMounts:
             - {name: secrets, mountPath: /secrets, readOnly: true}
             - {name: profile, mountPath: /profile}
+            - {name: temporary, mountPath: /var/tmp}
       volumes:
         - name: secrets
           projected:
@@ -51,3 +52,6 @@ spec:
               - secret: {name: torc-router}
         - name: profile
           emptyDir: {medium: Memory}
+        # Backups to S3, restores and imports keep large files here, so it is on the disk.
+        - name: temporary
+          emptyDir: {}

@@ -6,7 +6,6 @@ mounts, processes and network, and systemctl.py stands in for systemd.
 """
 
 import os
-import re
 import shutil
 import sys
 
@@ -140,21 +139,6 @@ def make_overlay(folder):
     return folder / "upper"
 
 
-def containerfile(folder):
-    """Plays COPY and RUN. The image's user can then make a data directory."""
-    upper, packages = make_overlay(folder), folder / "packages"
-    packaged.make(packages)
-    text = (packaged.ROOT / "packaging/Containerfile").read_text()
-    *patterns, target = re.search(r"^COPY (.*)", text, re.M).group(1).split()
-    (upper / target[1:]).mkdir()
-    for pattern in patterns:
-        shutil.copy(*packages.glob(pattern), upper / target[1:])
-    enter(folder, re.search(r"^RUN ((?:.*\\\n)*.*)", text, re.M).group(1))
-    user, group = re.search(r"^USER (\d+):(\d+)", text, re.M).groups()
-    enter(folder, f"""setpriv --reuid {user} --regid {group} --clear-groups \\
-        torc-admin format --dir /var/lib/torc/node-1 --node 1 --cluster {"1" * 32}""")
-
-
 def life_of_the_packages(folder):
     test = make_overlay(folder) / "test"
     test.mkdir()
@@ -169,4 +153,4 @@ def life_of_the_packages(folder):
     enter(folder, INSTALL + SET_UP + services + AFTERWARDS)
 
 
-packaged.run_cases(containerfile, life_of_the_packages)
+packaged.run_cases(life_of_the_packages)

@@ -1,5 +1,29 @@
 load("//tests/cluster:defs.bzl", "torc_python_test")
 
+# The scripts in packaging/ need these files beside the three programs.
+filegroup(
+    name = "parts",
+    testonly = True,
+    srcs = [
+        "packaged.py",
+        "program.c",
+        "//admin:torc-setup",
+        "//admin/services/console:page/uplot/LICENSE",
+        "//lib/base:version.h",
+        "//docs:man",
+        "//docs:packaged",
+        "//packaging:alerts.yml",
+        "//packaging:dashboard.json",
+        "//packaging:files",
+        "//router:torc.h",
+        "//router/libtorc:install.sh",
+        "//router/libtorc:libtorc.a",
+        "//router/libtorc:libtorc.so.0",
+        "//router/libtorc:torc.pc.in",
+    ],
+    visibility = ["//tests/cluster/install/platforms:__pkg__"],
+)
+
 # The Debian packages and `./dev install`.
 [
     torc_python_test(
@@ -7,22 +31,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         size = size,
         script = script,
         args = cases,
-        data = [
-            "program.c",
-            "//admin:torc-setup",
-            "//admin/services/console:page/uplot/LICENSE",
-            "//lib/base:version.h",
-            "//docs:man",
-            "//docs:packaged",
-            "//packaging:alerts.yml",
-            "//packaging:dashboard.json",
-            "//packaging:files",
-            "//router:torc.h",
-            "//router/libtorc:install.sh",
-            "//router/libtorc:libtorc.a",
-            "//router/libtorc:libtorc.so.0",
-            "//router/libtorc:torc.pc.in",
-        ],
+        data = [":parts"],
         tags = tags,
     )
     for name, size, script, cases, tags in [

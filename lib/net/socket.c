@@ -72,6 +72,16 @@ static bool set_int(void *socket, int option, int value)
     return zmq_setsockopt(socket, option, &value, sizeof(value)) == 0;
 }
 
+/* libzmq takes most garbage for the beginning of its oldest protocol, and from 4.3.5 on it waits for the rest without a
+ * timeout. A socket with a ZAP domain refuses that protocol. Without keys there is no handler, and libzmq asks none. */
+static bool refuse_oldest_protocol(void *router)
+{
+    int major, minor, patch;
+    zmq_version(&major, &minor, &patch);
+    return ZMQ_MAKE_VERSION(major, minor, patch) < ZMQ_MAKE_VERSION(4, 3, 5) ||
+           zmq_setsockopt(router, ZMQ_ZAP_DOMAIN, "torc", strlen("torc")) == 0;
+}
+
 static bool set_common(void *socket, uint32_t queue_max, uint32_t message_size_max)
 {
     int64_t size_max = message_size_max;
@@ -99,7 +109,7 @@ void *net_socket_router(void *context, uint32_t queue_max, uint32_t message_size
     void *socket = zmq_socket(context, ZMQ_ROUTER);
     bool done = socket != NULL && set_common(socket, queue_max, message_size_max) &&
                 set_int(socket, ZMQ_ROUTER_MANDATORY, 1) &&
-                set_int(socket, ZMQ_ROUTER_HANDOVER, 1) &&
+                set_int(socket, ZMQ_ROUTER_HANDOVER, 1) && refuse_oldest_protocol(socket) &&
                 set_int(socket, ZMQ_BACKLOG, SOCKET_BACKLOG);
     return close_unless_done(socket, done);
 }

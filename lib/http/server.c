@@ -154,7 +154,11 @@ static bool client_waits(const struct http_server *server)
 
 static void accept_clients(struct http_server *server)
 {
-    for (size_t i = 0; i < HTTP_CONNECTIONS_MAX && place_of(server, -1) != NULL; i++) {
+    /* With libmicrohttpd 1.0, a connection takes its place only in MHD_run. So count the places first. */
+    size_t free_count = 0;
+    for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++)
+        free_count += server->places[i].fd < 0;
+    for (size_t i = 0; i < free_count; i++) {
         struct sockaddr_storage address;
         socklen_t size = sizeof(address);
         int fd = accept4(server->listener.fd, (struct sockaddr *)&address, &size,

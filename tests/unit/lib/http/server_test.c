@@ -76,7 +76,8 @@ Test(http, a_request_gets_one_answer)
     expect(open_with(request), "\r\n\r\n/a b at here");
     expect(open_with(request), "Content-Type: text/x\r\n");
     expect(open_with("GET / HTTP/1.0\r\n\r\n"), "/ at no host");
-    expect(open_with("GET /1 HTTP/1.1\r\n\r\nGET /2 HTTP/1.1\r\n\r\n"), "/1 at");
+    expect(open_with("GET /1 HTTP/1.1\r\nHost: a\r\n\r\nGET /2 HTTP/1.1\r\nHost: a\r\n\r\n"),
+           "/1 at");
     cr_assert_eq(answer_count, 4);
     stop();
 }
@@ -87,9 +88,9 @@ Test(http, bad_requests_are_refused_at_once)
     static char endless[2 * HTTP_REQUEST_SIZE_MAX];
     static const char *const beginnings[] = {"", "GET /", "GET / HTTP/1.1\r\nName: "};
     start(NEVER_MS);
-    expect(open_with("POST / HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n"), " 405 ");
+    expect(open_with("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999\r\n\r\n"), " 405 ");
     expect(open_with("GET / HTTP/9.9\r\n\r\n"), " 505 ");
-    expect(open_with("GET / HTTP/1.1\r\nno colon\r\n\r\n"), " 400 ");
+    expect(open_with("GET / HTTP/1.1\r\nHost: a\r\nno colon\r\n\r\n"), " 400 ");
     cr_assert_null(strstr(client_finish(&loop, open_with("*1\r\n$4\r\nPING\r\n")), " 200 "));
     for (size_t i = 0; i < sizeof(beginnings) / sizeof(beginnings[0]); i++) {
         memset(endless, 'x', sizeof(endless) - 1);
@@ -97,7 +98,7 @@ Test(http, bad_requests_are_refused_at_once)
         cr_assert_null(strstr(client_finish(&loop, open_with(endless)), " 200 "));
     }
     cr_assert_eq(answer_count, 0);
-    expect(open_with("GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"), " 200 ");
+    expect(open_with("GET / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"), " 200 ");
     stop();
 }
 
@@ -119,7 +120,7 @@ Test(http, slow_clients_are_closed_after_the_timeout)
     start(200);
     cr_assert_str_empty(client_finish(&loop, open_with("")));
     trickle_until_closed(open_with("GET / HTTP/1.1\r\nName: "));
-    trickle_until_closed(open_with("GET /large HTTP/1.1\r\n\r\n"));
+    trickle_until_closed(open_with("GET /large HTTP/1.1\r\nHost: a\r\n\r\n"));
     cr_assert_eq(answer_count, 1);
     stop();
 }

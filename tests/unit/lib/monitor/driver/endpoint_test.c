@@ -67,7 +67,7 @@ static void stop(void)
 static int ask(const char *path)
 {
     char request[64];
-    snprintf(request, sizeof(request), "GET %s HTTP/1.1\r\n\r\n", path);
+    snprintf(request, sizeof(request), "GET %s HTTP/1.1\r\nHost: a\r\n\r\n", path);
     return client_open(place.address, request);
 }
 

@@ -145,7 +145,7 @@ Test(order_step, a_grow_does_not_end_with_an_empty_shard)
 Test(order_step, a_standby_loses_a_machine_and_keeps_its_shards)
 {
     rig_init((struct rig_shape){4, 1, 4, 6});
-    strcpy(rig.map.settings.loading, "archive");
+    memcpy(rig.map.settings.loading, "archive", sizeof("archive"));
     give((struct rig_wish){.leaves = 8, .by = CLUSTER_BY_SIZE});
     run_to(CLUSTER_STEP_END);
     cr_assert(rig.map.node_count == 3 && rig.map.group_count == 5);

@@ -55,9 +55,12 @@ void fault_partitions(struct sim *sim)
     case 0: /* Alone. */
         fault_cut_around(sim, one, true, true);
         break;
-    case 1: /* Deaf, mute, both, or neither. */
-        fault_cut_around(sim, one, sim_chance(sim, 500), sim_chance(sim, 500));
+    case 1: { /* Deaf, mute, both, or neither. */
+        /* Compilers evaluate arguments in different orders, so only one argument may draw. */
+        bool out = sim_chance(sim, 500);
+        fault_cut_around(sim, one, sim_chance(sim, 500), out);
         break;
+    }
     case 2: /* Two sides, with routers on either. */
         cut_sides(sim);
         break;

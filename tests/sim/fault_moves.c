@@ -124,7 +124,8 @@ static void set_targets(struct sim *sim, const struct cluster_map *map)
     if (kind < 2) {
         cancel_orders(sim, map, &orders);
     } else if (kind < 7) {
-        add_order(&orders, choose_vnode(sim), choose_group(sim, map));
+        uint32_t group = choose_group(sim, map);
+        add_order(&orders, choose_vnode(sim), group);
     } else {
         uint32_t all_to = kind == 9 ? choose_group(sim, map) : 0;
         for (uint32_t vnode = 0; vnode < vnodes; vnode++) {

@@ -25,10 +25,12 @@ static void draw_text(struct sim *sim, struct sim_task *task, size_t at)
     case 0:
         size = snprintf(text, OWNED_TEXT_MAX, "%" PRId64, (int64_t)sim_draw(sim, 0, 2000) - 1000);
         break;
-    case 1:
+    case 1: {
+        unsigned fraction = (unsigned)sim_draw(sim, 1, 99);
         size = snprintf(text, OWNED_TEXT_MAX, "%" PRId64 ".%u",
-                        (int64_t)sim_draw(sim, 1, 200) - 100, (unsigned)sim_draw(sim, 1, 99));
+                        (int64_t)sim_draw(sim, 1, 200) - 100, fraction);
         break;
+    }
     default:
         for (uint64_t left = sim_draw(sim, 0, OWNED_TEXT_MAX); left > 0; left--)
             text[size++] = letters[sim_draw(sim, 0, sizeof(letters) - 2)];

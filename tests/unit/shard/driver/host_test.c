@@ -38,7 +38,13 @@ static void format(const char *path)
     char *argv[] = {"format", "--dir", (char *)(uintptr_t)path, "--cluster", CLUSTER,
                     "--node", "2",     "--segment-size",        "20971520"};
     optind = 1; /* getopt starts anew. */
-    cr_assert_eq(shard_driver_format(sizeof(argv) / sizeof(argv[0]), argv), 0);
+    /* Formatting starts RocksDB's threads. A node that this process forked afterwards would wait for them in vain. */
+    int status;
+    pid_t formatter = fork();
+    if (formatter == 0)
+        _exit(shard_driver_format(sizeof(argv) / sizeof(argv[0]), argv));
+    cr_assert_eq(waitpid(formatter, &status, 0), formatter);
+    cr_assert_eq(status, 0);
 }
 
 static void set_up(void)

@@ -77,7 +77,13 @@ static void set_up(void)
     char *argv[] = {"format", "--dir",          dir, "--cluster", cluster, "--node",
                     node,     "--segment-size", size};
     optind = 1; /* Lets getopt start again. */
-    cr_assert_eq(shard_driver_format(sizeof(argv) / sizeof(argv[0]), argv), 0);
+    /* Formatting starts RocksDB's threads. A node that this process forked afterwards would wait for them in vain. */
+    int status;
+    pid_t formatter = fork();
+    if (formatter == 0)
+        _exit(shard_driver_format(sizeof(argv) / sizeof(argv[0]), argv));
+    cr_assert_eq(waitpid(formatter, &status, 0), formatter);
+    cr_assert_eq(status, 0);
     cr_assert_eq(store_directory_inspect(dir, &any, &superblock, text, sizeof(text)), TORC_OK);
     spec = (struct admin_map_spec){.node_count = 1,
                                    .shard_count = 1,

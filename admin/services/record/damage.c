@@ -73,14 +73,15 @@ static void culprit_take(struct recorder_damage *damage, const struct admin_hist
     }
 }
 
-static void round_take(struct recorder_damage *damage, const struct admin_history_finding *round)
+static void round_take(struct recorder_damage *damage, const struct admin_history_head *head,
+                       const struct admin_history_finding *round)
 {
     /* A healing that has ended since the round began knows of later damage than the round. */
-    if (damage->healed_point <= round->newest) {
+    if (damage->verdict.healed_point <= round->newest) {
         if (round->has_lost_points && round->sound_from_ms == 0)
             healing_begin(damage, round->text);
         else if (round->kind == ADMIN_FOUND_ALL)
-            damage->sound_from_ms = round->has_lost_points ? round->sound_from_ms : 0;
+            damage->verdict.sound_from_ms = round->has_lost_points ? round->sound_from_ms : 0;
     }
     if (round->kind != ADMIN_FOUND_ALL)
         return;
@@ -91,6 +92,8 @@ static void round_take(struct recorder_damage *damage, const struct admin_histor
                       round->text, round->damaged_count);
     damage->is_verified = true;
     damage->verified_us = damage->context->now_us;
+    damage->inherited_age_ms = 0;
+    damage->verdict.verified_ms = head->time_ms;
     damage->damaged_count = round->damaged_count;
 }
 
@@ -100,6 +103,10 @@ void recorder_damage_take(struct recorder_damage *damage, const struct admin_his
     TORC_ASSERT(state->head.number > 0);
     TORC_ASSERT(finding->newest <= state->head.number);
     switch (finding->kind) {
+    case ADMIN_FOUND_BOOKMARK:
+        if (damage->verdict.healed_point == 0) /* A healing of this recorder is later news. */
+            damage->verdict = finding->verdict;
+        break;
     case ADMIN_FOUND_DAMAGE:
         culprit_take(damage, state, &finding->culprit);
         if (harm_count(damage, state))
@@ -115,7 +122,7 @@ void recorder_damage_take(struct recorder_damage *damage, const struct admin_his
         break;
     case ADMIN_FOUND_NEWEST:
     case ADMIN_FOUND_ALL:
-        round_take(damage, finding);
+        round_take(damage, &state->head, finding);
         break;
     }
 }
@@ -123,14 +130,21 @@ void recorder_damage_take(struct recorder_damage *damage, const struct admin_his
 void recorder_damage_recorded(struct recorder_damage *damage,
                               const struct admin_history_state *state)
 {
-    TORC_ASSERT(damage->healed_point < state->head.number);
+    TORC_ASSERT(damage->verdict.healed_point < state->head.number);
+    /* Only a new point shows how much time has passed since the round of an earlier recorder. */
+    if (!damage->is_verified && damage->verdict.verified_ms != 0 &&
+        damage->verdict.verified_ms <= state->head.time_ms) {
+        damage->is_verified = true;
+        damage->verified_us = damage->context->now_us;
+        damage->inherited_age_ms = state->head.time_ms - damage->verdict.verified_ms;
+    }
     /* A burst that began before a lost point may list its images after the loss was found. */
     if (harm_count(damage, state)) {
         healing_begin(damage, "a point that new images need is damaged or missing");
     } else if (damage->is_healing && state->head.vnodes_missing == 0) {
         damage->is_healing = false;
-        damage->healed_point = state->head.number;
-        damage->sound_from_ms = state->head.time_ms;
+        damage->verdict.healed_point = state->head.number;
+        damage->verdict.sound_from_ms = state->head.time_ms;
     }
 }
 
@@ -141,13 +155,15 @@ void recorder_damage_report(const struct recorder_damage *damage, Torc__Wire__To
     report->is_unreadable = damage->refusal[0] != '\0';
     report->vnodes_missing += damage->harmed_count;
     /* The round over the newest point may have found damage that the last round over all has not counted. */
-    report->damaged_objects = damage->damaged_count > 0
-                                  ? damage->damaged_count
-                                  : damage->is_healing || damage->sound_from_ms > report->oldest_ms;
+    report->damaged_objects =
+        damage->damaged_count > 0
+            ? damage->damaged_count
+            : damage->is_healing || damage->verdict.sound_from_ms > report->oldest_ms;
     if (damage->is_verified)
-        report->verified_age_ms = (damage->context->now_us - damage->verified_us) / 1000 + 1;
-    if (report->oldest_ms < damage->sound_from_ms)
-        report->oldest_ms = damage->sound_from_ms;
+        report->verified_age_ms =
+            damage->inherited_age_ms + (damage->context->now_us - damage->verified_us) / 1000 + 1;
+    if (report->oldest_ms < damage->verdict.sound_from_ms)
+        report->oldest_ms = damage->verdict.sound_from_ms;
     if (damage->is_healing)
         report->point = report->point_ms = report->oldest_ms = 0;
     if (report->trouble[0] == '\0')

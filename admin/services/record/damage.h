@@ -14,14 +14,15 @@ struct recorder_damage { /* Set `context`, and all else to zero. */
     /* For each vnode: its images up to this point are of no use. NULL: nothing was found yet. */
     uint64_t *useless;
     size_t vnode_count;
-    uint64_t lost_point;    /* The last point whose own object is bad. */
-    uint32_t harmed_count;  /* The vnodes of the newest point that have such an image. */
-    bool is_healing;        /* The newest complete point cannot be restored. */
-    uint64_t healed_point;  /* The point that has ended the last healing. */
-    uint64_t sound_from_ms; /* No known damage harms a point from this time on. */
+    uint64_t lost_point;   /* The last point whose own object is bad. */
+    uint32_t harmed_count; /* The vnodes of the newest point that have such an image. */
+    bool is_healing;       /* The newest complete point cannot be restored. */
+    struct admin_history_verdict verdict;
     /* The end and the result of the last round over all points. */
     bool is_verified;
     uint64_t verified_us, damaged_count;
+    uint64_t
+        inherited_age_ms; /* An earlier recorder ended that round so long before `verified_us`. */
     char cause[ADMIN_RECORDER_TEXT_SIZE];   /* That of the healing. */
     char refusal[ADMIN_RECORDER_TEXT_SIZE]; /* Why the store cannot be read. "": it can. */
 };

@@ -366,7 +366,7 @@ static void stage_set(struct admin_recorder *recorder, enum stage next)
     }
     if (next != CUTS)
         TORC_ASSERT(!admin_instant_holds(recorder->instant));
-    TORC_ASSERT(recorder->damage.healed_point <= recorder->newest);
+    TORC_ASSERT(recorder->damage.verdict.healed_point <= recorder->newest);
     recorder_images_check(&recorder->images, recorder->newest);
 }
 
@@ -463,7 +463,8 @@ void admin_recorder_set_kept(struct admin_recorder *recorder, uint64_t oldest_ms
 struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,
                                                     struct admin_history_kept kept)
 {
-    struct admin_history_written written = {.head = recorder->state.head, .kept = kept};
+    struct admin_history_written written = {
+        .head = recorder->state.head, .kept = kept, .verdict = recorder->damage.verdict};
     if (recorder->state.objects.count > 0)
         written.image = recorder->state.objects.at[0];
     return written;

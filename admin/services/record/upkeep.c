@@ -175,12 +175,13 @@ void recorder_upkeep_exchange(struct recorder_upkeep *upkeep, struct admin_recor
 {
     TORC_ASSERT(!upkeep->is_ending);
     pthread_mutex_lock(&upkeep->mutex);
-    upkeep->written = admin_recorder_written(recorder, upkeep->written.kept);
     admin_recorder_set_kept(recorder, upkeep->oldest_ms, upkeep->keep_ms);
     if (upkeep->finding != NULL) {
         admin_recorder_found(recorder, upkeep->finding, admin_cut_now_us());
         upkeep->finding = NULL;
         pthread_cond_broadcast(&upkeep->has_changed);
     }
+    /* Last, since the scrubber stores the verdict that its finding has changed. */
+    upkeep->written = admin_recorder_written(recorder, upkeep->written.kept);
     pthread_mutex_unlock(&upkeep->mutex);
 }

@@ -66,6 +66,7 @@ static bool images_note(struct walk *walk)
 {
     const struct admin_history_state *state = &walk->state;
     bool has_new = false;
+    bool are_checked = walk->check->resumes && walk->number == walk->check->span.kept.oldest;
     if (walk->vnode_count != state->vnode_count) {
         seen_free(walk);
         walk->vnode_count = state->vnode_count;
@@ -83,7 +84,7 @@ static bool images_note(struct walk *walk)
         seen->image = vnode->image;
         walk->bad_images -= seen->is_bad;
         seen->is_bad = false;
-        walk->is_new[i] = vnode->image.point != 0;
+        walk->is_new[i] = vnode->image.point != 0 && !are_checked;
         has_new |= walk->is_new[i];
     }
     return has_new;
@@ -209,6 +210,8 @@ static bool point_end(void *context, const struct admin_history_point *point)
     admin_ranges_add(&walk->check->restorable, (struct admin_range){head->number, head->number});
     if (walk->check->sound_from_ms == 0)
         walk->check->sound_from_ms = head->time_ms;
+    if (walk->check->reach != NULL)
+        walk->check->reach(walk->check->context, head->number);
     return true;
 }
 

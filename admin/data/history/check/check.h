@@ -16,7 +16,11 @@ struct admin_history_check {
     bool is_quiet;                       /* It shows no progress. */
     /* Takes a sentence without a full stop. `culprit` is NULL if images differ. */
     void (*problem)(void *context, const struct admin_history_object *culprit, const char *text);
+    void (*reach)(void *context, uint64_t number); /* May be NULL. Takes each restorable point. */
     void *context;
+    /* An earlier check has found the oldest point of the span restorable, so its images are not read again. The
+     * caller then also sets `last_lost` and `sound_from_ms` to the values of that moment. */
+    bool resumes;
     /* The results. The caller frees the ranges. */
     uint64_t points, images, compared_images, bytes;
     struct admin_ranges restorable;

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "admin/data/history/check/bookmark.h"
 #include "admin/data/history/check/check.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
@@ -9,6 +10,7 @@
 enum {
     HOUR_MS = 3600 * 1000,
     PROBE_MS = 60000,
+    BOOKMARK_MS = 60000,
     /* An object is lost if so many calls fail to read it while the store gives out another one. */
     STRIKES_MAX = 3,
     STRIKE_PAUSE_MS = 1000,
@@ -25,15 +27,20 @@ struct admin_scrubber {
     struct admin_scrub_config config;
     uint64_t due_ms[SCOPES]; /* BASE_NEVER: the round runs. */
     uint64_t probe_at_ms;
-    uint64_t paid_at_us; /* The rate allows the next request from then on. */
-    bool is_unreadable, gives_up;
+    uint64_t paid_at_us;                  /* The rate allows the next request from then on. */
+    struct admin_bookmark stored;         /* As in the archive. */
+    struct admin_bookmark_round progress; /* To be stored. */
+    uint64_t store_at_ms; /* No earlier, since the store has refused the bookmark. */
+    bool has_begun, is_unreadable, gives_up;
 };
 
 /* A round is also the store that its reader uses, so that it can pace and repeat each request. */
 struct round {
     struct admin_objects objects; /* First. */
     struct admin_scrubber *scrubber;
+    const struct admin_history_check *check;
     uint64_t cost_us, damaged_count;
+    uint64_t noted_ms; /* When the round began, or last noted its progress. */
     char first_damage[ADMIN_OBJECTS_FAILURE_SIZE];
     char refusal
         [ADMIN_OBJECTS_FAILURE_SIZE]; /* Why the last object that counts as missing cannot be read. */
@@ -69,6 +76,69 @@ static void readable_tell(struct admin_scrubber *scrubber, const char *failure)
     tell(scrubber, (struct admin_history_finding){.kind = failure != NULL ? ADMIN_FOUND_UNREADABLE
                                                                           : ADMIN_FOUND_READABLE,
                                                   .text = failure});
+}
+
+/* ---- The bookmark ---- */
+
+static void bookmark_load(struct admin_scrubber *scrubber)
+{
+    const struct admin_history_head head = look(scrubber).head;
+    if (scrubber->has_begun || head.number == 0)
+        return;
+    scrubber->has_begun = true;
+    scrubber->stored = admin_bookmark_get(scrubber->config.objects, &head);
+    scrubber->progress = scrubber->stored.round;
+    tell(scrubber, (struct admin_history_finding){.kind = ADMIN_FOUND_BOOKMARK,
+                                                  .verdict = scrubber->stored.verdict});
+}
+
+/* A short round that finds nothing is not worth a write, since the next recorder repeats that round at once. */
+static void bookmark_store(struct admin_scrubber *scrubber)
+{
+    const struct admin_history_written written = look(scrubber);
+    const struct admin_bookmark bookmark = {written.verdict, scrubber->progress};
+    if (now_ms(scrubber) < scrubber->store_at_ms ||
+        (bookmark.verdict.sound_from_ms == scrubber->stored.verdict.sound_from_ms &&
+         bookmark.round.reached == scrubber->stored.round.reached))
+        return;
+    if (!wait_for(scrubber, 0)) /* A recorder that ends may not have taken the last finding. */
+        return;
+    if (admin_bookmark_put(scrubber->config.objects, &written.head, bookmark))
+        scrubber->stored = bookmark;
+    else
+        scrubber->store_at_ms = now_ms(scrubber) + BOOKMARK_MS;
+}
+
+static void progress_note(void *context, uint64_t number)
+{
+    struct round *round = context;
+    if (now_ms(round->scrubber) - round->noted_ms < BOOKMARK_MS)
+        return;
+    round->noted_ms = now_ms(round->scrubber);
+    round->scrubber->progress =
+        (struct admin_bookmark_round){.reached = number,
+                                      .newest = round->check->span.newest,
+                                      .cost_us = round->cost_us,
+                                      .damaged_count = round->damaged_count,
+                                      .last_lost = round->check->last_lost,
+                                      .sound_from_ms = round->check->sound_from_ms};
+}
+
+/* The round keeps its end. By that number the recorder tells whether the round may have passed damage that came later. */
+static void progress_resume(struct round *round, struct admin_history_check *check)
+{
+    const struct admin_bookmark_round *progress = &round->scrubber->progress;
+    TORC_ASSERT(progress->reached > 0);
+    TORC_ASSERT(progress->newest <= check->span.newest);
+    check->resumes = true;
+    check->span =
+        (struct admin_history_span){{progress->reached, progress->reached}, progress->newest};
+    check->last_lost = progress->last_lost;
+    check->sound_from_ms = progress->sound_from_ms;
+    round->cost_us += progress->cost_us;
+    round->damaged_count = progress->damaged_count;
+    snprintf(round->first_damage, sizeof(round->first_damage),
+             "the archive has a damaged or missing object");
 }
 
 /* ---- Probes ---- */
@@ -114,6 +184,7 @@ static void newest_run(struct admin_scrubber *scrubber)
 /* A round over all points may take days, so the other kind of round runs between two of its requests. */
 static bool turn_await(struct admin_scrubber *scrubber)
 {
+    bookmark_store(scrubber);
     newest_run(scrubber);
     uint64_t now_us = now_ms(scrubber) * 1000;
     if (scrubber->paid_at_us < now_us)
@@ -206,7 +277,9 @@ static const char *round_check(struct round *round, enum scope scope,
     struct admin_history_kept kept;
     if (!kept_read(round, &kept))
         return round->objects.failure;
-    if (scope == ALL && kept.oldest <= check->span.newest)
+    if (scope == ALL && kept.oldest < round->scrubber->progress.reached)
+        progress_resume(round, check);
+    else if (scope == ALL && kept.oldest <= check->span.newest)
         check->span.kept = kept;
     if (admin_history_check_run(check) != TORC_OK)
         return admin_history_reader_failure(check->reader);
@@ -219,6 +292,8 @@ static const char *round_check(struct round *round, enum scope scope,
                                         .damaged_count = round->damaged_count,
                                         .has_lost_points = check->last_lost >= kept.oldest,
                                         .sound_from_ms = check->sound_from_ms});
+    if (scope == ALL)
+        round->scrubber->progress = (struct admin_bookmark_round){0};
     return NULL;
 }
 
@@ -230,7 +305,8 @@ static void round_run(struct admin_scrubber *scrubber, enum scope scope)
     const struct admin_history_head head = look(scrubber).head;
     if (head.last_complete == 0 || (scope == NEWEST && head.vnodes_missing > 0))
         return;
-    struct round round = {.objects.calls = &calls, .scrubber = scrubber};
+    struct round round = {
+        .objects.calls = &calls, .scrubber = scrubber, .noted_ms = now_ms(scrubber)};
     memcpy(round.objects.location, scrubber->config.objects->location, ADMIN_OBJECTS_LOCATION_SIZE);
     struct admin_history_check check = {
         .reader = admin_history_reader_new(&round.objects, 0 /* threads */),
@@ -238,7 +314,9 @@ static void round_run(struct admin_scrubber *scrubber, enum scope scope)
                  head.number},
         .is_quiet = true,
         .problem = problem_take,
+        .reach = scope == ALL ? progress_note : NULL,
         .context = &round};
+    round.check = &check;
     scrubber->due_ms[scope] = BASE_NEVER;
     const char *failure = round_check(&round, scope, &check);
     if (failure != NULL && !scrubber->gives_up)
@@ -257,8 +335,12 @@ void admin_scrubber_run(struct admin_scrubber *scrubber)
     TORC_ASSERT(scrubber->due_ms[NEWEST] != BASE_NEVER); /* No callback may call this function. */
     TORC_ASSERT(scrubber->due_ms[ALL] != BASE_NEVER);
     scrubber->gives_up = false;
+    bookmark_load(scrubber);
+    if (!scrubber->has_begun)
+        return;
     newest_run(scrubber);
     round_run(scrubber, ALL);
+    bookmark_store(scrubber);
 }
 
 struct admin_scrubber *admin_scrubber_new(const struct admin_scrub_config *config)

@@ -47,6 +47,7 @@ torc_unit_test(
 torc_unit_test(
     name = "archive_test",
     srcs = [
+        "check/bookmark_test.c",
         "check/check_test.c",
         "check/compare_test.c",
         "check/ranges_test.c",

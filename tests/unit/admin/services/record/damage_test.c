@@ -56,3 +56,19 @@ Test(recorder_damage, a_lost_point_costs_all_images_and_a_whole_point)
     round.newest = rig.state->head.number;
     cr_assert_lt(report_after(round)->oldest_ms, time_ms);
 }
+
+Test(recorder_damage, the_verdict_of_an_earlier_recorder_holds_until_a_later_round)
+{
+    uint64_t number = rig.state->head.number, time_ms = rig.state->head.time_ms;
+    struct admin_history_finding finding = {.kind = ADMIN_FOUND_BOOKMARK,
+                                            .verdict = {number, time_ms, time_ms - 60000}};
+    cr_assert_eq(report_after(finding)->oldest_ms, time_ms);
+    rig_run(1000);
+    uint64_t age_ms = rig_status()->tools[0]->verified_age_ms;
+    cr_assert(age_ms > 60000 && age_ms < 62000);
+    finding = (struct admin_history_finding){.kind = ADMIN_FOUND_ALL, .newest = number - 1};
+    cr_assert_eq(report_after(finding)->oldest_ms, time_ms);
+    finding.newest = number;
+    const Torc__Wire__ToolReport *report = report_after(finding);
+    cr_assert(report->oldest_ms < time_ms && report->verified_age_ms < 1000);
+}

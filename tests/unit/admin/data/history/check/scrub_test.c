@@ -10,7 +10,8 @@ static uint64_t now_ms;
 static unsigned counts[ADMIN_FOUND_ALL + 1];
 static struct admin_history_finding found[ADMIN_FOUND_ALL + 1];
 static void (*meanwhile)(void); /* It runs once, when the clock has reached `meanwhile_ms`. */
-static uint64_t meanwhile_ms;
+static uint64_t meanwhile_ms, stop_ms = UINT64_MAX;
+static struct admin_history_verdict verdict;
 
 static uint64_t on_now(void *context)
 {
@@ -24,14 +25,14 @@ static bool on_wait(void *context, uint64_t ms)
     if (now_ms < meanwhile_ms && now_ms + ms >= meanwhile_ms)
         meanwhile();
     now_ms += ms;
-    return true;
+    return now_ms < stop_ms;
 }
 
 static struct admin_history_written on_look(void *context)
 {
     (void)context;
-    return (struct admin_history_written){.head = model.state.head,
-                                          .image = model.state.objects.at[0]};
+    return (struct admin_history_written){
+        .head = model.state.head, .image = model.state.objects.at[0], .verdict = verdict};
 }
 
 static void on_tell(void *context, const struct admin_history_finding *finding)
@@ -39,6 +40,19 @@ static void on_tell(void *context, const struct admin_history_finding *finding)
     (void)context;
     counts[finding->kind]++;
     found[finding->kind] = *finding;
+}
+
+static void restart(void)
+{
+    admin_scrubber_free(scrubber);
+    scrubber = admin_scrubber_new(
+        &(struct admin_scrub_config){.objects = &spy.objects,
+                                     .bytes_per_second = ADMIN_SCRUB_REQUEST_SIZE,
+                                     .pause_ms = ADMIN_SCRUB_PAUSE_MS,
+                                     .now_ms = on_now,
+                                     .wait = on_wait,
+                                     .look = on_look,
+                                     .tell = on_tell});
 }
 
 /* The points 1, 101, 201 and so on have images. The rate allows about one request per second. */
@@ -51,14 +65,7 @@ static void start(void)
                                                .writes = 1,
                                                .reads = i % 100 == 0 ? ALL : 0,
                                                .lists = true});
-    scrubber = admin_scrubber_new(
-        &(struct admin_scrub_config){.objects = &spy.objects,
-                                     .bytes_per_second = ADMIN_SCRUB_REQUEST_SIZE,
-                                     .pause_ms = ADMIN_SCRUB_PAUSE_MS,
-                                     .now_ms = on_now,
-                                     .wait = on_wait,
-                                     .look = on_look,
-                                     .tell = on_tell});
+    restart();
 }
 
 static void finish(void)
@@ -69,12 +76,12 @@ static void finish(void)
 
 TestSuite(admin_history_scrub, .init = start, .fini = finish);
 
-/* Only the two probes of each minute are not paced. The newest point does not wait for the end of the long round. */
+/* Only the two probes and the bookmark of each minute are not paced. The newest point does not wait for the end of the long round. */
 Test(admin_history_scrub, the_rate_bounds_the_requests)
 {
     admin_scrubber_run(scrubber);
     uint64_t requests = spy.requests;
-    cr_assert(requests > names_list("") && requests <= now_ms / 1000 + now_ms / 30000 + 3);
+    cr_assert(requests > names_list("") && requests <= now_ms / 1000 + now_ms / 20000 + 4);
     cr_assert(counts[ADMIN_FOUND_ALL] == 1 && counts[ADMIN_FOUND_NEWEST] > 1);
     cr_assert(counts[ADMIN_FOUND_DAMAGE] == 0 && !found[ADMIN_FOUND_ALL].has_lost_points);
     admin_scrubber_run(scrubber);
@@ -132,4 +139,33 @@ Test(admin_history_scrub, a_lost_oldest_image_is_found_within_a_minute)
     admin_scrubber_run(scrubber);
     cr_assert(found[ADMIN_FOUND_NEWEST].has_lost_points &&
               found[ADMIN_FOUND_NEWEST].sound_from_ms == 0);
+}
+
+/* A round takes over 610 s, and no scrubber lives that long. Only the first one passes the lost point. */
+Test(admin_history_scrub, a_round_continues_after_restarts)
+{
+    object_delete(admin_history_point_name(50).text);
+    for (int i = 0; i < 4 && counts[ADMIN_FOUND_ALL] == 0; i++) {
+        restart();
+        stop_ms = now_ms + 400000;
+        admin_scrubber_run(scrubber);
+    }
+    cr_assert(counts[ADMIN_FOUND_ALL] == 1 && counts[ADMIN_FOUND_DAMAGE] == 1);
+    cr_assert(found[ADMIN_FOUND_ALL].has_lost_points && found[ADMIN_FOUND_ALL].damaged_count == 1);
+    cr_assert_eq(found[ADMIN_FOUND_ALL].sound_from_ms, model.points[200].head.time_ms);
+    restart();
+    stop_ms = now_ms + 400000;
+    admin_scrubber_run(scrubber);
+    cr_assert_eq(counts[ADMIN_FOUND_DAMAGE], 2, "the next round begins with the oldest point");
+}
+
+Test(admin_history_scrub, the_next_recorder_gets_the_verdict)
+{
+    admin_scrubber_run(scrubber);
+    verdict = (struct admin_history_verdict){601, model.points[601].head.time_ms, 1};
+    admin_scrubber_run(scrubber);
+    restart();
+    stop_ms = 0;
+    admin_scrubber_run(scrubber);
+    cr_assert_arr_eq(&found[ADMIN_FOUND_BOOKMARK].verdict, &verdict, sizeof(verdict));
 }

@@ -31,9 +31,10 @@ static void journals_judge(struct recorder_gaps *gaps)
         if (survey->vnodes[vnode].has_gap)
             continue;
         if (!survey->shards[survey->vnodes[vnode].shard_at].is_covered)
-            gap_add(gaps, vnode,
-                    "a journal has dropped changes, because it has reached its share of "
-                    "--journal-size, or a disk is nearly full");
+            gap_add(
+                gaps, vnode,
+                "a journal has dropped changes, because it has reached its share of "
+                "--journal-size, a disk is nearly full, or the archive has lost its newest points");
         else if (has_moved(gaps, vnode) && !TORC_MUTANT(HISTORY_OVERFLOW_IGNORED))
             gap_add(gaps, vnode, "they have moved, and a shard's journal is incomplete or gone");
     }

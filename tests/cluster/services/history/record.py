@@ -133,7 +133,9 @@ def runs_as_a_service(cluster):
 
     # A damaged newest point must not keep a new history from the archive.
     max(archive.glob("points/*/[0-9]*")).write_bytes(b"damaged")
+    shutil.rmtree(archive / "retention")
     record(cluster, "third")
+    cluster.wait_logged("third", "event=history_keep_unknown.* 168h")
     cluster.wait_logged("third", "(?s)event=history_archive_damaged.*event=history_complete")
 
 

@@ -35,13 +35,16 @@ static bool target_choose(struct admin_loader *loader, const struct admin_loader
         return loader_fail_reading(loader, input);
     if (!loader_admits(loader, input, &head))
         return false;
-    /* An older copy of the archive must not take the standby back. */
-    if (!continues && memcmp(head.cluster, standby->position.source.bytes, WIRE_ID_SIZE) == 0 &&
-        head.time_ms < standby->position.target.time_ms)
+    /* An older copy of the archive must not take the standby back. If a recorder continues that copy, its points
+     * are later, but the last complete point stays the old one until the new images are stored. */
+    bool is_same_source = memcmp(head.cluster, standby->position.source.bytes, WIRE_ID_SIZE) == 0;
+    uint64_t earliest_ms = !continues && is_same_source ? standby->position.target.time_ms : 0;
+    bool goes_back = standby->is_whole && head.last_complete_ms < earliest_ms;
+    if (head.time_ms < earliest_ms)
         return loader_fail(loader, ADMIN_LOADER_FAILED,
                            "the archive ends before the time of the keys that the standby has");
     *ret_target = head.last_complete;
-    if (head.last_complete > present ||
+    if ((head.last_complete > present && !goes_back) ||
         (present != 0 && head.last_complete == present && !standby->is_whole))
         return true;
     standby->images_awaited = head.vnodes_missing;

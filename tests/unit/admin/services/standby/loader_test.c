@@ -238,6 +238,17 @@ Test(standby_loader, an_older_copy_of_the_archive_does_not_take_the_standby_back
     world_restart_loader(world);
     expect_failure(ADMIN_LOADER_FAILED, "ends before");
     expect_point(newest);
+    /* A recorder continues that copy with a gap, so the last complete point is still the older one. */
+    admin_history_state_fini(&source->state);
+    cr_assert_eq(admin_history_read_state(world->input.reader, newest - 1, &source->state),
+                 TORC_OK);
+    store_batch_free(source->dumps[newest]);
+    world_run(world, 10);
+    (void)record(0, SOURCE_ALL_VNODES, 0);
+    expect_failure(ADMIN_LOADER_IDLE, "still to store");
+    expect_point(newest);
+    (void)record(10, 0, SOURCE_ALL_VNODES);
+    expect_newest();
 }
 
 Test(standby_loader, the_operator_must_accept_a_recovery_of_the_source)

@@ -211,7 +211,10 @@ static void standby_show(const struct admin_status *status, const struct tool *t
                                                           : "; cannot be promoted now: ";
     char date[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
     const char *state = is_paused(status->map) ? "paused, clients may read" : "following";
-    if (tool->report == NULL)
+    if (admin_map_has_history(
+            status->map)) /* Only a switch gives a cluster both the mark and a history. */
+        admin_screen_text(screen, "standby:  closed; a switch has not ended");
+    else if (tool->report == NULL)
         admin_screen_text(screen, "standby:  %s; no report from a loader", state);
     else if (!tool->has_point)
         admin_screen_text(screen, "standby:  %s; no complete point yet%s", state,
@@ -496,7 +499,12 @@ static void standby_judge(const struct admin_status *status, const struct tool *
     if (paused)
         admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
                                   "standby resume` resumes it");
-    if (state == MISSING)
+    if (admin_map_has_history(status->map))
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_STANDBY_STUCK),
+            "a switch has not ended, so this cluster is closed and loads no point: " ADMIN_ADVICE
+            "if that command was interrupted, repeat it");
+    else if (state == MISSING)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
                          "the standby's loader has not reported %s, so the standby falls "
                          "behind: " ADMIN_ADVICE "start `torc-admin standby follow ARCHIVE` again",

@@ -52,6 +52,8 @@ static void images_log(struct admin_site *site)
 {
     struct follower *follower = (struct follower *)site;
     const struct admin_standby *standby = site->standby;
+    if (standby->images_done > 0) /* The step may take hours, and the last failure is over. */
+        site->trouble = "";
     if (standby->images_total == 0 || admin_now_ms() - follower->images_logged_ms < IMAGES_LOG_MS)
         return;
     follower->images_logged_ms = admin_now_ms();

@@ -140,6 +140,16 @@ Test(admin_status_history, a_standby_is_judged_by_its_lag)
     cr_assert_str_eq(judge(), "standby_loader_missing");
 }
 
+/* The report is from an earlier time as a standby. */
+Test(admin_status_history, an_interrupted_switch_is_named)
+{
+    make_standby(WIRE_MARK_STANDBY);
+    settings.history = 7;
+    reports[0].kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
+    cr_assert_str_eq(judge(), "standby_stuck");
+    cr_assert_not_null(strstr(shown(), "standby:  closed; a switch has not ended\n"));
+}
+
 /* Only a fresh report counts. */
 Test(admin_status_history, a_standby_says_whether_it_can_be_promoted)
 {

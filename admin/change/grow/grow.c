@@ -144,7 +144,8 @@ static int run_command(const struct admin_usage *usage, enum cluster_order_kind 
          &run.command.detach, 0, 0},
         {"--watch", ADMIN_OPTION_FLAG, NULL, "show the order that is under way, until it ends",
          &run.watch, 0, 0},
-        {"--cancel", ADMIN_OPTION_FLAG, NULL, "take that order back", &run.cancel, 0, 0},
+        {"--cancel", ADMIN_OPTION_FLAG, NULL, "take that order back, unless it is done",
+         &run.cancel, 0, 0},
         {"--force", ADMIN_OPTION_FLAG, NULL, "with --cancel: end the order as it stands",
          &run.force, 0, 0},
         ADMIN_TARGET_OPTIONS(where),
@@ -187,7 +188,8 @@ int admin_grow_main(int argc, char **argv)
         "torc-admin grow MACHINE... [--shards N] [--by MEASURE] [OPTIONS]",
         "Adds all new nodes of the machines, adds shards, and moves vnodes, replicas and leaders\n"
         "until the new nodes have their share. A MACHINE is a host name or an address. Its nodes\n"
-        "must run with empty data directories, as `torc-setup` starts them.\n" RESIZE_HELP,
+        "must run with empty data directories, as `torc-setup` starts them. By size, shares\n"
+        "follow the disks: nodes on one disk divide its share.\n" RESIZE_HELP,
         "  torc-admin grow db4 db5 --profile prod\n"
         "  torc-admin grow db4 db5 --dry-run\n"
         "  torc-admin grow tcp://10.0.0.4:7380 --shards 12 --by size --yes --detach\n"

@@ -130,8 +130,18 @@ static int refuse_name(const struct cluster_map *map, const char *name)
                             : ". If that machine has left already, nothing is left to do for it");
 }
 
+static bool names_staying_node(const struct cluster_map *map, const char *name)
+{
+    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
+         node++) {
+        if (admin_names_match(node, name) && !admin_guard_is_ordered_out(map, node->id))
+            return true;
+    }
+    return false;
+}
+
 /* Keeps the names of members. A name at which nothing answers may be a machine that has left, or a typing error. Such
- * a name passes only beside another sign that the command is being repeated, such as a name of this cluster. */
+ * a name passes only if the command orders no further node out, and has another sign of being repeated. */
 static int keep_members(const struct admin_resize *run, struct names *names)
 {
     const struct cluster_map *map = &run->command.view.map;
@@ -139,15 +149,19 @@ static int keep_members(const struct admin_resize *run, struct names *names)
     const size_t count = names->count;
     const bool has_other_sign = run->with.count > 0 || admin_resize_has_outlived_dead(run);
     size_t silent = 0;
+    bool orders_more = false;
     for (size_t i = 0; i < count; i++) {
         meanings[i] = look_up(map, names->items[i]);
         silent += meanings[i] == SILENT;
+        orders_more |= meanings[i] == MEMBER && names_staying_node(map, names->items[i]);
         if (meanings[i] == WRONG || silent > map->former_node_count ||
             (silent == count && !has_other_sign))
             return refuse_name(map, names->items[i]);
     }
     names->count = 0;
     for (size_t i = 0; i < count; i++) {
+        if (meanings[i] == SILENT && orders_more)
+            return refuse_name(map, names->items[i]);
         if (meanings[i] == SILENT)
             fprintf(stderr,
                     "WARNING: the cluster has no node '%s'. The command assumes that it has left "
@@ -205,9 +219,31 @@ static int give_roles(struct admin_resize *run, const struct names *names)
     return 0;
 }
 
+/* With a wrong name after --with, the cluster would lose a running machine and get none. A repeated command also names
+ * new nodes that have replicas, and only a stored order tells the two cases apart. */
+static bool would_only_shrink(const struct admin_resize *run)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    const struct admin_discovery *discovery = &run->joiners.discovery;
+    for (size_t i = 0; i < discovery->count; i++) {
+        if (!cluster_map_has_replicas_on(map, discovery->found[i].node.id))
+            return false;
+    }
+    for (uint32_t i = 0; i < run->leavers.node_count; i++) {
+        if (run->leavers.roles[i] == CLUSTER_ROLE_LEAVES &&
+            cluster_order_role(&map->order, run->leavers.nodes[i]) != CLUSTER_ROLE_LEAVES)
+            return admin_resize_is_stored(run);
+    }
+    return false;
+}
+
 static int check_replacement(const struct admin_resize *run, bool has_left)
 {
     const struct admin_discovery *discovery = &run->joiners.discovery;
+    if (would_only_shrink(run))
+        return admin_fail("%s has no new node, so nothing was changed. `torc-admin shrink %s` "
+                          "takes the machine out without a replacement",
+                          run->with.items[0], run->command.arguments[0]);
     for (size_t i = 0; i < discovery->count && run->leavers.node_count == 0; i++) {
         if (cluster_map_find_node(&run->command.view.map, discovery->found[i].node.id) == NULL)
             return admin_fail(

@@ -67,6 +67,9 @@ static uint64_t steps_ms(const struct admin_resize *run)
 static struct admin_plan_forecast total_of(const struct admin_resize *run)
 {
     struct admin_plan_forecast total = run->forecast;
+    /* The forecast leaves out the vnodes that are on their way already, which may take hours. */
+    if (run->vnodes.moves == 0 && admin_ring_moves_left(run->command.view.status.map->ring) > 0)
+        total.size_known = total.time_known = false;
     total.bytes += run->plan.early.bytes + run->plan.late.bytes;
     total.ms += copies_ms(run, &run->plan.early) + copies_ms(run, &run->plan.late) + steps_ms(run);
     return total;
@@ -145,9 +148,9 @@ static void print_total(const struct admin_resize *run, FILE *out)
 {
     char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
     const struct admin_plan_forecast total = total_of(run);
-    fputs("The leaders even out at the end. ", out);
+    fputs("The leaders even out at the end.", out);
     if (total.size_known)
-        fprintf(out, "In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
+        fprintf(out, " In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
                 total.time_known ? " in about " : "",
                 total.time_known ? about(total.ms, time) : "");
     fputs("\nClients continue reading and writing, and no request fails.\n", out);

@@ -34,6 +34,7 @@ def grow_and_close_the_terminal(cluster):
     check_console(cluster, "grow machine4.*Step vnodes.*iB left.*grow --cancel")
     for rival in ["shrink", 3], ["shard", "add"], ["shard", "remove", 1], ["rebalance"], ["replica", "balance"]:
         assert "a grow is under way" in cluster.run(*rival, "--dry-run").finish(expect=1)
+    assert cluster.json(*grow, "--dry-run")["plan"]["ms"] is None
     assert cluster.json(*grow, "--detach", "--throttle", "32KiB")["order"]["number"] == 1
     # The cluster tells the time only when enough vnodes have arrived to know their rate.
     shown = r"order: grow machine4; step vnodes: .* left, about"
@@ -99,8 +100,9 @@ def machines_are_wiped_replaced_and_lost(cluster):
     assert cluster.json(*without_zone, "--yes")["done"]
     assert [row["zone"] for row in cluster.nodes().values()] == list("abcc")
     cluster.check_repeat(*without_zone)
-    for wrong in [99], [cluster.at(99)], ["machine9"], [11, 99]:
+    for wrong in [99], [cluster.at(99)], ["machine9"], [11, 99], [11, "machine9"], [cluster.at(99), 11]:
         assert "has no node" in cluster.run("shrink", *wrong, "--yes").finish(expect=2)
+    assert "has no new node" in cluster.run("replace", 11, "--with", cluster.at(1), "--yes").finish(expect=1)
     cluster.check_data()
 
 

@@ -813,13 +813,14 @@ static bool has_replicas_to_share(const Torc__Wire__Map *map)
     return false;
 }
 
-/* Names the command that gives replicas to a node of the map that runs and has none. The cluster never does
- * that by itself. */
+/* Names the command that gives replicas to a node of the map that runs and has none. The cluster does
+ * that by itself only for an order. */
 static void idle_note(const struct admin_status *status, const Torc__Wire__Node *node,
                       struct admin_health *health)
 {
     if (other_address(status, node->id) == NULL || node->state == CLUSTER_NODE_REMOVED ||
-        replicas_on(status->map, node->id) > 0)
+        replicas_on(status->map, node->id) > 0 ||
+        admin_status_order_has_node(status->map, node->id))
         return;
     if (node->state != CLUSTER_NODE_ACTIVE)
         admin_health_note(

@@ -250,6 +250,13 @@ void admin_status_order_judge(const struct admin_status *status, struct admin_he
         admin_status_order_hint(&order, hint));
 }
 
+bool admin_status_order_has_node(const Torc__Wire__Map *map, uint32_t node)
+{
+    const struct cluster_order order = order_of(map);
+    return cluster_order_is_under_way(&order) &&
+           cluster_order_role(&order, node) != CLUSTER_ROLE_NONE;
+}
+
 int admin_status_order_refuse(const Torc__Wire__Map *map)
 {
     const struct cluster_order order = order_of(map);

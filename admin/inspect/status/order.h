@@ -53,6 +53,9 @@ json_t *admin_status_order_json(const struct admin_status *status);
 /* An order that has waited for long is a problem. */
 void admin_status_order_judge(const struct admin_status *status, struct admin_health *health);
 
+/* Whether an order is under way that fills or empties the node. */
+bool admin_status_order_has_node(const Torc__Wire__Map *map, uint32_t node);
+
 /* For commands that would work against an order. Returns 1, after it has said why, while one is under way. */
 int admin_status_order_refuse(const Torc__Wire__Map *map);
 

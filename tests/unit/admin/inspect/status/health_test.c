@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ring/cluster/map.h"
+#include "ring/cluster/order_codec.h"
 
 enum { NODES = 3 };
 
@@ -550,6 +551,26 @@ static void expect_hint(const char *command)
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.count == 0 && health.note_count == 1);
     cr_assert_not_null(strstr(health.notes[0], command), "%s", health.notes[0]);
+}
+
+Test(health, a_node_that_an_order_empties_gets_no_hint, .init = set_up)
+{
+    const struct cluster_order order = {.kind = CLUSTER_ORDER_SHRINK,
+                                        .number = 1,
+                                        .revision = 1,
+                                        .state = CLUSTER_ORDER_RUNNING,
+                                        .step = CLUSTER_STEP_VNODES,
+                                        .node_count = 1,
+                                        .nodes = {NODES + 1},
+                                        .roles = {CLUSTER_ROLE_LEAVES}};
+    Torc__Wire__Order message = cluster_order_message(&order);
+    map_nodes(NODES + 1);
+    map.order = &message;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0, "%s", health.notes[0]);
+    message.state = CLUSTER_ORDER_STOPPED;
+    expect_hint("node 4 has no replicas");
+    map.order = NULL;
 }
 
 /* The hint names a command that has an effect in this cluster, and it leaves the cluster healthy. */

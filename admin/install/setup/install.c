@@ -471,8 +471,8 @@ static void print_wiped(const struct install *install, const struct admin_setup_
     if (admin_host_address(install->wishes->host, admin_setup_port(install->wishes, node), address))
         printf("%s was empty, so %s is a new node. If its disk was only not mounted, stop\n"
                "the node, mount the disk, and start it again. If a cluster has lost a node there:\n"
-               "  torc-admin node replace NUMBER --with %s --profile PROFILE\n",
-               node->dir, node->name, address);
+               "  torc-admin replace %s --with %s --profile PROFILE\n",
+               node->dir, node->name, install->wishes->host, address);
 }
 
 static void print_next_steps(const struct install *install, bool has_worked)
@@ -492,7 +492,7 @@ static void print_next_steps(const struct install *install, bool has_worked)
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
             "  torc-admin init --profile PROFILE  # for a new cluster, when all hosts are set up\n"
             "  torc-admin grow %s --profile PROFILE  # to join a running cluster\n"
-            "  torc-admin node replace NUMBER --with %s --profile PROFILE  # for a lost node\n",
+            "  torc-admin replace OLD --with %s --profile PROFILE  # in place of a machine\n",
             address, address);
     if (install->needs_restart && has_worked)
         print_command(install,

@@ -132,7 +132,7 @@ def as_a_user(folder):
         check_later_runs(network)
         network.type("ssh c torc-setup stop --dir torc-c; rm -r torc-c/node-1/*")
         assert not network.servers("c")
-        assert "node replace NUMBER --with tcp://c:7401" in network.type("ssh c torc-setup --dir torc-c prod/invite")
+        assert "torc-admin replace c --with tcp://c:7401" in network.type("ssh c torc-setup --dir torc-c prod/invite")
         network.type(REPLACE)
         network.type(f"{HEALTHY}; ssh a torc-setup restart --dir torc-a")
         load.check("c")

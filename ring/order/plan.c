@@ -68,6 +68,22 @@ static bool was_interrupted(const struct cluster_map *map, const struct order_pl
     return map->feature_level < CLUSTER_LEVEL_BALANCE && plan->late.count > 0;
 }
 
+/* Whether the last order has ended, and has counted all nodes of the grow when it chose the number of shards. Ids only
+ * rise, so that order has known each node up to the highest that it names. A grow that has added no shard may have
+ * lacked the room, and its repeat is meant to add them. */
+static bool has_its_shards(const struct cluster_order *grow, const struct cluster_order *last)
+{
+    uint32_t newest = 0;
+    for (uint32_t i = 0; i < last->node_count; i++)
+        newest = last->nodes[i] > newest ? last->nodes[i] : newest;
+    for (uint32_t i = 0; i < grow->node_count; i++) {
+        if (grow->nodes[i] > newest)
+            return false;
+    }
+    return grow->shards == 0 && last->state == CLUSTER_ORDER_DONE &&
+           (last->kind != CLUSTER_ORDER_GROW || last->shards > last->shards_before);
+}
+
 /* An empty plan would be no test for this. Sizes and loads keep changing, so a planner may find a move at any time. */
 static bool is_needless(const struct order_facts *facts, const struct order_plan *plan)
 {
@@ -82,8 +98,12 @@ static bool is_needless(const struct order_facts *facts, const struct order_plan
     }
     if (facts->order->kind != CLUSTER_ORDER_GROW)
         return true;
-    return plan->added_count == 0 && !plan->vnodes.fills_shards &&
-           !(plan->vnodes.changes_choice && map->balancing.is_chosen) &&
+    if (plan->vnodes.changes_choice && map->balancing.is_chosen)
+        return false;
+    /* With one node fewer, the next multiple of the nodes is nearly twice the shards. */
+    if (plan->added_count > 0)
+        return has_its_shards(facts->order, &map->order);
+    return !plan->vnodes.fills_shards &&
            (map->order.state == CLUSTER_ORDER_DONE || !was_interrupted(map, plan));
 }
 

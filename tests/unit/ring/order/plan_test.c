@@ -110,6 +110,28 @@ Test(order_plan, a_repeat_stays_needless_when_the_data_changes)
     cr_assert(!plan.is_needless && plan.vnodes.is_due);
 }
 
+Test(order_plan, a_repeat_adds_no_shards_after_a_node_was_drained)
+{
+    begin(3, 2);
+    run_to_the_end();
+    rig.map.nodes[0].state = CLUSTER_NODE_DRAINING;
+    make();
+    cr_assert(plan.is_needless);
+    wish.shards = 8;
+    make();
+    cr_assert(!plan.is_needless);
+}
+
+Test(order_plan, a_repeat_adds_the_shards_that_the_first_run_has_left_out)
+{
+    begin(3, 2);
+    wish.shards = 3;
+    run_to_the_end();
+    wish.shards = 0;
+    make();
+    cr_assert(!plan.is_needless && plan.added_count == 2);
+}
+
 /* No shard is added, so all but the first get vnodes. */
 Test(order_plan, replicas_of_a_shard_that_grows_move_before_its_vnodes)
 {

@@ -11,6 +11,8 @@ enum {
     /* Only copies that have ended count. So the rate is too low until such a part has arrived, or for so long. */
     RATE_SAMPLE_PART = 8,
     RATE_SAMPLE_MS = 300000,
+    /* Even an empty vnode takes as long as so many bytes. A throttle charges the same (shard/move/pace.h). */
+    VNODE_COST = 32 << 10,
 };
 
 struct source {        /* The origin of a vnode's usage. */
@@ -107,12 +109,20 @@ static uint64_t thousandfold(uint64_t bytes)
     return base_earlier(bytes, UINT64_MAX / 2000) * 1000;
 }
 
+/* Returns the work that the present wait has left, in bytes. Replicas that a repair copies meanwhile are much faster
+ * than throttled vnodes, and must not count for their rate. */
+static uint64_t work_left(const struct order_verdict *verdict, uint64_t later_bytes)
+{
+    return verdict->wait == ORDER_WAIT_VNODES
+               ? verdict->vnode_bytes + (uint64_t)verdict->count * VNODE_COST
+               : verdict->bytes_left - later_bytes;
+}
+
 static uint64_t estimate_ms(const struct order_runner *runner, uint64_t later_bytes,
                             uint64_t span_ms)
 {
     const struct order_verdict *verdict = &runner->progress.verdict;
-    uint64_t moved = runner->rate_from_bytes - verdict->bytes_left,
-             left = verdict->bytes_left - later_bytes;
+    uint64_t left = work_left(verdict, later_bytes), moved = runner->rate_from_bytes - left;
     if (span_ms < RATE_SPAN_MS_MIN || order_wait_blocks(verdict->wait) ||
         (moved < left / RATE_SAMPLE_PART && span_ms < RATE_SAMPLE_MS))
         return 0;
@@ -133,10 +143,10 @@ static void note_progress(struct order_runner *runner, const struct cluster_map 
                   verdict->subject != progress->verdict.subject;
     if (is_new)
         progress->since_ms = now_ms;
-    if (is_new || verdict->bytes_left > runner->rate_from_bytes ||
-        map->moves.bytes_max != runner->throttle) {
+    uint64_t left = work_left(verdict, map->order.later_bytes);
+    if (is_new || left > runner->rate_from_bytes || map->moves.bytes_max != runner->throttle) {
         runner->rate_from_ms = now_ms;
-        runner->rate_from_bytes = verdict->bytes_left;
+        runner->rate_from_bytes = left;
         runner->throttle = map->moves.bytes_max;
     }
     progress->verdict = *verdict;

@@ -73,6 +73,7 @@ static void count_moves(struct look *look)
             continue;
         look->moving_vnodes++;
         look->verdict->bytes_left += bytes;
+        look->verdict->vnode_bytes += bytes;
         gets_vnode[order_group_position(map, map->targets[v])] = true;
     }
     for (uint32_t g = 0; g < map->group_count; g++)

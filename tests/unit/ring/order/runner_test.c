@@ -8,7 +8,7 @@
 
 static struct counting counting;
 static struct order_runner *runner;
-static uint64_t now_ms = 1000;
+static uint64_t now_ms = 1000, vnode_bytes = MIB;
 
 /* A grow from three shards to four, with an allocator that finds leaks. */
 static void begin(void)
@@ -34,7 +34,7 @@ static void end(void)
 static void report(uint64_t span_ms)
 {
     for (uint32_t v = 0; v < 64; v++) {
-        uint64_t bytes = MIB;
+        uint64_t bytes = vnode_bytes;
         const Torc__Wire__GroupUsage usage = {.group = rig.map.owners[v],
                                               .knows_bytes = true,
                                               .n_vnode_steps = 1,
@@ -68,6 +68,37 @@ Test(order_runner, plans_only_with_fresh_reports_and_repeats_a_lost_change)
     cr_assert_eq(rig_cancel(), TORC_OK);
     cr_assert(order_runner_due_ms(runner, rig.order) == 0 &&
               order_runner_progress(runner, rig.order) == NULL);
+    end();
+}
+
+static const struct order_progress *look(void)
+{
+    report(30000);
+    cr_assert_null(turn());
+    return order_runner_progress(runner, rig.order);
+}
+
+Test(order_runner, a_repair_does_not_count_for_the_rate_of_vnodes)
+{
+    begin();
+    cr_assert(rig_run_to(CLUSTER_STEP_REMOVE_SHARDS));
+    rig.map.groups[1].replicas[0].voter = false;
+    const uint64_t with_copy = look()->verdict.bytes_left;
+    rig.map.groups[1].replicas[0].voter = true;
+    cr_assert_lt(look()->verdict.bytes_left, with_copy);
+    for (unsigned i = 0; i < 20; i++)
+        cr_assert_eq(look()->left_ms, 0, "no vnode has arrived");
+    end();
+}
+
+Test(order_runner, empty_vnodes_take_time)
+{
+    begin();
+    cr_assert(rig_run_to(CLUSTER_STEP_REMOVE_SHARDS));
+    vnode_bytes = 0;
+    while (look()->verdict.count > 3)
+        rig_work(1);
+    cr_assert_geq(look()->left_ms, 3 * ORDER_LOOK_MS);
     end();
 }
 

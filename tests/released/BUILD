@@ -31,11 +31,12 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# A cluster of feature level 3, for the test of docs/reference/old-versions.md.
+# Clusters of the feature levels 19 and 3, for tests of what operators do at those levels.
 exports_files(
     [
+        "7624546.tar.xz",
         "c16b9f9.tar.xz",
         "released.py",
     ],
-    visibility = ["//tests/cluster/data/backups:__pkg__"],
+    visibility = ["//tests/cluster:__subpackages__"],
 )

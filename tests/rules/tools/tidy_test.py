@@ -25,7 +25,7 @@ class TidyTest(unittest.TestCase):
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder)
         shutil.copytree(os.path.join(ROOT, "tools"), os.path.join(self.folder, "tools"),
-                        ignore=shutil.ignore_patterns("build", "demo"))
+                        ignore=shutil.ignore_patterns("bazel", "build", "demo"))
         self.write("tools/bazel", FAKE_BAZEL)
         os.chmod(os.path.join(self.folder, "tools/bazel"), 0o755)
         self.write("old.h", "int declared(void);\n")

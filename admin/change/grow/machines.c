@@ -130,18 +130,9 @@ static int refuse_name(const struct cluster_map *map, const char *name)
                             : ". If that machine has left already, nothing is left to do for it");
 }
 
-static bool names_staying_node(const struct cluster_map *map, const char *name)
-{
-    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
-         node++) {
-        if (admin_names_match(node, name) && !admin_guard_is_ordered_out(map, node->id))
-            return true;
-    }
-    return false;
-}
-
 /* Keeps the names of members. A name at which nothing answers may be a machine that has left, or a typing error. Such
- * a name passes only if the command orders no further node out, and has another sign of being repeated. */
+ * a name passes only beside another sign that the command is being repeated, such as a name of this cluster.
+ * After a typing error, the command therefore warns, and takes out only the machines that were named correctly. */
 static int keep_members(const struct admin_resize *run, struct names *names)
 {
     const struct cluster_map *map = &run->command.view.map;
@@ -149,19 +140,15 @@ static int keep_members(const struct admin_resize *run, struct names *names)
     const size_t count = names->count;
     const bool has_other_sign = run->with.count > 0 || admin_resize_has_outlived_dead(run);
     size_t silent = 0;
-    bool orders_more = false;
     for (size_t i = 0; i < count; i++) {
         meanings[i] = look_up(map, names->items[i]);
         silent += meanings[i] == SILENT;
-        orders_more |= meanings[i] == MEMBER && names_staying_node(map, names->items[i]);
         if (meanings[i] == WRONG || silent > map->former_node_count ||
             (silent == count && !has_other_sign))
             return refuse_name(map, names->items[i]);
     }
     names->count = 0;
     for (size_t i = 0; i < count; i++) {
-        if (meanings[i] == SILENT && orders_more)
-            return refuse_name(map, names->items[i]);
         if (meanings[i] == SILENT)
             fprintf(stderr,
                     "WARNING: the cluster has no node '%s'. The command assumes that it has left "

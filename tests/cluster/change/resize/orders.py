@@ -100,8 +100,10 @@ def machines_are_wiped_replaced_and_lost(cluster):
     assert cluster.json(*without_zone, "--yes")["done"]
     assert [row["zone"] for row in cluster.nodes().values()] == list("abcc")
     cluster.check_repeat(*without_zone)
-    for wrong in [99], [cluster.at(99)], ["machine9"], [11, 99], [11, "machine9"], [cluster.at(99), 11]:
+    for wrong in [99], [cluster.at(99)], ["machine9"], [11, 99]:
         assert "has no node" in cluster.run("shrink", *wrong, "--yes").finish(expect=2)
+    # The map has forgotten machine 4. A command that still names that machine must continue with the others.
+    assert "assumes that it has left" in cluster.run("shrink", cluster.at(4), 11, "--dry-run").finish()
     assert "has no new node" in cluster.run("replace", 11, "--with", cluster.at(1), "--yes").finish(expect=1)
     cluster.check_data()
 

@@ -82,28 +82,6 @@ static void remove_voter(const struct shard_member_facts *facts, struct shard_me
         remove_member(step, best);
 }
 
-/* Removes a leaving voter that is gone for good, if at most one promotion gives the group all its voters again. */
-static void remove_gone_voter(const struct shard_member_facts *facts,
-                              struct shard_member_step *step)
-{
-    uint32_t count = facts->members->count, gone = count, voter_count = 0, wanted_count = 0;
-    bool can_promote = false;
-    for (uint32_t i = 0; i < facts->wanted->replica_count; i++)
-        wanted_count += facts->wanted->replicas[i].fate != CLUSTER_LEAVES;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct consensus_member *member = &facts->members->list[i];
-        const struct consensus_progress *progress = &facts->progress[i];
-        voter_count += member->voter;
-        if (!member->voter)
-            can_promote |= learner_obstacle(facts, progress) == NULL;
-        else if (!stays(facts, member) &&
-                 (progress->amnesiac || (!progress->answers && facts->is_given_up[i])))
-            gone = i;
-    }
-    if (gone < count && voter_count + can_promote > wanted_count)
-        remove_member(step, gone);
-}
-
 struct shard_member_step shard_member_step(const struct shard_member_facts *facts)
 {
     const struct consensus_members *members = facts->members;
@@ -118,8 +96,6 @@ struct shard_member_step shard_member_step(const struct shard_member_facts *fact
         if (!members->list[i].voter && !stays(facts, &members->list[i]))
             remove_member(&step, i);
     }
-    if (step.action == SHARD_MEMBERS_STAY)
-        remove_gone_voter(facts, &step);
     for (uint32_t i = 0; i < facts->wanted->replica_count && step.action == SHARD_MEMBERS_STAY; i++)
         advance(facts, &facts->wanted->replicas[i], &step);
     if (step.action == SHARD_MEMBERS_STAY && step.obstacle == NULL)

@@ -7,12 +7,9 @@
  * A voter is removed only when all replicas that stay are voters, so the group is never short of a
  * copy that it could have had.
  *
- * A voter that is gone for good is the exception: it leaves as soon as its successor has caught up, just before the
- * promotion. With A and B alive and C gone, a majority of {A, B, C, D} needs D too, so the death of D would stop the
- * group. A majority of {A, B} needs only those two, as {A, B, C} did.
- *
- * That order is not better for a voter that may return. If B then lost its disk between the two changes, {A, B}
- * would never have a majority again, whereas {A, B, C, D} has one when C is back.
+ * That holds for a voter C that seems dead, too. The price is a short time with the voters {A, B, C, D}, in which
+ * the death of the new D stops the group until C or D is back. Removing C first is worse: if B then loses its disk,
+ * {A, B} never has a majority again, even if C returns.
  */
 #ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 #define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
@@ -26,8 +23,6 @@ struct shard_member_facts { /* The leader's knowledge. */
     const struct consensus_members *members;
     const struct consensus_progress *progress; /* One for each member, in their order. */
     uint64_t caught_up_slot;                   /* A learner that has this slot may vote. */
-    /* For each member: the cluster does not expect its node back. */
-    bool is_given_up[CONSENSUS_MEMBERS_MAX];
 };
 
 enum shard_member_action {

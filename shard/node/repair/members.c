@@ -74,60 +74,31 @@ static struct cluster_map_group without_places(const struct cluster_map *map,
     return rest;
 }
 
-/* A node that is only unreachable may be restarting. The cluster stops waiting for that node when an operator removes
- * it, or after replace_after. */
-static bool is_given_up(struct node_core *node, uint32_t id)
-{
-    const struct cluster_map_node *listed = cluster_map_find_node(&node->map, id);
-    const struct node_peer *peer = node_find_peer(node, id);
-    if (listed == NULL || id == node->config.id)
-        return false;
-    if (listed->lost || !cluster_node_has_address(listed))
-        return true;
-    uint64_t silence_ms = peer == NULL ? 0 : node->now_ms - peer->heard_ms;
-    uint64_t wait_ms = node->config.replace_after_ms;
-    return silence_ms >= NODE_SILENT_MS &&
-           (listed->state == CLUSTER_NODE_REMOVED || (wait_ms != 0 && silence_ms >= wait_ms));
-}
-
-static uint32_t voter_count(const struct consensus_members *members)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < members->count; i++)
-        count += members->list[i].voter;
-    return count;
-}
-
-/* Takes the next step. Returns what the group waits for, or NULL. Sets *promotes if a promotion begins. */
+/* Takes the next step. Returns what the group waits for, or NULL. */
 static const char *advance(struct node_repair *repair, struct node_replica *replica,
                            const struct cluster_map_group *wanted,
-                           const struct consensus_info *info, bool *promotes)
+                           const struct consensus_info *info)
 {
     struct node_core *node = repair->node;
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
     shard_group_progress(replica->consensus, progress);
     uint64_t lag_max = node->config.timing.window_entries_max / LAG_WINDOW_SHARE + 1;
     const struct cluster_map_group reachable = without_places(&node->map, wanted);
-    struct shard_member_facts facts = {.leader = replica->replica,
-                                       .wanted = &reachable,
-                                       .members = shard_group_members(replica->consensus),
-                                       .progress = progress,
-                                       .caught_up_slot =
-                                           info->decided > lag_max ? info->decided - lag_max : 1};
-    for (uint32_t i = 0; i < facts.members->count; i++)
-        facts.is_given_up[i] = is_given_up(node, facts.members->list[i].node);
-    struct shard_member_step step = shard_member_step(&facts);
+    struct shard_member_step step = shard_member_step(&(struct shard_member_facts){
+        .leader = replica->replica,
+        .wanted = &reachable,
+        .members = shard_group_members(replica->consensus),
+        .progress = progress,
+        .caught_up_slot = info->decided > lag_max ? info->decided - lag_max : 1});
     if (step.action == SHARD_MEMBERS_STAY)
         return step.obstacle;
     if (step.action == SHARD_MEMBERS_HAND_OVER)
         return node_hand_over(repair->health, replica, NODE_REPLICA_LEAVES)
                    ? NULL
                    : "no other voter can take over from the leader";
-    bool adds_voter = voter_count(&step.members) > voter_count(facts.members);
     enum torc_status status =
         shard_group_change(replica->consensus, &step.members, node->pool, node->now_ms);
     node_wake_replica(replica);
-    *promotes = adds_voter && status == TORC_OK;
     return status == TORC_CONDITION ? "the voters that answer would be no majority after the change"
                                     : NULL;
 }
@@ -167,12 +138,8 @@ uint64_t node_members_turn(struct node_repair *repair)
         state->change_obstacle = NULL;
         if (!info.serving || info.changing)
             continue;
-        bool promotes = false;
-        state->change_obstacle = advance(repair, replica, wanted, &info, &promotes);
-        /* Commands take a replacement for finished when the map drops the old replica. So the report of a removal
-         * waits for the promotion that follows it. */
-        if (promotes ||
-            !shard_members_are_news(shard_group_applied_members(replica->consensus), wanted))
+        state->change_obstacle = advance(repair, replica, wanted, &info);
+        if (!shard_members_are_news(shard_group_applied_members(replica->consensus), wanted))
             continue;
         if (reports == NULL) {
             reports = base_alloc(node->allocator, sizeof(*reports));

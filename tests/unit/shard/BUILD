@@ -89,7 +89,6 @@ torc_unit_test(
         "node/core/level_test",
         "node/core/map_test",
         "node/repair/member_step_test",
-        "node/repair/members_test",
         "node/groups/move_test",
         "node/backup/backups_test",
         "node/backup/steps_test",

@@ -70,7 +70,8 @@ static void replace_a_wiped_node(void)
     SHELL_SAYS(shell_admin(1, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes"), "--node 6");
     hosts_kill(3);
     hosts_format(3, 6);
-    /* Even after a stall, the copy must last until the status has shown it. */
+    /* No copy may end before the kill. Node 6 would then be a voter beside the dead node 3, and two of four voters
+     * are no majority. */
     shell_admin(0, "config set rebuild_rate_max=256KiB --yes");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes --detach");
     restart_during_a_copy(3);

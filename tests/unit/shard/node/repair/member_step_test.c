@@ -13,8 +13,8 @@ static struct cluster_map_group wanted = {
                  {.id = 4, .node = 4, .used = true}}};
 static struct consensus_members members = {.count = 3,
                                            .list = {{1, 1, true}, {2, 2, true}, {3, 3, true}}};
-static struct consensus_progress progress[5];
-static struct shard_member_facts facts = {1, &wanted, &members, progress, 100, {false}};
+static struct consensus_progress progress[4];
+static struct shard_member_facts facts = {1, &wanted, &members, progress, 100};
 
 /* Takes a step. Returns the obstacle, or the members: a digit for a voter, a letter for a learner. */
 static const char *step(void)
@@ -47,34 +47,6 @@ Test(member_step, a_successor_votes_before_its_predecessor_goes)
     cr_assert_str_eq(step(), "hand over");
     facts.leader = 4;
     cr_assert_str_eq(step(), "124");
-}
-
-/* An amnesiac never votes again. */
-Test(member_step, a_gone_predecessor_leaves_just_before_the_promotion)
-{
-    progress[2].amnesiac = true;
-    cr_assert_str_eq(step(), "123d");
-    cr_assert_str_eq(step(), "a new replica does not answer");
-    progress[3] = (struct consensus_progress){.answers = true, .decided = 100};
-    cr_assert_str_eq(step(), "12d");
-    progress[2] = progress[3];
-    cr_assert_str_eq(step(), "124");
-}
-
-/* Replica 5 is to replace replica 2. Replica 3 dies after its successor has become a voter. */
-Test(member_step, a_gone_voter_does_not_wait_for_the_copy_of_another_replica)
-{
-    wanted.replicas[1].fate = CLUSTER_LEAVES;
-    wanted.replicas[wanted.replica_count++] =
-        (struct cluster_map_replica){.id = 5, .node = 5, .used = true};
-    progress[2] = progress[3] = (struct consensus_progress){.answers = true, .decided = 100};
-    facts.is_given_up[2] = true;
-    cr_assert_str_eq(step(), "123d");
-    cr_assert_str_eq(step(), "1234");
-    cr_assert_str_eq(step(), "1234e");
-    cr_assert_str_eq(step(), "a new replica does not answer");
-    progress[2].answers = false;
-    cr_assert_str_eq(step(), "124e");
 }
 
 /* The map may drop a replica that never became a member only when no leader can add it any more. */

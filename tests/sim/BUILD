@@ -629,3 +629,19 @@ sh_test(
     data = [":sim"],
     tags = ["harness"],
 )
+
+# Seeds in which a voter that seems dead returns, and another node is then lost. They fail if a leader removes
+# that voter before it promotes the replacement.
+[
+    sh_test(
+        name = "returned_voter_seed_%d_test" % seed,
+        size = "small",
+        srcs = [":sim"],
+        args = ["--bandwidth --consensus mixed --seed %d" % seed],
+        tags = ["harness"],
+    )
+    for seed in [
+        1519,
+        1825,
+    ]
+]

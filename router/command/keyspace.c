@@ -2,7 +2,6 @@
 
 #include "router/resp/empty_key.h"
 #include "router/resp/keyspace_letters.h"
-#include "router/courier/roster.h"
 
 static const char letters[] = RESP_KEYSPACE_LETTERS;
 
@@ -39,15 +38,19 @@ void router_keyspace_messages(struct router *router, const struct router_keyspac
                               context);
 }
 
-bool router_keyspace_is_channel(struct base_bytes channel)
+bool router_keyspace_key_of(const struct wire_published *message, struct base_bytes *ret_key)
 {
     const size_t size = strlen("__keyspace@");
-    return channel.size > size && (memcmp(channel.data, "__keyspace@", size) == 0 ||
-                                   memcmp(channel.data, "__keyevent@", size) == 0);
-}
-
-bool router_keyspace_is_hidden(const struct router *router,
-                               const struct router_connection *connection)
-{
-    return connection->is_on_cluster_port && !router_roster_is_first(router->roster);
+    struct base_bytes channel = message->channel;
+    if (channel.size <= size || message->is_sharded)
+        return false;
+    if (memcmp(channel.data, "__keyevent@", size) == 0) {
+        *ret_key = message->text;
+        return true;
+    }
+    const uint8_t *colon = memchr(channel.data, ':', channel.size);
+    if (colon == NULL || memcmp(channel.data, "__keyspace@", size) != 0)
+        return false;
+    *ret_key = base_bytes_of(colon + 1, channel.size - (size_t)(colon + 1 - channel.data));
+    return true;
 }

@@ -28,10 +28,7 @@ static inline bool router_keyspace_wants(const struct router *router, uint32_t c
 void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,
                               router_keyspace_sink *sink, void *context);
 
-/* Whether the connection sees no events, and no keys in INFO. Cluster clients get those from the oldest router. */
-bool router_keyspace_is_hidden(const struct router *router,
-                               const struct router_connection *connection);
-/* Whether events go to a channel of this name. */
-bool router_keyspace_is_channel(struct base_bytes channel);
+/* The key that a notification is about, borrowed from the message. False: the message is no notification. */
+bool router_keyspace_key_of(const struct wire_published *message, struct base_bytes *ret_key);
 
 #endif /* TORC_ROUTER_COMMAND_KEYSPACE_H */

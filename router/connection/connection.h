@@ -140,6 +140,30 @@ struct router_throttle {
     uint64_t last_turn_us; /* The length of the turn before. */
 };
 
+/* Whether a client sends each key to the router of its slot. */
+enum router_routes {
+    ROUTER_ROUTES_UNKNOWN,
+    ROUTER_ROUTES_NOT,    /* It has sent a key of a router that it should know. */
+    ROUTER_ROUTES_LIKELY, /* The connection or its host has fetched the slots. */
+    ROUTER_ROUTES_PROVEN, /* It has sent a long run of this router's keys. */
+};
+
+/* A connection's state in router/command/cluster/redirect.h. */
+struct router_routing {
+    enum router_routes kind;
+    uint32_t look_count; /* Commands that were examined since the roster changed. */
+    uint64_t known_us;   /* The client knows the routers that were listed by then. */
+    uint64_t warned_us;  /* An error of KEYS or DBSIZE has told it of those listed by then. */
+    struct {
+        uint64_t slots; /* Each slot sets one of the bits. */
+        uint32_t slot_count, length;
+    } run; /* Its last commands, as far as all had keys of this router. */
+    struct {
+        uint32_t count, slot;
+        uint64_t at_us;
+    } moved; /* How many slots got MOVED since a router joined, and the last of them. */
+};
+
 struct router_connection {
     uint32_t slot; /* Its number for the driver, until it is CLOSED. */
     uint64_t id;   /* CLIENT ID. Never used again. */
@@ -150,6 +174,7 @@ struct router_connection {
     char address[ROUTER_PEER_ADDRESS_SIZE], local[ROUTER_PEER_ADDRESS_SIZE];
     uint64_t opened_us, heard_us; /* When the client came, and when it last sent something. */
     bool is_on_cluster_port;
+    bool has_keys_examined; /* Its commands pass through router_redirects. */
 
     /* Its user: login.c. */
     enum router_login login;
@@ -244,6 +269,8 @@ struct router_connection {
     uint64_t report_at_us;
     struct router_connection *watched_next, *watched_previous;
 
+    struct router_routing routing;
+
     /* Lists of the router; the flags say whether the connection is in them. */
     struct router_connection *previous, *next;
     bool touched, resumes;
@@ -335,7 +362,8 @@ struct router {
     /* router/command/cluster/port.h. NULL: the router has no such port. */
     struct router_cluster_port *cluster_port;
     struct router_roster *roster;
-    bool tells_of_master; /* The message that is being delivered is +switch-master. */
+    struct router_layout *layout; /* Read it through router_layout_of. */
+    bool tells_of_master;         /* The message that is being delivered is +switch-master. */
 
     struct router_call *spare_calls;
     size_t spare_call_count, call_count;

@@ -91,7 +91,7 @@ static int by_address_newest_first(const void *a, const void *b)
 }
 
 /* The newest entry of an address counts: the router has restarted, or has taken a new rank. */
-static void unite(struct router_roster *roster)
+static void unite_lists(struct router_roster *roster)
 {
     size_t total = 0;
     for (const struct list *list = roster->lists; list < roster->lists + LISTS_MAX; list++) {
@@ -117,13 +117,32 @@ static void unite(struct router_roster *roster)
         roster->count = WIRE_ROUTERS_MAX;
 }
 
+static void unite(struct router_roster *roster)
+{
+    struct router_member *earlier = roster->members;
+    size_t count = roster->count, capacity = roster->capacity, at = 0;
+    roster->members = NULL;
+    roster->capacity = 0;
+    unite_lists(roster);
+    for (size_t i = 0; i < roster->count; i++) {
+        struct router_member *member = &roster->members[i];
+        while (at < count && by_rank(&earlier[at], member) < 0)
+            at++;
+        if (at < count && by_rank(&earlier[at], member) == 0)
+            member->listed_us = earlier[at].listed_us;
+        else if (roster->version > 1 && strcmp(member->address, roster->self.address) != 0)
+            member->listed_us = roster->now_us;
+    }
+    base_array_free(roster->allocator, earlier, &capacity, sizeof(*earlier));
+}
+
 static bool is_recent(const struct router_roster *roster, uint64_t asked_us)
 {
     return asked_us <= roster->now_us && roster->now_us - asked_us < RECENT_US;
 }
 
 /* A router that no voter answers may be missing from the lists that clients get meanwhile. So it must not come
- * back as an old member: a client's list has to contain the oldest one (ADR 67). */
+ * back with its old rank: a new rank makes the other routers tell their clients of it (ADR 100). */
 void router_roster_turn(struct router_roster *roster, uint64_t now_us, uint64_t unix_us)
 {
     roster->now_us = now_us;
@@ -159,7 +178,8 @@ void router_roster_set_ready(struct router_roster *roster, bool is_ready)
 static void join(struct router_roster *roster)
 {
     uint64_t rank = roster->count > 0 ? roster->members[roster->count - 1].rank + 1 : 1;
-    roster->self.rank = rank > roster->unix_us ? rank : roster->unix_us;
+    rank = rank > roster->unix_us ? rank : roster->unix_us;
+    roster->self.rank = rank + ((ROUTER_RANK_BY_SLOT - rank) & ROUTER_RANK_MASK);
     roster->wants_to_ask = true;
     for (size_t i = 0; i < roster->count; i++) {
         if (strcmp(roster->members[i].address, roster->self.address) == 0)
@@ -301,9 +321,13 @@ bool router_roster_is_confirmed(const struct router_roster *roster, uint64_t sin
     return router_roster_is_current(roster);
 }
 
-bool router_roster_is_first(const struct router_roster *roster)
+bool router_members_list_by_slot(struct router_members members)
 {
-    return roster->count > 0 && strcmp(roster->members[0].address, roster->self.address) == 0;
+    for (size_t i = 0; i < members.count; i++) {
+        if ((members.list[i].rank & ROUTER_RANK_MASK) != ROUTER_RANK_BY_SLOT)
+            return false;
+    }
+    return true;
 }
 
 bool router_roster_is_settled(const struct router_roster *roster)

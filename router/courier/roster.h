@@ -15,6 +15,8 @@ struct router_roster; /* Opaque. */
 struct router_member {
     uint32_t instance;
     uint64_t rank;
+    /* Since when the roster has had it with this rank. 0 for this router, and for the members of its first list. */
+    uint64_t listed_us;
     char address[WIRE_ROUTER_TEXT_SIZE], master_address[WIRE_ROUTER_TEXT_SIZE];
 };
 
@@ -23,6 +25,12 @@ struct router_members {
     size_t count;
     uint64_t version; /* Rises whenever the list may have changed. */
 };
+
+/* From 0.20.1 on, a router's rank ends in these bits. Voters of older releases pass on no other field. */
+enum { ROUTER_RANK_MASK = 0xffff, ROUTER_RANK_BY_SLOT = 0x5107 };
+
+/* Whether each member lists the keys of its own slots. Routers before 0.20.1 leave all keys to the oldest one. */
+bool router_members_list_by_slot(struct router_members members);
 
 /* The texts must be addresses (wire_router_address_read). The roster copies them. */
 struct router_roster *router_roster_new(const struct base_allocator *allocator, const char *address,
@@ -58,8 +66,6 @@ const struct router_member *router_roster_self(const struct router_roster *roste
 bool router_roster_is_current(const struct router_roster *roster);
 /* Whether it is current, and all its lists were asked for at this time or later. */
 bool router_roster_is_confirmed(const struct router_roster *roster, uint64_t since_us);
-/* Whether this router is the oldest member. */
-bool router_roster_is_first(const struct router_roster *roster);
 /* Whether this router is a member, and other routers cannot take it for an earlier process at its address. */
 bool router_roster_is_settled(const struct router_roster *roster);
 

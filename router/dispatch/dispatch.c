@@ -95,7 +95,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return begun;
     if (connection->first_call != NULL && waits_for_all(connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);
-    if ((command->refusal != NULL || walks) && connection->is_on_cluster_port &&
+    if (connection->is_on_cluster_port && (command->refusal != NULL || walks) &&
         router_cluster_port_intercepts(router, connection, command, &begun))
         return begun;
     if (command->refusal != NULL)
@@ -231,7 +231,9 @@ static bool run(struct router *router, struct router_connection *connection)
     if (command != NULL && !fits)
         base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
                             is_exec(command) ? "" : "ERR ", command->name);
-    if (!fits || entry == ROUTER_TURNED_AWAY)
+    if (!fits || entry == ROUTER_TURNED_AWAY ||
+        (connection->has_keys_examined &&
+         router_redirects(router, &router->cluster_port->fetches, connection, command)))
         reject(router, connection, command);
     else if (!start(router, connection, command))
         return false;

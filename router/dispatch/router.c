@@ -262,12 +262,12 @@ void router_receive(struct router *router, const struct wire_envelope *envelope)
             return;
         envelope = &inner;
     }
-    if (envelope->type == WIRE_TYPE_MAP && router->cluster_port != NULL)
-        router->cluster_port->has_news = true;
     if (envelope->type == WIRE_TYPE_RELAY)
         router_pubsub_receive(router, envelope);
     else
         router_courier_receive(router->courier, envelope);
+    if (envelope->type == WIRE_TYPE_MAP && router->cluster_port != NULL)
+        router_cluster_port_take_news(router);
 }
 
 size_t router_report(struct router *router, Torc__Wire__RouterReport *report)

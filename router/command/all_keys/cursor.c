@@ -35,3 +35,26 @@ bool router_cursor_read(struct base_bytes word, uint64_t *ret_token)
         *ret_token = (cursor - 1) << 1;
     return true;
 }
+
+/* MARK is odd, so a scan of all keys never passes for that of a share. */
+static uint64_t mark_of_share(uint64_t hash)
+{
+    return hash << 1 & MARK_MASK;
+}
+
+uint64_t router_cursor_of_share(uint64_t token, uint64_t hash)
+{
+    return token == 0 ? 0 : (router_cursor_of(token) & ~MARK_MASK) | mark_of_share(hash);
+}
+
+bool router_cursor_read_share(struct base_bytes word, uint64_t hash, uint64_t *ret_token,
+                              bool *ret_is_same)
+{
+    uint64_t cursor;
+    if (!base_number_read_unsigned(word, &cursor) || !router_cursor_read(word, ret_token))
+        return false;
+    if (cursor >> (TOKEN_BITS + MARK_BITS) == 0)
+        *ret_token = cursor >> MARK_BITS << (64 - TOKEN_BITS);
+    *ret_is_same = cursor == 0 || (cursor & MARK_MASK) == mark_of_share(hash);
+    return true;
+}

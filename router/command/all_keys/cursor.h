@@ -11,6 +11,9 @@
  * Earlier releases made cursors of half the token plus 1, up to 2^63. The router still accepts
  * them. It recognises them by their size or by the missing mark. Only one in 2^10 of them is below
  * 2^53, and one in 2^21 of those has the mark by chance.
+ *
+ * A scan of a share (router/command/share.h) has bits of the share's hash in place of the mark. So the
+ * cursor shows whether the share has changed, also on another connection or after a restart.
  */
 #ifndef TORC_ROUTER_COMMAND_ALL_KEYS_CURSOR_H
 #define TORC_ROUTER_COMMAND_ALL_KEYS_CURSOR_H
@@ -26,5 +29,10 @@ uint64_t router_cursor_floor(uint64_t token);
 uint64_t router_cursor_of(uint64_t token);
 /* The token at which the scan goes on. False: the word is no cursor. */
 bool router_cursor_read(struct base_bytes word, uint64_t *ret_token);
+
+/* The same two for a scan of the share with this hash. *ret_is_same: the cursor is 0, or was made for that share. */
+uint64_t router_cursor_of_share(uint64_t token, uint64_t hash);
+bool router_cursor_read_share(struct base_bytes word, uint64_t hash, uint64_t *ret_token,
+                              bool *ret_is_same);
 
 #endif /* TORC_ROUTER_COMMAND_ALL_KEYS_CURSOR_H */

@@ -15,9 +15,25 @@ static bool count_begin(struct router *router, const struct base_bytes *args, si
     (void)router;
     (void)args;
     (void)arg_count;
-    walk->op = WIRE_OP_COUNT;
+    walk->op = walk->has_share ? WIRE_OP_SCAN : WIRE_OP_COUNT; /* Nodes know no slots. */
     walk->count = ROUTER_WALK_COUNT_MAX;
     return true;
+}
+
+static bool count_step_end(struct router *router, struct router_call *call)
+{
+    struct router_walk *walk = call->work;
+    if (!walk->has_share)
+        return router_walk_to_end(router, call);
+    struct base_bytes rows = base_builder_bytes(&walk->rows), key;
+    uint64_t token;
+    for (size_t at = 0; router_walk_row(rows, &at, &token, &key);)
+        walk->found_count += router_walk_is_wanted(walk, token, key);
+    walk->key_count = walk->found_count;
+    if (!walk->bounded || router_walk_is_abandoned(call))
+        return true;
+    router_walk_step(router, call, walk->bound);
+    return false;
 }
 
 static void count_reply(struct router *router, struct router_call *call, struct base_builder *out)
@@ -28,7 +44,7 @@ static void count_reply(struct router *router, struct router_call *call, struct 
 }
 
 const struct router_walk_type router_dbsize = {
-    .begin = count_begin, .step_end = router_walk_to_end, .reply = count_reply};
+    .begin = count_begin, .step_end = count_step_end, .reply = count_reply};
 
 static bool flush_begin(struct router *router, const struct base_bytes *args, size_t arg_count,
                         struct router_walk *walk)

@@ -32,13 +32,23 @@ static void type_read(const struct router *router, struct base_bytes word, struc
         type != BASE_TYPE_STRING && map != NULL && map->feature_level < CLUSTER_LEVEL_COLLECTIONS;
 }
 
+/* If the share has changed since the scan began, the rest of the scan lists all keys. The client may not ask the
+ * router that has some of the slots now. */
+static bool cursor_read(struct base_bytes word, struct router_walk *walk)
+{
+    if (!walk->has_share)
+        return router_cursor_read(word, &walk->origin);
+    return router_cursor_read_share(word, router_share_hash(&walk->share), &walk->origin,
+                                    &walk->has_share);
+}
+
 static bool begin(struct router *router, const struct base_bytes *args, size_t arg_count,
                   struct router_walk *walk)
 {
     int64_t count = COUNT_PRESET;
     walk->op = WIRE_OP_SCAN;
     walk->one_group = router->command_state->scan_is_dense;
-    if (!router_cursor_read(args[1], &walk->origin))
+    if (!cursor_read(args[1], walk))
         return fail(router, "ERR invalid cursor");
     for (size_t i = 2; i < arg_count; i += 2) {
         if (base_word_is(args[i], "NOVALUES"))
@@ -60,6 +70,9 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
             return fail(router, "ERR syntax error");
         }
     }
+    /* A page should have about COUNT keys after those of other routers are left out. */
+    if (walk->has_share && walk->share.block_count > 0 && count < ROUTER_WALK_COUNT_MAX)
+        count = count * ROUTER_BLOCK_COUNT / walk->share.block_count;
     walk->count = count > ROUTER_WALK_COUNT_MAX ? ROUTER_WALK_COUNT_MAX : (uint64_t)count;
     return true;
 }
@@ -114,7 +127,10 @@ static void reply(struct router *router, struct router_call *call, struct base_b
 {
     const struct router_walk *walk = call->work;
     char text[BASE_NUMBER_SIZE_MAX];
-    uint64_t cursor = walk->bounded ? router_cursor_of(walk->bound) : 0;
+    uint64_t token = walk->bounded ? walk->bound : 0;
+    uint64_t cursor = walk->has_share
+                          ? router_cursor_of_share(token, router_share_hash(&walk->share))
+                          : router_cursor_of(token);
     (void)router;
     router_reply_array(out, 2);
     router_reply_bulk(out, base_bytes_of(text, base_number_write((int64_t)cursor, text)));

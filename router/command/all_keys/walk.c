@@ -105,6 +105,8 @@ bool router_walk_is_wanted(const struct router_walk *walk, uint64_t token, struc
 {
     if (walk->no_type || (walk->bounded && token >= walk->bound))
         return false;
+    if (walk->has_share && !router_share_has(&walk->share, key))
+        return false;
     return !walk->matching || base_glob_match(base_builder_bytes(&walk->pattern), key);
 }
 
@@ -214,19 +216,29 @@ bool router_walk_is_needed(const struct router *router, const struct router_comm
 const struct router_call_type router_walk_call = {
     .done = walk_done, .work_free = walk_free, .work_size = walk_size};
 
-struct router_walk *router_walk_new(struct router *router, const struct router_command *command,
+static struct router_walk *walk_new(struct router *router, const struct router_command *command,
                                     const struct base_bytes *args, size_t arg_count,
-                                    uint8_t database)
+                                    uint8_t database, const struct router_share *share)
 {
     struct router_walk *walk = base_alloc_zero(router->allocator, sizeof(*walk));
     walk->type = command->walk;
     walk->sweep.database = database;
+    walk->has_share = share != NULL;
+    if (share != NULL)
+        walk->share = *share;
     walk->pattern = walk->rows = walk->found = base_builder_empty(router->allocator);
     router->scratch.size = 0;
     if (walk->type->begin(router, args, arg_count, walk))
         return walk;
     walk_free(router, walk);
     return NULL;
+}
+
+struct router_walk *router_walk_new(struct router *router, const struct router_command *command,
+                                    const struct base_bytes *args, size_t arg_count,
+                                    uint8_t database)
+{
+    return walk_new(router, command, args, arg_count, database, NULL /* share */);
 }
 
 void router_walk_start(struct router *router, struct router_call *call)
@@ -253,11 +265,19 @@ void router_walk_audit_flush(struct router *router, const struct router_connecti
 enum router_begun router_walk_begin(struct router *router, struct router_connection *connection,
                                     const struct router_command *command)
 {
+    return router_walk_begin_share(router, connection, command, NULL /* share */);
+}
+
+enum router_begun router_walk_begin_share(struct router *router,
+                                          struct router_connection *connection,
+                                          const struct router_command *command,
+                                          const struct router_share *share)
+{
     const struct router_resp *resp = &connection->resp;
     if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
         return ROUTER_BEGUN_LATER;
     struct router_walk *walk =
-        router_walk_new(router, command, resp->args, resp->arg_count, connection->database);
+        walk_new(router, command, resp->args, resp->arg_count, connection->database, share);
     if (walk == NULL)
         return router_fail(router, connection);
     if (walk->op == WIRE_OP_CLEAR)

@@ -15,6 +15,7 @@
 
 #include "lib/base/builder.h"
 #include "router/command/command_int.h"
+#include "router/command/share.h"
 #include "router/courier/sweep.h"
 #include "lib/wire/op.h"
 
@@ -46,6 +47,9 @@ struct router_walk {
     uint64_t bound;           /* If so, it is complete below this token. */
     uint64_t key_count;       /* COUNT, CLEAR: the number of keys so far. */
     struct base_builder rows; /* SCAN: the keys in the answers of this step. */
+
+    bool has_share; /* On the cluster port: only the keys of `share` are listed or counted. */
+    struct router_share share;
 
     /* For SCAN, KEYS and RANDOMKEY: */
     bool no_type;  /* The client asks for a type that no key can have. */
@@ -87,6 +91,11 @@ bool router_walk_is_needed(const struct router *router, const struct router_comm
 
 /* Begins such a command. connection->resp has its words. */
 router_begin_function router_walk_begin;
+/* The same for SCAN, KEYS or DBSIZE of a share, which it copies. NULL: all keys. */
+enum router_begun router_walk_begin_share(struct router *router,
+                                          struct router_connection *connection,
+                                          const struct router_command *command,
+                                          const struct router_share *share);
 
 /* The type of a call whose work is a walk. */
 extern const struct router_call_type router_walk_call;

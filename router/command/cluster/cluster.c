@@ -23,10 +23,8 @@ static const struct router_slots *slots_of(struct router_local *local)
                                  "nodes of shard 0 are down, or older than version 0.18");
         return NULL;
     }
-    if (port->slots_version != members.version)
-        router_slots_share(members, &port->slots);
-    port->slots_version = members.version;
-    return &port->slots;
+    router_redirect_note_fetch(local->router, &port->fetches, local->connection);
+    return &router_layout_of(&port->layout, local->router->roster)->slots;
 }
 
 /* Returns the next range of this member from *slot on. */

@@ -25,6 +25,7 @@ void router_cluster_port_init(struct router *router)
     router_roster_turn(router->roster, router->now_us, router->unix_us);
     router_courier_keep_roster(router->courier, router->roster);
     router->cluster_port = port;
+    router->layout = &port->layout;
 }
 
 void router_cluster_port_fini(struct router *router)
@@ -42,6 +43,7 @@ void router_connection_use_cluster_port(struct router *router, uint32_t slot)
     struct router_connection *connection = router_connection_at(router, slot);
     TORC_ASSERT(router->cluster_port != NULL);
     connection->is_on_cluster_port = true;
+    router_redirect_open(router, &router->cluster_port->fetches, connection);
     if (!router->cluster_port->is_closed)
         return;
     router_reply_error(
@@ -90,6 +92,17 @@ static bool wait_for_roster(struct router *router, struct router_connection *con
     return true;
 }
 
+void router_cluster_port_take_news(struct router *router)
+{
+    struct router_cluster_port *port = router->cluster_port;
+    const struct router_layout *layout = router_layout_of(&port->layout, router->roster);
+    port->has_news = true;
+    if (port->noted_version != layout->version)
+        router_redirect_note_change(router, layout->joined_us > port->noted_join_us);
+    port->noted_version = layout->version;
+    port->noted_join_us = layout->joined_us;
+}
+
 void router_cluster_port_resume(struct router *router)
 {
     struct router_cluster_port *port = router->cluster_port;
@@ -117,14 +130,6 @@ uint64_t router_cluster_port_send(struct router *router)
 
 /* ---- Commands that clients send to all masters ---- */
 
-/* A scan that has begun here goes on here, whichever router is the oldest by now. */
-static bool is_for_oldest(const struct router_command *command, const struct base_bytes *args)
-{
-    uint64_t token;
-    return command->walk == &router_keys || command->walk == &router_dbsize ||
-           (command->walk == &router_scan && router_cursor_read(args[1], &token) && token == 0);
-}
-
 static enum router_begun reply_no_keys(struct router *router, struct router_connection *connection,
                                        const struct router_command *command)
 {
@@ -146,22 +151,58 @@ static enum router_begun reply_no_keys(struct router *router, struct router_conn
     return ROUTER_BEGUN_REPLIED;
 }
 
-/* An empty reply is right only if an older router gives the keys. The client may know of that router's death before
- * this one does. So the reply waits for lists that the voters have made after the command arrived. */
-static enum router_begun leave_to_oldest(struct router *router,
-                                         struct router_connection *connection,
-                                         const struct router_command *command)
+/* A reply with a share of the keys is right only if other routers give the rest. The client may know of a router's
+ * death before this router does. So the command waits for lists that the voters have made after it arrived. */
+static enum router_begun begin_share(struct router *router, struct router_connection *connection,
+                                     const struct router_command *command,
+                                     const struct router_share *share)
 {
     const struct router_roster *roster = router->roster;
+    if (share->block_count == ROUTER_BLOCK_COUNT)
+        return router_walk_begin(router, connection, command);
     bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
     if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
-        return reply_no_keys(router, connection, command);
+        return share->block_count == 0
+                   ? reply_no_keys(router, connection, command)
+                   : router_walk_begin_share(router, connection, command, share);
     if (is_settled && wait_for_roster(router, connection))
         return ROUTER_BEGUN_LATER;
+    if (command->walk == &router_scan)
+        return router_walk_begin(router, connection, command);
     return router_fail_text(router, connection,
                             "TRYAGAIN this router cannot tell which router lists the keys: it has "
                             "just started, or the nodes of shard 0 do not answer. Repeat the "
                             "command on all masters, or use the ordinary port");
+}
+
+/* SCAN may give a key twice. So in any doubt it lists more keys, and does not fail. */
+static enum router_begun begin_scan(struct router *router, struct router_connection *connection,
+                                    const struct router_command *command)
+{
+    const struct router_share share =
+        router_layout_share_at(router_layout_of(router->layout, router->roster),
+                               router_roster_members(router->roster), connection->routing.known_us);
+    uint64_t token;
+    if (router_cursor_read(connection->resp.args[1], &token) && token == 0)
+        return begin_share(router, connection, command, &share);
+    return router_walk_begin_share(router, connection, command, &share);
+}
+
+/* KEYS and DBSIZE must be exact, so they fail in doubt. CLUSTERDOWN makes several clients fetch the slots and repeat
+ * the command. The router may not see that fetch, so it warns a connection only until all routers list the new one. */
+static enum router_begun begin_exact(struct router *router, struct router_connection *connection,
+                                     const struct router_command *command)
+{
+    const struct router_layout *layout = router_layout_of(router->layout, router->roster);
+    struct router_routing *routing = &connection->routing;
+    if (layout->joined_us <= routing->known_us || layout->joined_us <= routing->warned_us ||
+        !router_members_list_by_slot(router_roster_members(router->roster)))
+        return begin_share(router, connection, command, &layout->share);
+    routing->warned_us = router_redirect_spread_us(router);
+    return router_fail_text(
+        router, connection,
+        "CLUSTERDOWN a router has joined, and the client may not know it. Fetch "
+        "the slots again, and repeat the command on all masters");
 }
 
 bool router_cluster_port_intercepts(struct router *router, struct router_connection *connection,
@@ -178,8 +219,11 @@ bool router_cluster_port_intercepts(struct router *router, struct router_connect
         *ret_begun = waits ? ROUTER_BEGUN_LATER : router_local_begin(router, connection, command);
         return true;
     }
-    if (!is_for_oldest(command, resp->args) || router_roster_is_first(roster))
+    if (command->walk == &router_scan)
+        *ret_begun = begin_scan(router, connection, command);
+    else if (command->walk == &router_keys || command->walk == &router_dbsize)
+        *ret_begun = begin_exact(router, connection, command);
+    else
         return false;
-    *ret_begun = leave_to_oldest(router, connection, command);
     return true;
 }

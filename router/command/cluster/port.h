@@ -3,17 +3,20 @@
  * like Sentinels (docs/use/clients.md#cluster-and-sentinel-clients).
  *
  * Every router serves every key there too. Clients send some commands to all masters, and add up the replies. So
- * the oldest live router answers those for all keys, and the others for none (ADR 67).
+ * each router answers those for the keys of its slots (ADR 100).
  */
 #ifndef TORC_ROUTER_COMMAND_CLUSTER_PORT_H
 #define TORC_ROUTER_COMMAND_CLUSTER_PORT_H
 
-#include "router/command/cluster/slots.h"
+#include "router/command/cluster/redirect.h"
 #include "router/command/local/local.h"
+#include "router/command/share.h"
 
 struct router_cluster_port {
-    struct router_slots slots;
-    uint64_t slots_version; /* The roster had this version when they were made. */
+    struct router_layout layout;
+    /* The layout had these when the connections last heard of a change. */
+    uint64_t noted_version, noted_join_us;
+    struct router_fetches fetches;
     char master_address[WIRE_ROUTER_TEXT_SIZE]; /* Sentinel clients were last told this one. */
     bool is_closed;                             /* The router is not ready. */
     bool has_waiters;                           /* Connections may have ROUTER_WAIT_ROSTER. */
@@ -26,6 +29,8 @@ struct router_cluster_port {
 /* Both do nothing without config.cluster_address. */
 void router_cluster_port_init(struct router *router);
 void router_cluster_port_fini(struct router *router);
+/* Call it after a message that may have changed the roster. */
+void router_cluster_port_take_news(struct router *router);
 /* Lets waiting commands go on, and tells Sentinel clients of a new master. */
 void router_cluster_port_resume(struct router *router);
 /* Asks the nodes what commands wait for. Returns when the next turn is due. */

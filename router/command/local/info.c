@@ -6,9 +6,9 @@
 #include "lib/base/word.h"
 #include "router/cache/cache.h"
 #include "router/command/handlers.h"
-#include "router/command/keyspace.h"
 #include "router/command/local/info_commands.h"
 #include "router/command/local/local.h"
+#include "router/command/share.h"
 #include "router/resp/reply.h"
 #include "router/script/script.h"
 
@@ -280,20 +280,31 @@ static void info_torc(const struct router *router, struct base_builder *text)
                             group.sent);
 }
 
-/* As in Redis, an empty database has no line. */
-static void info_keyspace(const struct router *router, struct base_builder *text)
+/* As in Redis, an empty database has no line. With a layout the numbers are this router's part of the totals,
+ * because cluster clients add them up. */
+static void write_keyspace(const struct router *router, const struct router_layout *layout,
+                           struct base_builder *text)
 {
     base_builder_text(text, "# Keyspace\r\n");
     for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
         const struct router_key_count *count = router->command_state->key_counts[i];
         struct router_key_sum sum =
             count == NULL ? (struct router_key_sum){0} : router_key_count_total(count);
-        if (sum.keys > 0)
-            base_builder_format(
-                text, "db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", i,
-                (unsigned long long)sum.keys, (unsigned long long)sum.expires,
-                (unsigned long long)(sum.expires == 0 ? 0 : sum.ttl_ms / sum.expires));
+        uint64_t keys = sum.keys, expires = sum.expires;
+        if (layout != NULL) {
+            expires = router_layout_part(layout, sum.expires);
+            keys = expires + router_layout_part(layout, sum.keys - sum.expires);
+        }
+        if (keys > 0)
+            base_builder_format(text, "db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", i,
+                                (unsigned long long)keys, (unsigned long long)expires,
+                                (unsigned long long)(expires == 0 ? 0 : sum.ttl_ms / sum.expires));
     }
+}
+
+static void info_keyspace(const struct router *router, struct base_builder *text)
+{
+    write_keyspace(router, NULL /* layout */, text);
 }
 
 static const struct {
@@ -355,8 +366,8 @@ static void write_section(const struct router *router, const struct router_conne
         write_server(router, "cluster", text);
     else if (connection->is_on_cluster_port && sections[i].write == info_cluster)
         base_builder_text(text, "# Cluster\r\ncluster_enabled:1\r\n");
-    else if (router_keyspace_is_hidden(router, connection) && sections[i].write == info_keyspace)
-        base_builder_text(text, "# Keyspace\r\n");
+    else if (connection->is_on_cluster_port && sections[i].write == info_keyspace)
+        write_keyspace(router, router_layout_of(router->layout, router->roster), text);
     else
         sections[i].write(router, text);
 }

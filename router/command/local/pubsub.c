@@ -4,6 +4,7 @@
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/local/local.h"
+#include "router/command/share.h"
 #include "router/resp/reply.h"
 
 /* ---- Whether a command may begin ---- */
@@ -69,11 +70,13 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
 /* ---- Delivering ---- */
 
 static bool is_for_port(const struct router *router, const struct router_connection *connection,
-                        struct base_bytes channel)
+                        const struct wire_published *message)
 {
+    struct base_bytes key;
     if (router->tells_of_master)
         return connection->is_on_cluster_port;
-    return !router_keyspace_is_hidden(router, connection) || !router_keyspace_is_channel(channel);
+    return !connection->is_on_cluster_port || !router_keyspace_key_of(message, &key) ||
+           router_share_has(&router_layout_of(router->layout, router->roster)->share, key);
 }
 
 static void topic_deliver(struct router *router, const struct router_topic *topic,
@@ -85,7 +88,7 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         const struct router_subscriber *subscriber = at->item;
         struct router_connection *connection = subscriber->connection;
         struct base_builder *out = &connection->output;
-        if (router->cluster_port != NULL && !is_for_port(router, connection, message->channel))
+        if (router->cluster_port != NULL && !is_for_port(router, connection, message))
             continue;
         if (!router_push_fits(router, connection, size))
             continue;

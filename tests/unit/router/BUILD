@@ -23,13 +23,13 @@ package(default_visibility = ["//visibility:private"])
     for name in [
         "command/all_keys/cursor_test",
         "command/all_keys/walk_test",
-        "command/cluster/slots_test",
         "command/computed/bitfield_test",
         "command/computed/bitop_test",
         "command/computed/lcs_test",
         "command/key/dump_lzf_test",
         "command/key/dump_test",
         "command/local/key_count_test",
+        "command/slots_test",
         "command/slowlog_test",
         "connection/backlog_test",
         "connection/subscriptions_test",
@@ -476,7 +476,14 @@ sh_test(
 
 torc_unit_test(
     name = "command/cluster/port_test",
+    srcs = [
+        "command/cluster/listed.h",
+        "command/cluster/port_test.c",
+        "command/cluster/redirect_test.c",
+        "command/share_test.c",
+    ],
     deps = [
+        ":routed",
         ":talk",
         "//router/command",
     ],

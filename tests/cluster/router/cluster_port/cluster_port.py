@@ -4,6 +4,7 @@
 import collections
 import contextlib
 import logging
+import re
 import signal
 import threading
 import time
@@ -46,9 +47,10 @@ def check_totals(cluster, routers):
     clients = [cluster.direct(router) for router in routers]
     assert sum(client.execute_command("DBSIZE") for client in clients) == len(KEYS)
     assert sorted(key for client in clients for key in client.execute_command("KEYS", "*")) == KEYS
-    assert sum("db0:" in client.execute_command("INFO", "keyspace") for client in clients) == 1
+    infos = "".join(client.execute_command("INFO", "keyspace") for client in clients)
+    assert sum(map(int, re.findall(r"keys=(\d+)", infos))) == len(KEYS)
     assert sorted(cluster.cluster_client().scan_iter(count=50)) == KEYS
-    assert cluster.cluster_client().dbsize() == len(KEYS)
+    assert cluster.cluster_client().dbsize(target_nodes="primaries") == len(KEYS)
 
 
 def check_ordinary_port(cluster):
@@ -191,7 +193,7 @@ def routers_without_voters_or_nodes(cluster):
     wait_until(lambda: all(cluster.direct(router).execute_command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0]
                            == cluster.master_host(router) for router in ROUTERS), "each router names itself")
     assert cluster.wait_listed(*ROUTERS) == order
-    fails(cluster.direct(order[1]), "cannot tell which router", "SCAN", "0")
+    fails(cluster.direct(order[1]), "cannot tell which router", "KEYS", "*")
 
     held = cluster.direct(0).connection_pool.get_connection("PING")
     cluster.stop(*(node for node in (1, 2, 3, 4) if node in cluster.running))

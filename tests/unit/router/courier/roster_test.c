@@ -32,6 +32,12 @@ static void tear_down(void)
 
 TestSuite(router_roster, .init = set_up, .fini = tear_down);
 
+/* The ranks that a router can take, from 1 on. */
+static uint64_t nth_rank(int n)
+{
+    return (uint64_t)(n - 1) * (ROUTER_RANK_MASK + 1) + ROUTER_RANK_BY_SLOT;
+}
+
 /* `routers` has a letter and a rank for each: "a1b2". The letter is also the instance. */
 static bool answer(uint32_t node, const char *routers)
 {
@@ -42,7 +48,7 @@ static bool answer(uint32_t node, const char *routers)
         (void)snprintf(addresses[i], sizeof(addresses[i]), "%c:1", routers[2 * i]);
         torc__wire__roster_entry__init(&entries[i]);
         entries[i].instance = (uint32_t)routers[2 * i];
-        entries[i].rank = (uint64_t)(routers[2 * i + 1] - '0');
+        entries[i].rank = nth_rank(routers[2 * i + 1] - '0');
         entries[i].address = entries[i].master_address = addresses[i];
         pointers[message.n_entries++] = &entries[i];
     }
@@ -73,11 +79,11 @@ Test(router_roster, a_router_joins_behind_all_others)
 {
     cr_assert(rank() == 0 && router_roster_ask_at_us(roster) == BASE_NEVER);
     answer(1, "b5a3");
-    cr_assert(rank() == 6 && router_roster_ask_at_us(roster) <= now_us);
+    cr_assert(rank() == nth_rank(6) && router_roster_ask_at_us(roster) <= now_us);
     cr_assert_not(router_roster_is_settled(roster));
     answer(1, "s6b5a3");
     cr_assert_str_eq(listed(), "abs");
-    cr_assert(router_roster_is_settled(roster) && !router_roster_is_first(roster));
+    cr_assert(router_roster_is_settled(roster));
 }
 
 /* A voter that was paused knows only a part of the routers. */
@@ -96,12 +102,11 @@ Test(router_roster, a_router_that_hears_no_voter_keeps_its_list_and_loses_its_ra
 {
     answer(1, "");
     answer(1, "s1b2");
-    cr_assert(router_roster_is_first(roster));
     pass(3 * SECOND_US);
     cr_assert_str_eq(listed(), "sb");
     cr_assert(rank() == 0 && !router_roster_is_current(roster));
     answer(1, "b2");
-    cr_assert_eq(rank(), 3);
+    cr_assert_eq(rank(), nth_rank(3));
 }
 
 /* It may still hear a voter that is cut off together with it. */
@@ -114,7 +119,7 @@ Test(router_roster, a_router_that_is_not_ready_stays_out_and_returns_as_the_youn
     cr_assert_eq(rank(), 0);
     router_roster_set_ready(roster, true);
     answer(1, "b2");
-    cr_assert_eq(rank(), 3);
+    cr_assert_eq(rank(), nth_rank(3));
 }
 
 /* Other routers may still take the earlier process for the oldest router. */

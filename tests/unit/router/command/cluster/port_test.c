@@ -38,7 +38,7 @@ Test(router_cluster_port, without_a_roster_only_sentinel_clients_are_served)
 {
     talk_expect(&talk, CLUSTER, "SENTINEL get-master-addr-by-name mymaster",
                 "*2\r\n$3\r\n::1\r\n$1\r\n1\r\n");
-    cr_assert_not_null(strstr(talk_ask(&talk, CLUSTER, "SCAN 0"), "-TRYAGAIN"));
+    cr_assert_not_null(strstr(talk_ask(&talk, CLUSTER, "KEYS *"), "-TRYAGAIN"));
     talk_expect(&talk, CLUSTER, "CLUSTER SLOTS", "");
     talk_wait(&talk, 1000000);
     cr_assert_not_null(strstr(talk.clients[CLUSTER].reply, "-CLUSTERDOWN"));

@@ -1,4 +1,4 @@
-#include "router/command/cluster/slots.h"
+#include "router/command/slots.h"
 
 #include <stdio.h>
 
@@ -16,9 +16,10 @@ uint32_t router_slot_of(struct base_bytes key)
     struct base_bytes tag = ring_tag(key);
     uint32_t crc = 0;
     for (size_t i = 0; i < tag.size; i++) {
-        crc ^= (uint32_t)tag.data[i] << 8;
-        for (int bit = 0; bit < 8; bit++)
-            crc = ((crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1) & 0xffff;
+        /* Divides by x^16 + x^12 + x^5 + 1, a byte at a time. */
+        uint32_t quotient = crc >> 8 ^ tag.data[i];
+        quotient ^= quotient >> 4;
+        crc = (crc << 8 ^ quotient << 12 ^ quotient << 5 ^ quotient) & 0xffff;
     }
     return crc % ROUTER_SLOT_COUNT;
 }
@@ -34,12 +35,14 @@ const char *router_member_id(const struct router_member *member, char id[ROUTER_
 }
 
 /* Consistent hashing: each address marks some blocks, and the highest mark of a block wins. */
-static void mark(struct router_members members, struct router_slots *slots)
+static void mark(struct router_members members, uint64_t at_us, struct router_slots *slots)
 {
     uint64_t highest[ROUTER_BLOCK_COUNT] = {0};
     for (size_t block = 0; block < ROUTER_BLOCK_COUNT; block++)
         slots->owners[block] = NOBODY;
     for (size_t i = 0; i < members.count; i++) {
+        if (members.list[i].listed_us > at_us)
+            continue;
         for (uint64_t seed = 0; seed < MARKS; seed++) {
             uint64_t hash = base_hash_seeded(base_bytes_text(members.list[i].address), seed);
             size_t block = hash % ROUTER_BLOCK_COUNT;
@@ -70,17 +73,29 @@ static void give_to_all(size_t member_count, struct router_slots *slots)
     }
 }
 
-void router_slots_share(struct router_members members, struct router_slots *ret_slots)
+/* A block goes to the nearest mark before it. So the routers have an order for each block, which depends on their
+ * addresses alone, and a router that comes or goes moves no block between the others. */
+void router_slots_share_at(struct router_members members, uint64_t at_us,
+                           struct router_slots *ret_slots)
 {
     TORC_ASSERT(members.count > 0 && members.count <= WIRE_ROUTERS_MAX);
     uint16_t *owners = ret_slots->owners;
-    mark(members, ret_slots);
-    /* Clients that ask a single master for KEYS or DBSIZE take that of slot 0. */
-    owners[0] = 0;
+    mark(members, at_us, ret_slots);
+    if (!router_members_list_by_slot(members)) /* As older routers have it. */
+        owners[0] = 0;
+    for (size_t block = ROUTER_BLOCK_COUNT - 1; owners[0] == NOBODY; block--) {
+        TORC_ASSERT(block > 0);
+        owners[0] = owners[block];
+    }
     for (size_t block = 1; block < ROUTER_BLOCK_COUNT; block++) {
         if (owners[block] == NOBODY)
             owners[block] = owners[block - 1];
     }
+}
+
+void router_slots_share(struct router_members members, struct router_slots *ret_slots)
+{
+    router_slots_share_at(members, UINT64_MAX, ret_slots);
     give_to_all(members.count, ret_slots);
 }
 

@@ -1,4 +1,4 @@
-#include "router/command/cluster/slots.h"
+#include "router/command/slots.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -53,5 +53,17 @@ Test(router_slots, few_slots_move_between_routers_that_stay)
             moved += before.owners[block] != 0 && before.owners[block] != after.owners[block] + 1;
         cr_assert_leq(moved, counts[i] <= 100 ? 10 : ROUTER_BLOCK_COUNT / 10, "%zu of %zu", moved,
                       counts[i]);
+    }
+}
+
+/* Otherwise two routers with different lists could send a client to each other, or both leave out a key. */
+Test(router_slots, without_older_releases_no_slot_moves_between_routers_that_stay)
+{
+    for (size_t i = 0; i < 20; i++)
+        list[i].rank = ROUTER_RANK_BY_SLOT;
+    for (size_t first = 0; first < 19; first++) {
+        struct router_slots before = share(first, 20 - first), after = share(first + 1, 19 - first);
+        for (size_t block = 0; block < ROUTER_BLOCK_COUNT; block++)
+            cr_assert(before.owners[block] == 0 || before.owners[block] == after.owners[block] + 1);
     }
 }

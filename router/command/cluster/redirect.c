@@ -1,0 +1,193 @@
+#include "router/command/cluster/redirect.h"
+
+#include <string.h>
+
+#include "lib/base/hash.h"
+#include "router/command/share.h"
+
+enum {
+    SPREAD_US = 2000 * 1000,  /* Routers ask for the roster once per second. */
+    FETCHED_US = 3000 * 1000, /* A host's fetch speaks for its other connections for so long. */
+    /* Different slots of this router in a row. A plain client reaches the latter with a chance of about 2^-30. */
+    LIKELY_SLOTS = 2,
+    PROVEN_SLOTS = 24,
+    /* Among N routers, a client that misses one sends a wrong key once in N commands. */
+    RUN_PER_MEMBER = 16,
+    /* While the roster stays the same, only so many commands of a connection pay for the computing of slots. */
+    LOOKS_MAX = 1000,
+    MOVED_SLOTS_MAX = 16, /* redis-py fetches the slots only at the fifth or tenth MOVED. */
+    /* phpredis connects again to a router that it has given up only after MOVED has lasted for its two timeouts. */
+    MOVED_AGAIN_US = 11 * 1000 * 1000,
+};
+
+uint64_t router_redirect_spread_us(const struct router *router)
+{
+    return router->now_us > SPREAD_US ? router->now_us - SPREAD_US : 0;
+}
+
+/* ---- Which connections belong to cluster clients ---- */
+
+static uint64_t host_hash(const struct router_connection *connection)
+{
+    size_t size = strlen(connection->address);
+    while (size > 0 && connection->address[size] != ':')
+        size--;
+    return base_hash(base_bytes_of(connection->address, size));
+}
+
+static bool host_has_fetched(const struct router *router, const struct router_fetches *fetches,
+                             const struct router_connection *connection)
+{
+    uint64_t hash = host_hash(connection);
+    size_t place = hash % ROUTER_FETCHES_MAX;
+    return fetches->hosts[place].hash == hash && router->now_us < fetches->hosts[place].until_us;
+}
+
+void router_redirect_open(const struct router *router, const struct router_fetches *fetches,
+                          struct router_connection *connection)
+{
+    connection->has_keys_examined = true;
+    connection->routing.known_us = router_redirect_spread_us(router);
+    if (host_has_fetched(router, fetches, connection))
+        connection->routing.kind = ROUTER_ROUTES_LIKELY;
+}
+
+void router_redirect_note_fetch(const struct router *router, struct router_fetches *fetches,
+                                struct router_connection *connection)
+{
+    uint64_t hash = host_hash(connection);
+    fetches->hosts[hash % ROUTER_FETCHES_MAX].hash = hash;
+    fetches->hosts[hash % ROUTER_FETCHES_MAX].until_us = router->now_us + FETCHED_US;
+    connection->routing.known_us = router->now_us;
+    if (connection->routing.kind < ROUTER_ROUTES_LIKELY)
+        connection->routing.kind = ROUTER_ROUTES_LIKELY;
+}
+
+void router_redirect_note_change(struct router *router, bool is_join)
+{
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        at->has_keys_examined = at->is_on_cluster_port;
+        at->routing.look_count = 0;
+        if (is_join) {
+            memset(&at->routing.run, 0, sizeof(at->routing.run));
+            at->routing.moved.count = 0;
+        }
+    }
+}
+
+/* A long run of this router's keys shows that the client routes by slots, and that its list is the present one. */
+static void run_extend(const struct router *router, struct router_routing *routing, uint32_t slot,
+                       size_t member_count)
+{
+    uint64_t bit = UINT64_C(1) << slot % 64;
+    routing->run.slot_count += (routing->run.slots & bit) == 0;
+    routing->run.slots |= bit;
+    routing->run.length++;
+    if (routing->run.slot_count < PROVEN_SLOTS)
+        return;
+    routing->kind = ROUTER_ROUTES_PROVEN;
+    if (routing->run.length >= RUN_PER_MEMBER * member_count)
+        routing->known_us = router->now_us;
+}
+
+/* ---- MOVED ---- */
+
+/* False: the command has no key, or keys of several slots. */
+static bool slot_of(const struct router_command *command, const struct router_resp *resp,
+                    uint32_t *ret_slot)
+{
+    struct router_key_words keys = router_command_keys(command, resp->args, resp->arg_count);
+    if (keys.count == 0 || (command->flags & ROUTER_FLAG_PUBSUB) != 0)
+        return false;
+    uint32_t slot = router_slot_of(resp->args[keys.first]);
+    for (size_t i = 1; i < keys.count; i++) {
+        if (router_slot_of(resp->args[router_key_word(keys, i)]) != slot)
+            return false;
+    }
+    *ret_slot = slot;
+    return true;
+}
+
+/* Whether the command relies on state of the connection, which the other router would lack. */
+static bool is_tied(const struct router_connection *connection)
+{
+    return connection->watches.size > 0 || connection->receipts.count > 0 ||
+           connection->database != 0 || connection->replies_off || connection->replies_skipped > 0;
+}
+
+/* Several clients hand a MOVED within a pipeline or a transaction to the application. */
+static bool is_alone(const struct router *router, const struct router_connection *connection,
+                     const struct router_command *command)
+{
+    return !connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0 &&
+           connection->first_call == NULL && connection->waiting_us == 0 &&
+           connection->output.size == 0 && connection->backlog.size == 0 &&
+           router->throttle.input_size == router->throttle.command_size;
+}
+
+/* Counts the MOVED if it returns true. Later commands of a redirected slot must not overtake the first one, and a
+ * router that stops has no later chance. So in these two cases a pipeline gets MOVED too. */
+static bool may_redirect(const struct router *router, struct router_connection *connection,
+                         const struct router_command *command, uint32_t slot)
+{
+    struct router_routing *routing = &connection->routing;
+    if (is_tied(connection) || !router_roster_is_current(router->roster))
+        return false;
+    if (routing->moved.count > 0 && routing->moved.slot == slot) {
+        if (router->now_us - routing->moved.at_us < MOVED_AGAIN_US)
+            return true;
+        routing->moved.count = MOVED_SLOTS_MAX;
+    }
+    if (routing->moved.count == MOVED_SLOTS_MAX ||
+        !(router->is_leaving || is_alone(router, connection, command)))
+        return false;
+    routing->moved.count++;
+    routing->moved.slot = slot;
+    routing->moved.at_us = router->now_us;
+    return true;
+}
+
+/* All lists rank the routers of a slot in the same order (slots.c). So a chain of MOVED leads upwards in that order,
+ * and ends, even while the lists differ. */
+bool router_redirects(struct router *router, const struct router_fetches *fetches,
+                      struct router_connection *connection, const struct router_command *command)
+{
+    const struct router_layout *layout = router_layout_of(router->layout, router->roster);
+    struct router_routing *routing = &connection->routing;
+    bool may_miss = routing->kind >= ROUTER_ROUTES_LIKELY && routing->known_us < layout->joined_us;
+    if (!may_miss && routing->look_count >= LOOKS_MAX) {
+        connection->has_keys_examined = false;
+        return false;
+    }
+    struct router_members members = router_roster_members(router->roster);
+    uint32_t slot;
+    if (members.count == 0 || !slot_of(command, &connection->resp, &slot))
+        return false;
+    routing->look_count++;
+    if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= LIKELY_SLOTS &&
+        host_has_fetched(router, fetches, connection))
+        routing->kind = ROUTER_ROUTES_LIKELY;
+    size_t index = layout->slots.owners[slot / ROUTER_BLOCK_SLOTS];
+    if (index == layout->self) {
+        if (members.count > 1)
+            run_extend(router, routing, slot, members.count);
+        return false;
+    }
+    const struct router_member *owner = &members.list[index];
+    memset(&routing->run, 0, sizeof(routing->run));
+    if (!may_miss || owner->listed_us <= routing->known_us ||
+        owner->listed_us <= connection->opened_us) {
+        /* A proven client does this when it cannot reach the owner. */
+        if (routing->kind != ROUTER_ROUTES_PROVEN)
+            routing->kind = ROUTER_ROUTES_NOT;
+        return false;
+    }
+    if (!may_redirect(router, connection, command, slot))
+        return false;
+    struct wire_router_address address = wire_router_address_of(owner->address);
+    router->scratch.size = 0;
+    base_builder_format(&router->scratch, "MOVED %u %.*s:%u", (unsigned)slot,
+                        (int)address.host.size, (const char *)address.host.data,
+                        (unsigned)address.port);
+    return true;
+}

@@ -1,0 +1,131 @@
+#include "router/command/cluster/redirect.h"
+
+#include "tests/unit/router/command/cluster/listed.h"
+
+static unsigned number;
+
+TestSuite(router_redirect, .fini = listed_end);
+
+/* Sends the lines, with the last key in place of each '#'. Returns whether a reply was MOVED. */
+static bool moves_again(uint32_t client, const char *lines)
+{
+    char text[128] = "";
+    for (size_t size = 0; *lines != '\0'; lines++, size = strlen(text))
+        (void)snprintf(text + size, sizeof(text) - size, *lines == '#' ? "k%u" : "%c",
+                       *lines == '#' ? number : (unsigned)*lines);
+    listed_set(listed_now);
+    routed_send(client, text);
+    routed_run(20);
+    return strstr(routed_await(client), "-MOVED") != NULL;
+}
+
+/* The same with a new key of that router. */
+static bool moves(uint32_t client, char owner, const char *lines)
+{
+    do {
+        number++;
+    } while (listed_owner(number) != owner);
+    return moves_again(client, lines);
+}
+
+static void join(const char *letters)
+{
+    routed_run(1);
+    listed_set(letters);
+}
+
+/* Client 0 has fetched a list without the router "a". */
+static void miss_a(void)
+{
+    listed_begin("s");
+    listed_ask(0, "CLUSTER SLOTS");
+    join("sa");
+}
+
+Test(router_redirect, a_client_is_sent_to_a_new_router_until_it_fetches_the_slots)
+{
+    char line[32], reply[32];
+    miss_a();
+    cr_assert_not(moves(0, 's', "SET # 1"));
+    cr_assert(moves(0, 'a', "BLPOP # 0"));
+    cr_assert(moves(0, 'a', "EVAL return 1 #"));
+    cr_assert(moves(0, 'a', "SET # 1"));
+    (void)snprintf(line, sizeof(line), "GET k%u", number);
+    (void)snprintf(reply, sizeof(reply), "-MOVED %u a:1\r\n",
+                   router_slot_of(base_bytes_text(line + 4)));
+    cr_assert_str_eq(listed_ask(0, line), reply);
+    listed_ask(0, "CLUSTER NODES");
+    cr_assert_str_eq(listed_ask(0, line), "$-1\r\n");
+}
+
+/* Client 0 was there before the fetch, and client 2 comes long after it. */
+Test(router_redirect, a_fetch_speaks_for_the_next_connections_of_its_host)
+{
+    listed_begin("s");
+    struct router_connection fetcher = *router_connection_at(routed.router, 1);
+    router_redirect_note_fetch(routed.router, &routed.router->cluster_port->fetches, &fetcher);
+    listed_connect(1);
+    for (int i = 0; i < 60; i++)
+        moves(0, 's', "GET #");
+    listed_pass(2);
+    listed_connect(2);
+    join("sa");
+    cr_assert(moves(1, 'a', "GET #"));
+    cr_assert(!moves(0, 'a', "GET #") && !moves(2, 'a', "GET #"));
+}
+
+Test(router_redirect, a_key_of_a_known_router_shows_a_plain_client)
+{
+    listed_begin("sa");
+    listed_ask(0, "CLUSTER NODES");
+    cr_assert_not(moves(0, 'a', "GET #"));
+    join("sab");
+    cr_assert_not(moves(0, 'b', "GET #"));
+}
+
+/* The client turns to this router while the dead owner is still listed, and must learn of the owner's restart. */
+Test(router_redirect, a_run_of_own_keys_shows_a_cluster_client)
+{
+    listed_begin("sa");
+    for (int i = 0; i < 60; i++)
+        moves(0, 's', "GET #");
+    cr_assert_not(moves(0, 'a', "GET #"));
+    for (int i = 0; i < 1000; i++)
+        routed_ask(0, "SET a b WRONG");
+    cr_assert_not(router_connection_at(routed.router, 0)->has_keys_examined);
+    join("s-a");
+    cr_assert(moves(0, 'a', "GET #"));
+    for (int i = 0; i < 60; i++)
+        moves(0, 's', "GET #");
+    cr_assert_eq(listed_ask(0, "DBSIZE")[0], ':');
+    cr_assert_not(moves(0, 'a', "GET #"));
+}
+
+Test(router_redirect, commands_that_a_client_cannot_repeat_elsewhere_are_served)
+{
+    static const char *const lines[] = {
+        "MGET # other", "GET #\r\nGET #", "PING\r\nGET #", "SPUBLISH # x", "WATCH #",
+        "GET #",        "UNWATCH",        "MULTI",         "GET #",        "EXEC",
+        "SELECT 1",     "GET #",          "SELECT 0"};
+    miss_a();
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        cr_assert_not(moves(0, 'a', lines[i]), "line %zu", i);
+    cr_assert(moves(0, 'a', "SET # 1"));
+    cr_assert(moves_again(0, "SET # 2\r\nPING"), "it would overtake the first SET");
+    router_leave(routed.router);
+    routed_send(0, "MULTI\r\nGET a\r\nGET b\r\nGET c\r\nGET d\r\nGET e\r\nEXEC");
+    cr_assert_not_null(strstr(routed_await(0), "-EXECABORT"));
+}
+
+Test(router_redirect, a_client_that_does_not_follow_is_served_in_the_end)
+{
+    miss_a();
+    for (int i = 0; i < 20; i++)
+        cr_assert_eq(moves(0, 'a', "GET #"), i < 16);
+    join("s-a");
+    cr_assert(moves(0, 'a', "GET #"));
+    listed_pass(10);
+    cr_assert(moves_again(0, "GET #"));
+    listed_pass(1);
+    cr_assert(!moves_again(0, "GET #") && !moves(0, 'a', "GET #"));
+}

@@ -22,6 +22,7 @@ cc_library(
         "//lib/base:whole_file",
         "//lib/collection",
         "//ring",
+        "//ring/cluster",
         "//ring/cluster:map",
         "//router/rdb",
         "//router/resp",

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
+#include "ring/cluster/settings.h"
 #include "router/resp/empty_key.h"
 
 enum { HASH_SIZE = 8, DATABASES_DEFAULT = 16 };
@@ -239,7 +240,10 @@ static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack
         fputc('\n', out);
         json_decref(name);
     }
-    if (lacks[lack].advice != NULL)
+    if ((lack == RDB_LACK_KEY_SIZE && holdings->key_size_max >= CLUSTER_KEY_LIMIT_MAX) ||
+        (lack == RDB_LACK_VALUE_SIZE && holdings->value_size_max >= CLUSTER_VALUE_LIMIT_MAX))
+        fputs("    hint: the limit is at its maximum; --exclude PATTERN leaves keys out\n", out);
+    else if (lacks[lack].advice != NULL)
         admin_print(out, "    hint: %s\n", lacks[lack].advice);
 }
 

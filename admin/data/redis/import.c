@@ -11,13 +11,16 @@
 #include "admin/data/redis/holdings.h"
 #include "admin/data/redis/libraries.h"
 #include "admin/configure/settings/commands.h"
+#include "lib/base/hash.h"
 #include "ring/token.h"
 
 enum { MIB = 1 << 20 };
 
 struct import {
     const struct admin_import_wish *wish;
-    bool is_followed; /* The cluster keeps expired keys, since the source will delete them. */
+    /* Not NULL: the cluster keeps expired keys, since the source will delete them. */
+    const struct admin_import_follower *follower;
+    struct admin_excluded excluded;
     struct admin_writer *writer;
     struct admin_holdings holdings;
     struct admin_libraries libraries;
@@ -49,6 +52,19 @@ static void interrupt(void *context)
     admin_progress_break(&import->progress);
 }
 
+static bool entry_skips(void *context, const struct rdb_entry *entry)
+{
+    struct import *import = context;
+    if (entry->lack == RDB_LACK_FUNCTIONS)
+        return import->follower != NULL && (import->file > 0 || !import->follower->takes_functions);
+    if (entry->lack == RDB_LACK_MODULE_DATA ||
+        !admin_exclusions_have_key(&import->wish->exclusions, entry->database, entry->name))
+        return false;
+    if (!import->is_surveyed)
+        admin_excluded_add(&import->excluded, entry->database, entry->name);
+    return true;
+}
+
 static enum torc_status files_read(struct import *import, const char *label,
                                    struct admin_reading reading)
 {
@@ -59,6 +75,7 @@ static enum torc_status files_read(struct import *import, const char *label,
     reading.value_size_max = import->holdings.value_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
     reading.lacks_level_18 = import->wish->view->map.feature_level < CLUSTER_LEVEL_FIELDS;
+    reading.skips = entry_skips;
     reading.advance = advance;
     reading.interrupt = interrupt;
     reading.context = import;
@@ -89,6 +106,9 @@ static bool entry_count(void *context, const struct rdb_entry *entry, struct bas
 {
     struct import *import = context;
     struct admin_libraries *libraries = &import->libraries;
+    if (entry->lack == RDB_LACK_NONE && import->follower != NULL &&
+        !import->follower->owns(import->follower->context, import->file, entry->name))
+        return false;
     /* The text of a library is empty if it passes the limit on values. */
     if (entry->lack != RDB_LACK_FUNCTIONS || entry->string.size == 0 ||
         import->wish->view->map.feature_level < CLUSTER_LEVEL_CACHES)
@@ -102,10 +122,12 @@ static bool entry_count(void *context, const struct rdb_entry *entry, struct bas
     return true;
 }
 
-/* The source depends on the bytes of the files, and neither on their names nor on their order. */
+/* The source depends on the bytes of the files and on the exclusions, and not on the files' names or order. */
 static void source_name(struct import *import)
 {
-    uint64_t sum = 0;
+    const struct admin_exclusions *exclusions = &import->wish->exclusions;
+    uint64_t sum =
+        exclusions->size == 0 ? 0 : base_hash(base_bytes_of(exclusions->rules, exclusions->size));
     for (size_t i = 0; i < import->wish->file_count; i++)
         sum += import->wish->files[i].facts.checksum;
     snprintf(import->source, sizeof(import->source),
@@ -121,7 +143,7 @@ static int survey(struct import *import)
                                 .file_count = import->wish->file_count,
                                 .key_size_max = import->wish->view->map.limits.key_size_max,
                                 .value_size_max = import->wish->view->map.limits.value_size_max,
-                                .now_ms = import->is_followed ? 0 : admin_unix_ms(),
+                                .now_ms = import->follower != NULL ? 0 : admin_unix_ms(),
                                 .names.space = &import->wish->space};
     enum torc_status status =
         files_read(import, "checking", (struct admin_reading){.see = entry_count});
@@ -133,7 +155,8 @@ static int survey(struct import *import)
     import->is_surveyed = true;
     source_name(import);
     admin_holdings_print(holdings, import->wish->json ? stderr : stdout);
-    if (holdings->lack_count > 0 && import->is_followed)
+    admin_excluded_print(&import->excluded, import->wish->json ? stderr : stdout);
+    if (holdings->lack_count > 0 && import->follower != NULL)
         return 2;
     if (holdings->lack_count > 0 && !import->wish->skips)
         return admin_refuse("torc cannot take all that the files hold, so nothing was imported. "
@@ -311,6 +334,7 @@ int admin_import_files(struct admin_import_wish *wish,
         code = fill(&import, &count);
     if (wish->json && import.is_surveyed) {
         json_t *json = admin_holdings_json(&import.holdings);
+        json_object_set_new(json, "excluded", admin_excluded_json(&import.excluded));
         json_object_set_new(json, "keys",
                             admin_json_number(code == 0 && !wish->only_checks, count));
         json_object_set_new(json, "error", admin_json_error(code));
@@ -324,15 +348,15 @@ int admin_import_files(struct admin_import_wish *wish,
     return code;
 }
 
-int admin_import_snapshot(const struct admin_import_wish *wish, void (*checked)(void *context),
-                          void *context, uint64_t *ret_keys)
+int admin_import_snapshot(const struct admin_import_wish *wish,
+                          const struct admin_import_follower *follower, uint64_t *ret_keys)
 {
     static struct import import;
-    import = (struct import){.wish = wish, .is_followed = true};
+    import = (struct import){.wish = wish, .follower = follower};
     admin_libraries_init(&import.libraries, wish->space.allocator);
     int code = survey(&import);
     if (code == 0) {
-        checked(context);
+        follower->checked(follower->context);
         import.writer = admin_writer_new(wish->view);
         code = import.writer != NULL && libraries_write(&import) && keys_write(&import) &&
                        admin_writer_flush(import.writer)

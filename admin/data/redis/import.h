@@ -8,6 +8,7 @@
 #define TORC_ADMIN_DATA_REDIS_IMPORT_H
 
 #include "admin/client/view.h"
+#include "admin/data/redis/exclusions.h"
 #include "admin/data/redis/records.h"
 
 struct admin_import_wish {
@@ -16,6 +17,7 @@ struct admin_import_wish {
     struct admin_workspace space;
     struct admin_rdb *files; /* They are open, and the caller closes them. */
     size_t file_count;
+    struct admin_exclusions exclusions;
 };
 
 /* Sets the loading mark, writes the files' keys, and ends the mark. Unless `fetch` is NULL, it provides the files
@@ -23,9 +25,17 @@ struct admin_import_wish {
 int admin_import_files(struct admin_import_wish *wish,
                        int (*fetch)(void *context, struct admin_import_wish *wish), void *context);
 
-/* Writes the keys under WIRE_MARK_FOLLOWS, and leaves that mark. Calls `checked` between the two readings. Expired
- * keys count among *ret_keys. 2: the file is of no use, and nothing was written. */
-int admin_import_snapshot(const struct admin_import_wish *wish, void (*checked)(void *context),
-                          void *context, uint64_t *ret_keys);
+struct admin_import_follower {
+    bool takes_functions; /* Only the functions of the first file can count. */
+    /* Whether the file with this index may have the key. False ends the import, after `owns` has printed why. */
+    bool (*owns)(void *context, size_t file, struct base_bytes name);
+    void (*checked)(void *context); /* Is called between the two readings. */
+    void *context;
+};
+
+/* Writes the keys under WIRE_MARK_FOLLOWS, and leaves that mark. Expired keys count among *ret_keys. 2: a file is of no
+ * use, and nothing was written. */
+int admin_import_snapshot(const struct admin_import_wish *wish,
+                          const struct admin_import_follower *follower, uint64_t *ret_keys);
 
 #endif /* TORC_ADMIN_DATA_REDIS_IMPORT_H */

@@ -167,6 +167,10 @@ static bool entry_give(struct run *run, struct rdb_entry *entry)
     const struct admin_reading *reading = run->reading;
     struct admin_record record = {.expiry_ms = 0};
     enum torc_status status = run->trees.has_failed ? TORC_IO : TORC_OK;
+    if (status == TORC_OK && reading->skips != NULL && reading->skips(reading->context, entry)) {
+        admin_trees_clear(&run->trees);
+        return true;
+    }
     entry->has_timed_fields = entry->lack == RDB_LACK_NONE && entry->type == BASE_TYPE_HASH &&
                               (run->trees.timed_count > 0 || collection_is_timed(&run->collection));
     if (entry->has_timed_fields && reading->lacks_level_18)

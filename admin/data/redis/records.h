@@ -29,6 +29,8 @@ struct admin_reading {
     admin_record_taker take;
     /* Is called for each entry, after `take`. The key is that of the records, or empty with a lack. */
     bool (*see)(void *context, const struct rdb_entry *entry, struct base_bytes key);
+    /* Is called first. Neither `take` nor `see` gets an entry for which it returns true. */
+    bool (*skips)(void *context, const struct rdb_entry *entry);
     void (*advance)(void *context, uint64_t offset); /* The file is read up to there. */
     void (*interrupt)(void *context);                /* A message follows. */
     void *context;

@@ -82,7 +82,7 @@ static enum torc_status text_get(struct examination *exam, const char *command,
 
 /* ---- What kind of server it is ---- */
 
-static enum torc_status role_check(struct examination *exam, struct base_bytes info)
+static void role_check(struct examination *exam, struct base_bytes info)
 {
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
     if (admin_source_is_sentinel(info)) {
@@ -95,19 +95,7 @@ static enum torc_status role_check(struct examination *exam, struct base_bytes i
              "address of its primary: host %s, port %" PRIu64 ".",
              admin_source_show(admin_source_info_text(info, "master_host"), shown),
              figure(info, "master_port"));
-    } else if (figure(info, "cluster_enabled") != 0) {
-        enum torc_status status = text_get(exam, "CLUSTER INFO", &exam->kept);
-        if (status != TORC_OK)
-            return status;
-        uint64_t count = figure(base_builder_bytes(&exam->kept), "cluster_size");
-        if (count > 1)
-            find(exam, "cluster", true,
-                 "The source is a Redis Cluster with %" PRIu64 " primaries. Their streams have no "
-                 "common order, so a key that migrates could be lost. Stop the writers, and import "
-                 "without --follow; that fetches a snapshot of each primary.",
-                 count);
     }
-    return TORC_OK;
 }
 
 /* ---- What torc cannot take ---- */
@@ -126,14 +114,16 @@ static void data_check(struct examination *exam, struct base_bytes info)
         if (admin_source_text_skip(&name, "db") && base_number_read_unsigned(name, &database) &&
             base_number_read_unsigned(admin_source_info_part(value, "keys"), &keys)) {
             exam->keys += keys < FIGURE_MAX ? keys : FIGURE_MAX;
-            if (database >= exam->checks->database_count)
+            if (database >= exam->checks->database_count &&
+                (exam->checks->is_excluded == NULL ||
+                 !exam->checks->is_excluded(exam->checks->context, database)))
                 name_add(databases, name);
         }
     }
     if (databases[0] != '\0')
         find(exam, "databases", true,
              "torc has the databases 0 to %" PRIu64 ", but the source has keys in these: %s. Move "
-             "or delete those keys.",
+             "or delete those keys, or leave them out with --exclude-database.",
              exam->checks->database_count - 1, databases);
     if (modules[0] != '\0')
         find(exam, "modules", false,
@@ -204,10 +194,12 @@ static enum torc_status commands_check(struct examination *exam)
     if (status != TORC_OK)
         find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
              admin_source_link_error(exam->link));
+    /* The statistics do not say whether the writes went to excluded keys. */
     if (writes[0] != '\0')
-        find(exam, "commands", true,
+        find(exam, "commands", exam->checks->is_excluded == NULL,
              "The source has run writes that torc lacks: %s. The next such write would stop the "
-             "import. If the application no longer sends them, run CONFIG RESETSTAT on the source.",
+             "import, unless its key is excluded. If the application no longer sends them, run "
+             "CONFIG RESETSTAT on the source.",
              writes);
     return TORC_OK;
 }
@@ -239,6 +231,8 @@ static void spool_check(struct examination *exam)
     uint64_t seconds = exam->memory / TRANSFER_RATE + exam->memory / IMPORT_RATE + OUTAGE_S;
     exam->spool_needed = exam->memory + exam->write_rate * seconds;
     exam->spool_room = admin_source_disk_room(checks->spool_dir);
+    if (exam->spool_room != UINT64_MAX)
+        exam->spool_room /= checks->other_spools + 1;
     bool is_limited = checks->spool_size_max != 0 && checks->spool_size_max < exam->spool_room;
     if (is_limited)
         exam->spool_room = checks->spool_size_max;
@@ -320,7 +314,7 @@ static enum torc_status examine(struct examination *exam)
     enum torc_status status = text_get(exam, "INFO", &exam->info);
     struct base_bytes info = base_builder_bytes(&exam->info);
     if (status == TORC_OK)
-        status = role_check(exam, info);
+        role_check(exam, info);
     if (status != TORC_OK || exam->stops)
         return status;
     exam->memory = figure(info, "used_memory");

@@ -19,6 +19,10 @@ struct admin_source_checks {
     /* Whether torc can apply a command. The name is in lower case: "set", "xgroup|create". */
     bool (*has_command)(struct base_bytes name);
     FILE *out;
+    uint64_t other_spools; /* So many spools of other primaries share the disk. */
+    /* Whether the import leaves a database out. NULL: the import leaves no key out. */
+    bool (*is_excluded)(const void *context, uint64_t database);
+    const void *context;
 };
 
 /*

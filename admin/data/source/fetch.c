@@ -10,17 +10,8 @@
 #include "admin/data/source/disk.h"
 #include "admin/data/source/psync.h"
 #include "admin/data/source/watcher.h"
-#include "lib/base/hash.h"
 
 enum { MIB = 1 << 20 };
-
-/* The primaries of a Redis Cluster, or the one server. */
-struct layout {
-    struct admin_source_peer primaries[ADMIN_SOURCE_PRIMARIES_MAX];
-    size_t count;
-    bool is_cluster;
-    uint64_t checksum; /* Covers the slots and their primaries. */
-};
 
 static int link_fail(const struct admin_source_link *link)
 {
@@ -29,73 +20,17 @@ static int link_fail(const struct admin_source_link *link)
 
 /* ---- The layout ---- */
 
-/* Reads one item of CLUSTER SLOTS: the first slot, the last one, and then the host and port of their primary. */
-static bool range_read(const struct admin_source *source, struct admin_source_reply range,
-                       struct layout *layout)
+static int layout_get(const struct admin_source *source, struct admin_source_layout *layout)
 {
-    struct admin_source_reply first, last, node, host, port;
-    struct admin_source_peer peer;
-    if (!admin_source_reply_next(&range, &first) || !admin_source_reply_next(&range, &last) ||
-        !admin_source_reply_next(&range, &node) || !admin_source_reply_next(&node, &host) ||
-        !admin_source_reply_next(&node, &port) ||
-        /* Without a host, the primary has that of the server which has answered. */
-        !admin_source_peer_make(host.text.size > 0 ? host.text : base_bytes_text(source->host),
-                                (uint64_t)port.number, &peer))
-        return false;
-    uint64_t seed = (uint64_t)first.number << 32 | (uint64_t)last.number << 16 | peer.port;
-    layout->checksum += base_hash_seeded(base_bytes_text(peer.host), seed);
-    for (size_t i = 0; i < layout->count; i++) {
-        if (layout->primaries[i].port == peer.port &&
-            strcmp(layout->primaries[i].host, peer.host) == 0)
-            return true;
-    }
-    if (layout->count == ADMIN_SOURCE_PRIMARIES_MAX)
-        return false;
-    layout->primaries[layout->count++] = peer;
-    return true;
-}
-
-static int layout_ask(const struct admin_source *source, struct admin_source_link *link,
-                      struct layout *layout)
-{
-    struct admin_source_reply reply, range;
-    layout->count = 0;
-    layout->checksum = 0;
-    if (admin_source_ask(link, &reply, "INFO") != TORC_OK)
-        return link_fail(link);
-    if (admin_source_is_sentinel(reply.text))
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    const struct admin_source_peer given = admin_source_peer_of(source);
+    if (admin_source_layout_get(source, &given, error, layout) != TORC_OK)
+        return admin_fail("%s", error);
+    if (layout->is_sentinel)
         return admin_refuse("%s is a Sentinel, which has no data. Give the address of the primary; "
                             "SENTINEL MASTERS lists it",
                             source->name);
-    layout->is_cluster = admin_source_info_number(reply.text, "cluster_enabled", 0) != 0;
-    if (!layout->is_cluster) {
-        layout->count =
-            admin_source_peer_make(base_bytes_text(source->host), source->port, layout->primaries);
-        return 0;
-    }
-    if (admin_source_ask(link, &reply, "CLUSTER SLOTS") != TORC_OK)
-        return link_fail(link);
-    while (admin_source_reply_next(&reply, &range)) {
-        if (!range_read(source, range, layout))
-            return admin_fail(
-                "%s answers CLUSTER SLOTS with an invalid address, or with more than %d "
-                "primaries",
-                source->name, ADMIN_SOURCE_PRIMARIES_MAX);
-    }
-    return layout->count > 0
-               ? 0
-               : admin_fail("%s is a node of a Redis Cluster that has no slots", source->name);
-}
-
-static int layout_get(const struct admin_source *source, struct layout *layout)
-{
-    char error[ADMIN_SOURCE_ERROR_SIZE];
-    struct admin_source_link *link = NULL;
-    if (admin_source_link_open(source, -1, error, &link) != TORC_OK)
-        return admin_fail("%s", error);
-    int code = layout_ask(source, link, layout);
-    admin_source_link_close(link);
-    return code;
+    return 0;
 }
 
 /* Connects to one server of the layout. Returns NULL after it has printed what is wrong. */
@@ -119,7 +54,8 @@ static struct admin_source_link *primary_connect(const struct admin_source *sour
 
 /* The snapshots are of different instants, so a key that migrates could be in none of them. Only the two
  * nodes of a migration show it. */
-static int migrations_exclude(const struct admin_source *source, const struct layout *layout)
+static int migrations_exclude(const struct admin_source *source,
+                              const struct admin_source_layout *layout)
 {
     int code = 0;
     for (size_t i = 0; layout->is_cluster && i < layout->count && code == 0; i++) {
@@ -131,8 +67,7 @@ static int migrations_exclude(const struct admin_source *source, const struct la
             return 1;
         if (admin_source_ask(link, &nodes, "CLUSTER NODES") != TORC_OK)
             code = link_fail(link);
-        else if (admin_source_text_has(nodes.text, "->-") ||
-                 admin_source_text_has(nodes.text, "-<-"))
+        else if (admin_source_shows_migration(nodes.text))
             code = admin_fail("%s is migrating a slot, so the snapshots could miss keys. Let the "
                               "migration finish, and run the command again",
                               name);
@@ -228,11 +163,11 @@ static int snapshot_fetch(const struct admin_source *source, const struct admin_
     return code;
 }
 
-static int layout_confirm(const struct admin_source *source, struct layout *layout)
+static int layout_confirm(const struct admin_source *source, struct admin_source_layout *layout)
 {
-    uint64_t checksum = layout->checksum;
+    const struct admin_source_layout before = *layout;
     int code = layout_get(source, layout);
-    if (code == 0 && layout->checksum != checksum)
+    if (code == 0 && !admin_source_layout_equal(layout, &before))
         return admin_fail(
             "slots of the Redis Cluster have moved while the snapshots were fetched, so "
             "these could miss keys. Run the command again");
@@ -243,7 +178,7 @@ int admin_source_fetch(const struct admin_source *source, const char *dir,
                        struct admin_source_snapshot ret_snapshots[ADMIN_SOURCE_PRIMARIES_MAX],
                        size_t *ret_count)
 {
-    struct layout *layout = base_alloc_zero(base_allocator_system(), sizeof(*layout));
+    struct admin_source_layout *layout = base_alloc_zero(base_allocator_system(), sizeof(*layout));
     size_t count = 0;
     int code = layout_get(source, layout);
     if (code == 0)

@@ -6,9 +6,7 @@
 
 #include <stddef.h>
 
-#include "admin/data/source/address.h"
-
-enum { ADMIN_SOURCE_PRIMARIES_MAX = 512 };
+#include "admin/data/source/layout.h"
 
 /* The file has no name, so it goes with the process. */
 struct admin_source_snapshot {

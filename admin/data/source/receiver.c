@@ -43,6 +43,7 @@ struct receiver {
     size_t candidate_count;
     size_t trusted_count; /* The last primary, and the servers that it names as its own primary. */
     bool has_connected;
+    bool needs_snapshot; /* The last server that was tried cannot continue the stream. */
     unsigned snapshot_tries;
     uint8_t snapshot_start[SNAPSHOT_START_SIZE];
     uint64_t snapshot_received;
@@ -208,6 +209,7 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
     snprintf(receiver->error, sizeof(receiver->error),
              "%s cannot continue the stream at offset %" PRIu64 ": %s", receiver->server.name,
              admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
+    receiver->needs_snapshot = true;
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }
 
@@ -325,8 +327,10 @@ static void candidates_list(struct receiver *receiver)
 static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOURCE_ERROR_SIZE])
 {
     enum outcome result = UNAVAILABLE;
+    bool needs_snapshot = false;
     candidates_list(receiver);
     for (size_t i = 0; i < receiver->candidate_count && pause_for(receiver->shared, 0); i++) {
+        receiver->needs_snapshot = false;
         enum outcome outcome = candidate_try(receiver, i);
         admin_source_link_close(receiver->link);
         receiver->link = NULL;
@@ -338,9 +342,11 @@ static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOUR
             memcpy(trouble, receiver->error, ADMIN_SOURCE_ERROR_SIZE);
         if (has_served)
             return outcome;
+        needs_snapshot |= is_final && receiver->needs_snapshot;
         if (is_final)
             result = FATAL; /* Unless a later server can continue. */
     }
+    receiver->needs_snapshot = needs_snapshot;
     return result;
 }
 
@@ -357,6 +363,7 @@ void *admin_source_receiver_run(void *context)
         shared->state.phase = ADMIN_SOURCE_WAITING;
         shared->state.is_connected = false;
         shared->state.has_failed = outcome == FATAL;
+        shared->state.needs_snapshot = outcome == FATAL && receiver.needs_snapshot;
         memcpy(shared->state.trouble, trouble, sizeof(trouble));
         pthread_cond_broadcast(&shared->changed);
         pthread_mutex_unlock(&shared->mutex);

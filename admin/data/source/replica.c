@@ -11,8 +11,8 @@
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
 
-/* Far above the largest request that a cluster takes. */
-enum { COMMAND_SIZE_MAX = 64 << 20 };
+/* Redis takes no larger command by default. No cluster takes one so large, but its key may be excluded. */
+enum { COMMAND_SIZE_MAX = 1 << 30 };
 
 struct admin_source_replica {
     struct admin_source_shared shared;
@@ -71,10 +71,8 @@ void admin_source_replica_start(struct admin_source_replica *replica)
     pthread_mutex_unlock(&shared->mutex);
 }
 
-void admin_source_replica_close(struct admin_source_replica *replica, bool removes)
+static void threads_stop(struct admin_source_replica *replica)
 {
-    if (replica == NULL)
-        return;
     struct admin_source_shared *shared = &replica->shared;
     if (replica->has_thread) { /* The receiver needs this order. */
         bool is_told = eventfd_write(shared->cancel_fd, 1) == 0 &&
@@ -85,6 +83,32 @@ void admin_source_replica_close(struct admin_source_replica *replica, bool remov
     admin_source_watcher_stop(shared->watcher);
     if (shared->cancel_fd >= 0)
         close(shared->cancel_fd);
+    replica->has_thread = false;
+    shared->watcher = NULL;
+    shared->cancel_fd = -1;
+}
+
+void admin_source_replica_reset(struct admin_source_replica *replica,
+                                const struct admin_source_peer *server, bool removes)
+{
+    struct admin_source_shared *shared = &replica->shared;
+    threads_stop(replica);
+    if (removes)
+        admin_source_spool_clear(shared->spool);
+    replica->has_sought &= !removes;
+    pthread_mutex_lock(&shared->mutex);
+    shared->state = (struct admin_source_state){.port = server->port};
+    memcpy(shared->state.host, server->host, sizeof(shared->state.host));
+    shared->peer_count = 0;
+    pthread_mutex_unlock(&shared->mutex);
+}
+
+void admin_source_replica_close(struct admin_source_replica *replica, bool removes)
+{
+    if (replica == NULL)
+        return;
+    struct admin_source_shared *shared = &replica->shared;
+    threads_stop(replica);
     admin_source_spool_close(shared->spool, removes);
     admin_source_stream_fini(&replica->stream);
     pthread_cond_destroy(&shared->changed);

@@ -20,7 +20,7 @@ struct admin_source_replica; /* Opaque. */
 enum admin_source_phase {
     ADMIN_SOURCE_WAITING, /* For the connection, or for the first byte of the snapshot. */
     ADMIN_SOURCE_SNAPSHOT, /* The snapshot arrives. If the connection breaks, another one is fetched. */
-    ADMIN_SOURCE_STREAMING, /* The snapshot is whole and synced. The phase never goes back from here. */
+    ADMIN_SOURCE_STREAMING, /* The snapshot is whole and synced. Only a reset ends this phase. */
 };
 
 struct admin_source_state {
@@ -50,7 +50,8 @@ struct admin_source_state {
 
     /* The thread has given up, and `trouble` says why and what to do. What is synced can still be read. */
     bool has_failed;
-    /* Otherwise this says why the thread is not connected, or is empty. */
+    bool needs_snapshot; /* The reason is that no server can continue the stream. */
+    /* Without a failure, this says why the thread is not connected, or is empty. */
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
 };
 
@@ -66,8 +67,12 @@ enum torc_status
 admin_source_replica_open(const struct admin_source_replica_config *config,
                           char error[ADMIN_SOURCE_ERROR_SIZE],
                           struct admin_source_replica **ret_replica) TORC_MUST_CHECK;
-/* Starts the thread, once. A failure shows in the state. */
+/* Starts the thread, which must not be running. A failure shows in the state. */
 void admin_source_replica_start(struct admin_source_replica *replica);
+/* Stops the thread, and forgets its failure. The next start begins with this server. If `removes` is set, empties the
+ * spool, so that the next start fetches a snapshot. */
+void admin_source_replica_reset(struct admin_source_replica *replica,
+                                const struct admin_source_peer *server, bool removes);
 /* Stops the thread and unlocks the directory. If `removes` is set, deletes the spool's files first. NULL is a
  * no-op. */
 void admin_source_replica_close(struct admin_source_replica *replica, bool removes);

@@ -240,7 +240,7 @@ static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOU
 }
 
 /* The head goes first. The other files mean nothing without it, and the next opening deletes them. */
-static void files_remove(struct admin_source_spool *spool)
+void admin_source_spool_clear(struct admin_source_spool *spool)
 {
     char name[NAME_SIZE];
     if (unlinkat(spool->dir_fd, HEAD_NAME, 0) == 0)
@@ -249,8 +249,12 @@ static void files_remove(struct admin_source_spool *spool)
     (void)unlinkat(spool->dir_fd, SNAPSHOT_NAME, 0);
     for (size_t i = 0; i < spool->segment_count; i++)
         (void)unlinkat(spool->dir_fd, segment_name(spool->segments[i].offset, name), 0);
+    fd_close(&spool->fd);
+    fd_close(&spool->cursor.fd);
+    pthread_mutex_lock(&spool->mutex);
     spool->segment_count = 0;
-    spool->facts.size = 0;
+    spool->facts = (struct admin_source_spool_facts){.id = 0};
+    pthread_mutex_unlock(&spool->mutex);
 }
 
 /* Finds the end of the stream. A killed process may have left records that it had not synced, so they are
@@ -285,7 +289,7 @@ static enum torc_status recover(struct admin_source_spool *spool,
     if (!segments_list(spool, error))
         return TORC_IO;
     if (facts->id == 0) {
-        files_remove(spool);
+        admin_source_spool_clear(spool);
         return TORC_OK;
     }
     facts->has_snapshot = fstatat(spool->dir_fd, SNAPSHOT_NAME, &snapshot, 0) == 0;
@@ -350,7 +354,7 @@ enum torc_status admin_source_spool_open(const char *dir, uint64_t size_max,
 void admin_source_spool_close(struct admin_source_spool *spool, bool removes)
 {
     if (removes)
-        files_remove(spool);
+        admin_source_spool_clear(spool);
     fd_close(&spool->fd);
     fd_close(&spool->cursor.fd);
     fd_close(&spool->dir_fd);

@@ -28,6 +28,8 @@ enum torc_status admin_source_spool_open(const char *dir, uint64_t size_max,
                                          char error[ADMIN_SOURCE_ERROR_SIZE],
                                          struct admin_source_spool **ret_spool) TORC_MUST_CHECK;
 void admin_source_spool_close(struct admin_source_spool *spool, bool removes);
+/* Deletes all files, and keeps the lock. No thread may write or read meanwhile. */
+void admin_source_spool_clear(struct admin_source_spool *spool);
 
 /* Any thread may call these. */
 struct admin_source_spool_facts admin_source_spool_facts(struct admin_source_spool *spool);

@@ -5,28 +5,29 @@
 #include <string.h>
 
 #include "admin/services/follow/effect.h"
+#include "admin/services/follow/scope.h"
+#include "admin/services/follow/sweep.h"
 #include "admin/data/source/reply.h"
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
+#include "ring/cluster/settings.h"
 
 enum {
     /* Commands such as RENAME have two keys, and a transaction with more than 4,096 commits in parts. */
     WEIGHT_MAX = 2000,
     BATCH_SIZE_MAX = 1 << 20, /* A larger command has a batch of its own. */
     READ_SIZE_MAX = 16 << 20, /* Bounds a batch whose commands change nothing. */
-    WAIT_MS = 250,
     WORD_SHOWN_MAX = 60,
     /* The handle may have had a map with older limits. */
     REFUSALS_MAX = 3,
 };
 
-void admin_applier_init(struct admin_applier *applier, struct admin_follow_site *site,
-                        struct admin_source_replica *replica)
+void admin_applier_init(struct admin_applier *applier, struct admin_applier_config config)
 {
     const struct base_builder empty = base_builder_empty(base_allocator_system());
-    *applier = (struct admin_applier){.site = site,
-                                      .replica = replica,
+    *applier = (struct admin_applier){.config = config,
+                                      .replica = config.source->replicas[config.primary],
                                       .batch = empty,
                                       .error = empty,
                                       .weight_max = WEIGHT_MAX,
@@ -50,26 +51,55 @@ static void command_name(struct admin_applier *applier, const struct admin_sourc
     snprintf(applier->last, sizeof(applier->last), "%.*s \"%.*s%s\" in database %" PRIu32,
              WORD_SHOWN_MAX, admin_source_show(command->words[0], name), WORD_SHOWN_MAX,
              admin_source_show(second, key), second.size > WORD_SHOWN_MAX ? "..." : "", database);
+    applier->largest_word = 0;
+    for (size_t i = 0; i < command->count; i++) {
+        if (command->words[i].size > applier->largest_word)
+            applier->largest_word = command->words[i].size;
+    }
+}
+
+/* Whether a higher limit may let the command pass that has failed with this error. */
+static bool can_raise_limit(const struct admin_applier *applier, const char *error)
+{
+    const struct wire_limits *limits = &applier->config.site->view->map.limits;
+    if (strstr(error, "key_size_max") != NULL)
+        return limits->key_size_max < CLUSTER_KEY_LIMIT_MAX;
+    return (strstr(error, "_size_max") != NULL || strstr(error, "too large") != NULL) &&
+           limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
+           applier->largest_word <= CLUSTER_VALUE_LIMIT_MAX;
+}
+
+static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
+                                               enum admin_scope_verdict verdict)
+{
+    struct admin_follow_site *site = applier->config.site;
+    snprintf(site->trouble, sizeof(site->trouble), "the source's command %s %s", applier->last,
+             verdict == ADMIN_SCOPE_FOREIGN
+                 ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
+                 : "mixes excluded keys with others. Exclude its other keys too, and run this "
+                   "command again. Or stop the source's clients from sending such commands, and "
+                   "add --restart, which takes a new snapshot");
+    return ADMIN_FOLLOW_STOPPED;
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
-                                                 struct base_bytes reason)
+                                                 struct base_bytes reason, bool has_keys)
 {
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    struct admin_follow_site *site = applier->site;
+    struct admin_follow_site *site = applier->config.site;
     (void)admin_source_show(reason, shown); /* The reason may be the site's trouble. */
     /* The error advises a setting of routers, which does not reach the router in this process. */
     if (strstr(shown, "transaction_size_max") != NULL && strstr(shown, "value_size_max") == NULL)
         snprintf(shown, sizeof(shown), "it works on more than 256 MiB of data");
-    bool has_limit = strstr(shown, "_size_max") != NULL || strstr(shown, "too large") != NULL;
+    bool can_raise = can_raise_limit(applier, shown);
     snprintf(site->trouble, sizeof(site->trouble),
-             "the source's command %s cannot be applied: %s. %s the source's clients from sending "
-             "such commands, "
-             "and add --restart, which takes a new snapshot",
+             "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
+             "sending such commands, and add --restart, which takes a new snapshot",
              applier->last, shown,
-             has_limit
-                 ? "Raise the limit with `torc-admin limits`, and run this command again. Or stop"
-                 : "Stop");
+             can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. "
+                       : "",
+             has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
+             can_raise || has_keys ? "Or stop" : "Stop");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -89,11 +119,14 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
     const struct base_bytes words[] = {base_bytes_text("SWAPDB"),
                                        number_word(effect->databases[0], a),
                                        number_word(effect->databases[1], b)};
-    const uint64_t offset = site->position.offset, swaps = next->swaps++;
+    const struct admin_follow_stream *stream = &site->position.streams[0];
+    const uint64_t offset = stream->offset, swaps = next->swaps++;
+    TORC_ASSERT(next->count == 1);
+    admin_suspects_swap(&next->suspects, effect->databases);
     enum admin_follow_outcome outcome = admin_follow_site_read(site);
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
-    if (site->position.spool_id != next->spool_id || site->position.offset != offset) {
+    if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset) {
         snprintf(site->trouble, sizeof(site->trouble), "another command has changed the cluster");
         return ADMIN_FOLLOW_AGAIN;
     }
@@ -107,17 +140,17 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
 }
 
 /* A flush may be repeated, since no later command is applied until the position has passed it. */
-static enum admin_follow_outcome alone_run(struct admin_follow_site *site,
+static enum admin_follow_outcome alone_run(struct admin_applier *applier,
                                            const struct admin_effect *effect,
                                            struct admin_follow_position *next)
 {
-    bool is_all = effect->kind == ADMIN_EFFECT_FLUSHALL;
-    const struct base_bytes word = base_bytes_text(is_all ? "FLUSHALL" : "FLUSHDB");
     if (effect->kind == ADMIN_EFFECT_SWAPDB)
-        return swap_run(site, effect, next);
-    if (!is_all && next->database >= BASE_DATABASES_MAX) /* The cluster has no key there. */
-        return ADMIN_FOLLOW_DONE;
-    return admin_follow_site_run(site, is_all ? 0 : next->database, &word, 1, NULL);
+        return swap_run(applier->config.site, effect, next);
+    struct admin_sweep sweep = {.layout = &applier->config.source->layout,
+                                .has_database = effect->kind == ADMIN_EFFECT_FLUSHDB,
+                                .database = next->streams[applier->config.primary].database};
+    sweep.drops[applier->config.primary] = true;
+    return admin_sweep_run(applier->config.site, &sweep);
 }
 
 /* ---- Batches ---- */
@@ -126,47 +159,87 @@ struct gathered {
     size_t count, weight;
     uint32_t database;         /* The batch has selected it at its end. */
     struct admin_effect alone; /* Unless its kind is NONE, the batch is this command. */
+    /* These describe the first command. */
+    enum admin_scope_verdict verdict;
+    bool has_keys;
 };
 
 static void write_add(struct admin_applier *applier, const struct admin_source_command *command,
                       uint32_t database, struct gathered *gathered)
 {
-    char number[BASE_NUMBER_SIZE_MAX];
     if (database != gathered->database)
-        admin_effect_write(
-            (const struct base_bytes[]){base_bytes_text("SELECT"), number_word(database, number)},
-            2, &applier->batch);
+        admin_effect_write_select(database, &applier->batch);
     gathered->database = database;
     admin_effect_write(command->words, command->count, &applier->batch);
+}
+
+/* Only the source knows the keys of a command that torc lacks, such as that of a module. */
+static enum admin_scope_verdict unknown_judge(struct admin_applier *applier,
+                                              const struct admin_scope *scope,
+                                              const struct admin_source_command *command,
+                                              struct base_bytes *ret_key)
+{
+    if (command->count < 2 ||
+        !admin_primaries_has_one_key(applier->config.source, scope->primary, command->words[0]))
+        return ADMIN_SCOPE_TAKEN;
+    *ret_key = command->words[1];
+    return admin_exclusions_have_key(scope->exclusions, scope->database, *ret_key)
+               ? ADMIN_SCOPE_EXCLUDED
+               : ADMIN_SCOPE_TAKEN;
 }
 
 /* Moves `next` behind the command. False: the batch ends, with or without the command. */
 static bool command_take(struct admin_applier *applier, const struct admin_source_command *command,
                          struct admin_follow_position *next, struct gathered *gathered)
 {
+    struct admin_follow_stream *stream = &next->streams[applier->config.primary];
+    const struct admin_scope scope = {&applier->config.source->layout, applier->config.primary,
+                                      &next->exclusions, stream->database};
+    enum admin_scope_verdict verdict = ADMIN_SCOPE_TAKEN;
+    struct base_bytes key = {NULL, 0};
     base_builder_clear(&applier->error);
     struct admin_effect effect = admin_effect_of(command->words, command->count, &applier->error);
-    if (effect.kind == ADMIN_EFFECT_WRITE && next->database >= BASE_DATABASES_MAX) {
+    if (effect.kind != ADMIN_EFFECT_NONE && effect.kind != ADMIN_EFFECT_SELECT)
+        verdict = admin_scope_judge(&scope, command, &key);
+    if (effect.kind == ADMIN_EFFECT_REFUSED && verdict == ADMIN_SCOPE_TAKEN && key.data == NULL)
+        verdict = unknown_judge(applier, &scope, command, &key);
+    if (verdict == ADMIN_SCOPE_EXCLUDED)
+        admin_excluded_add(applier->config.excluded, stream->database, key);
+    if (verdict != ADMIN_SCOPE_TAKEN)
+        effect.kind = verdict == ADMIN_SCOPE_EXCLUDED || verdict == ADMIN_SCOPE_IGNORED
+                          ? ADMIN_EFFECT_NONE
+                          : ADMIN_EFFECT_REFUSED;
+    if (effect.kind == ADMIN_EFFECT_SWAPDB && next->count > 1) {
+        base_builder_text(&applier->error, "it would also swap the keys of the other primaries");
+        effect.kind = ADMIN_EFFECT_REFUSED;
+    }
+    if (effect.kind == ADMIN_EFFECT_WRITE && stream->database >= BASE_DATABASES_MAX) {
         base_builder_text(&applier->error, "torc has only the databases 0 to 255");
         effect.kind = ADMIN_EFFECT_REFUSED;
     }
     if (effect.kind == ADMIN_EFFECT_NONE || effect.kind == ADMIN_EFFECT_SELECT) {
-        next->database = effect.kind == ADMIN_EFFECT_SELECT ? effect.databases[0] : next->database;
-        next->offset = command->end_offset;
+        stream->database =
+            effect.kind == ADMIN_EFFECT_SELECT ? effect.databases[0] : stream->database;
+        stream->offset = command->end_offset;
         return true;
     }
     bool is_write = effect.kind == ADMIN_EFFECT_WRITE;
     if (gathered->count > 0 && (!is_write || effect.size > BATCH_SIZE_MAX ||
                                 gathered->weight + effect.key_count > applier->weight_max))
         return false;
-    if (gathered->count++ == 0)
-        command_name(applier, command, next->database);
+    if (gathered->count++ == 0) {
+        command_name(applier, command, stream->database);
+        gathered->verdict = verdict;
+        gathered->has_keys = key.data != NULL;
+    }
     gathered->weight += effect.key_count;
-    next->offset = command->end_offset;
-    if (is_write)
-        write_add(applier, command, next->database, gathered);
-    else
+    stream->offset = command->end_offset;
+    if (is_write) {
+        write_add(applier, command, stream->database, gathered);
+        admin_scope_note_suspects(command, (uint8_t)stream->database, &next->suspects);
+    } else {
         gathered->alone = effect;
+    }
     return is_write && gathered->weight < applier->weight_max &&
            applier->batch.size < BATCH_SIZE_MAX;
 }
@@ -175,26 +248,28 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
 static bool gather(struct admin_applier *applier, struct admin_follow_position *next,
                    struct gathered *gathered)
 {
-    char *error = applier->site->trouble;
-    const uint64_t first = next->offset;
+    char *error = applier->config.site->trouble;
+    const struct admin_follow_stream *stream = &next->streams[applier->config.primary];
+    const uint64_t first = stream->offset;
     struct admin_source_command command;
-    if (applier->read_offset != first &&
+    if ((applier->read_offset != first || applier->spool_id != stream->spool_id) &&
         admin_source_replica_seek(applier->replica, first, error) != TORC_OK)
         return false;
     applier->read_offset = first;
+    applier->spool_id = stream->spool_id;
     base_builder_clear(&applier->batch);
     do {
-        enum torc_status status = admin_source_replica_read(
-            applier->replica, next->offset == first ? WAIT_MS : 0, error, &command);
+        enum torc_status status =
+            admin_source_replica_read(applier->replica, 0 /* timeout_ms */, error, &command);
         if (status == TORC_TIMEOUT)
             return true;
         if (status != TORC_OK) { /* The next step meets the failure again. */
             applier->read_offset = UINT64_MAX;
-            return next->offset != first;
+            return stream->offset != first;
         }
         applier->read_offset = command.end_offset;
     } while (command_take(applier, &command, next, gathered) &&
-             next->offset - first < READ_SIZE_MAX);
+             stream->offset - first < READ_SIZE_MAX);
     return true;
 }
 
@@ -203,7 +278,7 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
                                                const struct gathered *gathered,
                                                enum admin_follow_outcome outcome)
 {
-    const uint64_t offset = applier->site->position.offset;
+    const uint64_t offset = applier->config.site->position.streams[applier->config.primary].offset;
     applier->weight_max = gathered->weight / 2 + (gathered->weight < 2);
     if (outcome != ADMIN_FOLLOW_REFUSED)
         return outcome;
@@ -213,33 +288,38 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
     applier->refused_at = offset;
     if (applier->refusals < REFUSALS_MAX || gathered->count == 0)
         return ADMIN_FOLLOW_AGAIN;
-    return stop_at_command(applier, base_bytes_text(applier->site->trouble));
+    return stop_at_command(applier, base_bytes_text(applier->config.site->trouble),
+                           gathered->has_keys);
 }
 
 enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
                                              struct admin_follow_position *next)
 {
-    struct admin_follow_site *site = applier->site;
+    struct admin_follow_site *site = applier->config.site;
     struct gathered gathered = {.alone.kind = ADMIN_EFFECT_NONE};
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_DONE;
-    TORC_ASSERT(site->position.stage == ADMIN_FOLLOW_APPLYING);
-    TORC_ASSERT(next->offset == site->position.offset);
+    const struct admin_follow_stream *stored = &site->position.streams[applier->config.primary];
+    const struct admin_follow_stream *stream = &next->streams[applier->config.primary];
+    TORC_ASSERT(stored->stage == ADMIN_FOLLOW_APPLYING);
+    TORC_ASSERT(stream->offset == stored->offset);
     if (!gather(applier, next, &gathered))
         return ADMIN_FOLLOW_STOPPED;
+    if (gathered.verdict != ADMIN_SCOPE_TAKEN)
+        return stop_at_scope(applier, gathered.verdict);
     if (gathered.alone.kind == ADMIN_EFFECT_REFUSED)
-        return stop_at_command(applier, base_builder_bytes(&applier->error));
-    /* An idle follower learns from this read that the cluster is open. */
-    if (next->offset == site->position.offset &&
-        strcmp(next->replication_id, site->position.replication_id) == 0 &&
-        strcmp(next->host, site->position.host) == 0 && next->port == site->position.port)
-        return admin_follow_site_read(site);
+        return stop_at_command(applier, base_builder_bytes(&applier->error), gathered.has_keys);
+    if (stream->offset == stored->offset &&
+        strcmp(stream->replication_id, stored->replication_id) == 0 &&
+        admin_source_peer_equal(&stream->server, &stored->server))
+        return ADMIN_FOLLOW_DONE;
     if (gathered.alone.kind != ADMIN_EFFECT_NONE)
-        outcome = alone_run(site, &gathered.alone, next);
+        outcome = alone_run(applier, &gathered.alone, next);
     if (outcome == ADMIN_FOLLOW_DONE)
         outcome = admin_follow_site_commit(site, base_builder_bytes(&applier->batch), next);
+    base_builder_clear(&applier->batch); /* So only one primary at a time holds a batch. */
     if (outcome != ADMIN_FOLLOW_DONE)
         return failure_judge(applier, &gathered, outcome);
-    admin_source_replica_release(applier->replica, next->offset);
+    admin_source_replica_release(applier->replica, stream->offset);
     applier->write_count += gathered.count;
     applier->weight_max += applier->weight_max / 4 + 1;
     applier->weight_max = applier->weight_max < WEIGHT_MAX ? applier->weight_max : WEIGHT_MAX;

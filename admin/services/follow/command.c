@@ -19,6 +19,7 @@ struct command {
     struct admin_target_options where;
     struct admin_view view;
     bool follows, finishes;
+    struct admin_texts patterns, databases;
     struct admin_rdb files[FILES_MAX];
     struct admin_source_snapshot snapshots[FILES_MAX];
 };
@@ -38,10 +39,10 @@ static const struct admin_usage usage = {
     "same password and TLS options.\n"
     "\n"
     "Without --follow, it imports one snapshot of the address, or RDB files. For a Redis Cluster,\n"
-    "name any node, or one file of each primary.\n"
+    "name any node, or one file of each primary. --follow stops if a slot migrates.\n"
     "\n"
     "Exit status:\n"
-    "  0  all keys are imported, except those that --skip-unsupported leaves out\n"
+    "  0  all keys are imported, except those that options leave out\n"
     "  1  something did not work, or the answer was not yes; it says what was done\n"
     "  2  the command line is wrong, or the data is damaged or has what torc cannot take, and\n"
     "     no key was written\n"
@@ -50,10 +51,11 @@ static const struct admin_usage usage = {
     "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
     "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
     "hashes_with_expiring_fields, unsupported (kind, count, examples), keys (of the cluster now),\n"
-    "error\n"
+    "excluded (count, examples), error\n"
     "With --follow, a line for the checks (findings, ...), and then one each second: phase,\n"
-    "lag_bytes, lag_ms, catches_up, caught_up, writes, snapshot_bytes, spool_bytes, trouble\n"
-    "With --finish: keys, sampled, took_ms, paused_until_ms, error\n",
+    "lag_bytes, lag_ms, catches_up, caught_up, writes, snapshot_bytes, spool_bytes, trouble,\n"
+    "primaries\n"
+    "With --finish: keys, sampled, fetched, excluded, took_ms, paused_until_ms, error\n",
     "  torc-admin import redis://old-redis:6379 --follow --spool /var/tmp/spool\n"
     "  torc-admin import --finish\n"
     "  torc-admin import rediss://mover@old-redis:6380 --follow --spool spool --source-ca ca.crt "
@@ -94,12 +96,31 @@ static int options_check(struct command *command, size_t count, size_t address_c
         return admin_refuse("--spool, --spool-size-max and --restart belong to --follow");
     if ((command->follows || command->finishes) && (import->overwrite || import->skips))
         return admin_refuse("a cluster that follows must have exactly the source's keys, so "
-                            "--overwrite and --skip-unsupported are only for one snapshot");
+                            "--overwrite and --skip-unsupported are only for one snapshot. "
+                            "--exclude leaves keys out by their names");
     if (command->finishes && import->only_checks)
         return admin_refuse(
             "--finish has no --check; --dry-run compares the two sides, and opens nothing");
     if ((wish->pause_ms != 0 || wish->sample_keys != 0) && !command->finishes)
         return admin_refuse("--pause-writers and --sample belong to --finish");
+    if (command->finishes && command->patterns.count + command->databases.count > 0)
+        return admin_refuse("--finish knows the follower's exclusions, and takes none itself");
+    return 0;
+}
+
+static int exclusions_read(struct command *command)
+{
+    struct admin_exclusions *exclusions = &command->wish.import.exclusions;
+    for (size_t i = 0; i < command->databases.count; i++) {
+        if (!admin_exclusions_add(exclusions, ADMIN_EXCLUDE_DATABASE, command->databases.items[i]))
+            return admin_refuse(
+                "--exclude-database takes one number; repeat the option for more databases");
+    }
+    for (size_t i = 0; i < command->patterns.count; i++) {
+        if (!admin_exclusions_add(exclusions, ADMIN_EXCLUDE_KEYS, command->patterns.items[i]))
+            return admin_refuse("all exclusions together may have %d bytes",
+                                ADMIN_EXCLUSIONS_SIZE_MAX);
+    }
     return 0;
 }
 
@@ -166,6 +187,10 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
          &import->only_checks, 0, 0},
         {"--skip-unsupported", ADMIN_OPTION_FLAG, NULL, "leave out what torc cannot take",
          &import->skips, 0, 0},
+        {"--exclude", ADMIN_OPTION_TEXTS, "PATTERN",
+         "leave out keys that match, as for KEYS; may be repeated", &command->patterns, 0, 0},
+        {"--exclude-database", ADMIN_OPTION_TEXTS, "NUMBER",
+         "leave out this database; may be repeated", &command->databases, 0, 0},
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the files stay", &import->overwrite, 0, 0},
         {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
@@ -197,6 +222,8 @@ int admin_import_main(int argc, char **argv)
     for (size_t i = 0; i < count; i++)
         address_count += admin_source_is_address(argv[1 + i]);
     code = options_check(&command, count, address_count);
+    if (code == 0)
+        code = exclusions_read(&command);
     if (code == 0)
         code = run(&command, argv + 1, count, address_count > 0);
     for (size_t i = 0; i < import->file_count; i++)

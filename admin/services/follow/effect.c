@@ -13,7 +13,9 @@
 
 enum {
     WORD_HEAD_SIZE_MAX = 16, /* Its length, and two line ends. */
-    COMMAND_SIZE_MAX = 128 << 20,
+    WORD_HEAD_SIZE_MIN = 6,
+    COMMAND_SIZE_MAX =
+        64 << 20, /* The router in this process closes its connection at a larger word. */
     DROPPED_MAX = 8,
 };
 
@@ -93,8 +95,9 @@ static struct admin_effect write_of(const struct base_bytes *words, size_t count
     unsigned traits = 0;
     for (size_t i = 0; i < count; i++)
         effect.size += WORD_HEAD_SIZE_MAX + words[i].size;
-    if (count > ROUTER_RESP_ARGS_MAX || effect.size > COMMAND_SIZE_MAX)
-        return refuse(error, "it has more than 1,048,576 words, or more than 128 MiB");
+    if (count > ROUTER_RESP_ARGS_MAX ||
+        effect.size - count * (WORD_HEAD_SIZE_MAX - WORD_HEAD_SIZE_MIN) > COMMAND_SIZE_MAX)
+        return refuse(error, "it has more than 1,048,576 words, or more than 64 MiB");
     if (base_word_is(words[0], "function") || base_word_is(words[0], "restore-asking"))
         return effect;
     size_t error_at = error->size;
@@ -211,9 +214,19 @@ void admin_effect_write(const struct base_bytes *words, size_t count, struct bas
     }
 }
 
+void admin_effect_write_select(uint32_t database, struct base_builder *out)
+{
+    char number[BASE_NUMBER_SIZE_MAX];
+    router_reply_array(out, 2);
+    router_reply_bulk(out, base_bytes_text("SELECT"));
+    router_reply_bulk(out, base_bytes_of(number, base_number_write(database, number)));
+}
+
 bool admin_effect_is_known(struct base_bytes name)
 {
-    if (base_word_is(name, "migrate")) /* It comes as a DEL. */
+    /* MIGRATE comes as a DEL. The other two have moved slots, which the follower notices by itself. */
+    static const char *const moves[] = {"migrate", "trimslots", "cluster|flushslot", NULL};
+    if (is_among(name, moves))
         return true;
     const struct router_command *command =
         router_command_find_full(&router_commands, name_of(name));

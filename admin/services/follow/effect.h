@@ -30,6 +30,9 @@ struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count
 /* Appends a WRITE in RESP. */
 void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out);
 
+/* Appends a SELECT. */
+void admin_effect_write_select(uint32_t database, struct base_builder *out);
+
 /* Whether a source may run the command of this name, such as "set" or "xgroup|create". */
 bool admin_effect_is_known(struct base_bytes name);
 

@@ -1,279 +1,60 @@
 /*
- * `import --follow`. It takes the cluster through the stages of position.h. Each stage begins with a look at the
- * position and the spool, so the command may be killed at any instant.
+ * `import --follow`. It checks the cluster, the source and the spools, and then runs the stages of stages.c.
  */
 #include <string.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/source/checks.h"
-#include "admin/services/follow/applier.h"
 #include "admin/services/follow/effect.h"
-#include "admin/services/follow/reporter.h"
-#include "admin/services/follow/wish.h"
+#include "admin/services/follow/follower_int.h"
+#include "admin/services/frame/nodes.h"
 #include "admin/services/frame/service.h"
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
 
-enum { POLL_MS = 50, RETRY_MIN_MS = 50, LOADS_MAX = 5, FIRST_READS_MAX = 3 };
+enum { FIRST_READS_MAX = 3 };
 
-#define RESTART_ADVICE "add --restart, which empties the cluster and takes a new snapshot"
-
-struct follower {
-    struct admin_follow_wish *wish;
-    FILE *out; /* For people. */
-    struct admin_follow_site site;
-    struct admin_source_replica *replica;
-    struct admin_source_state spool;
-    struct admin_applier applier;
-    struct admin_reporter *reporter;
-    enum admin_follow_phase phase;
-    bool must_claim; /* --restart has not taken effect in the cluster yet. */
-    unsigned load_count;
-    bool is_loaded; /* This process has written all of the snapshot, which has so many keys. */
-    uint64_t snapshot_keys;
-    bool has_applied;
-    int code; /* For STOPPED. */
-};
-
-static void tell(struct follower *follower, enum admin_follow_phase phase, const char *trouble)
+static bool has_keys(const struct admin_follow_position *position)
 {
-    TORC_ASSERT(follower->phase != ADMIN_PHASE_STOPPED);
-    TORC_ASSERT(phase != ADMIN_PHASE_STOPPED || trouble != NULL);
-    const struct admin_follow_position *position = &follower->site.position;
-    follower->phase = phase;
-    admin_reporter_tell(
-        follower->reporter,
-        (struct admin_follow_progress){.phase = phase,
-                                       .has_snapshot = position->stage == ADMIN_FOLLOW_APPLYING &&
-                                                       !follower->must_claim,
-                                       .offset = position->offset,
-                                       .write_count = follower->applier.write_count,
-                                       .trouble = trouble});
+    return admin_follow_position_count(position, ADMIN_FOLLOW_CLAIMED) < position->count;
 }
 
-static enum admin_follow_outcome note(struct follower *follower, enum admin_follow_outcome outcome,
-                                      const char *trouble)
-{
-    snprintf(follower->site.trouble, sizeof(follower->site.trouble), "%s", trouble);
-    return outcome;
-}
-
-/* Returns the present position, with the server that the spool comes from now. */
-static struct admin_follow_position position_next(const struct follower *follower)
-{
-    const struct admin_source *source = &follower->wish->source;
-    struct admin_follow_position next = follower->site.position;
-    memcpy(next.replication_id, follower->spool.replication_id, sizeof(next.replication_id));
-    memcpy(next.host, follower->spool.host, sizeof(next.host));
-    memcpy(next.user, source->user, sizeof(next.user));
-    next.port = follower->spool.port;
-    next.has_tls = source->tls != NULL;
-    next.unix_ms = admin_reporter_reached_ms(follower->reporter);
-    return next;
-}
-
-/* ---- The stages ---- */
-
-/* Clients have used the cluster until the mark was set, so only a count from then on shows that it is empty. */
-static enum admin_follow_outcome claim(struct follower *follower)
-{
-    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_NO_ROW || follower->must_claim);
-    struct admin_follow_site *site = &follower->site;
-    const struct admin_follow_position next = {.stage = ADMIN_FOLLOW_CLAIMED};
-    uint64_t count = 0;
-    if (site->position.stage == ADMIN_FOLLOW_NO_ROW && !admin_follow_site_count_keys(site, &count))
-        return ADMIN_FOLLOW_AGAIN;
-    if (count > 0)
-        return admin_follow_site_open_cluster(site)
-                   ? note(follower, ADMIN_FOLLOW_STOPPED,
-                          "clients have written keys meanwhile, so nothing was imported. Import "
-                          "into an empty cluster")
-                   : ADMIN_FOLLOW_AGAIN;
-    enum admin_follow_outcome outcome = admin_follow_site_commit(site, base_bytes_text(""), &next);
-    follower->must_claim &= outcome != ADMIN_FOLLOW_DONE;
-    return outcome;
-}
-
-static enum admin_follow_outcome empty(struct follower *follower)
-{
-    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_CLAIMED);
-    TORC_ASSERT(!follower->has_applied);
-    const struct base_bytes flush = base_bytes_text("FLUSHALL");
-    const struct admin_follow_position next = {.stage = ADMIN_FOLLOW_LOADING,
-                                               .spool_id = follower->spool.spool_id,
-                                               .recovery = follower->site.view->map.recovery.begun};
-    if (follower->spool.phase != ADMIN_SOURCE_STREAMING) {
-        if (follower->spool.has_failed)
-            return note(follower, ADMIN_FOLLOW_STOPPED, follower->spool.trouble);
-        tell(follower, ADMIN_PHASE_WAITING, NULL);
-        admin_wait_delay(POLL_MS);
-        return ADMIN_FOLLOW_DONE;
-    }
-    enum admin_follow_outcome outcome =
-        admin_follow_site_run(&follower->site, 0 /* database */, &flush, 1, NULL);
-    if (outcome != ADMIN_FOLLOW_DONE)
-        return outcome;
-    return admin_follow_site_commit(
-        &follower->site, base_bytes_text("*2\r\n$8\r\nFUNCTION\r\n$5\r\nFLUSH\r\n"), &next);
-}
-
-static void on_checked(void *context)
-{
-    tell(context, ADMIN_PHASE_LOADING, NULL);
-}
-
-/* Each record replaces its key, so a repeat doubles nothing. */
-static enum admin_follow_outcome load(struct follower *follower)
-{
-    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_LOADING);
-    TORC_ASSERT(follower->load_count < LOADS_MAX);
-    struct admin_import_wish wish = follower->wish->import;
-    struct admin_rdb file;
-    if (follower->spool.has_failed) /* The stream could not be applied to its end. */
-        return note(follower, ADMIN_FOLLOW_STOPPED, follower->spool.trouble);
-    if (!follower->spool.has_snapshot ||
-        !admin_rdb_open(&file, admin_source_replica_snapshot_path(follower->replica)))
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "the spool has lost its snapshot; " RESTART_ADVICE);
-    wish.files = &file;
-    wish.file_count = 1;
-    tell(follower, ADMIN_PHASE_CHECKING, NULL);
-    int code = admin_import_snapshot(&wish, on_checked, follower, &follower->snapshot_keys);
-    admin_rdb_close(&file);
-    follower->is_loaded = code == 0;
-    if (code == 2) {
-        follower->code = 2;
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "the snapshot cannot be imported. If a limit is in the way, raise it with "
-                    "`torc-admin limits`, and run this command again. Otherwise change the keys in "
-                    "the source, and " RESTART_ADVICE);
-    }
-    if (code != 0)
-        return ++follower->load_count < LOADS_MAX
-                   ? note(follower, ADMIN_FOLLOW_AGAIN, "the snapshot is loaded once more")
-                   : note(follower, ADMIN_FOLLOW_STOPPED,
-                          "the snapshot is not loaded; run this command again");
-    /* A late copy of a record would undo a write of the stream. */
-    return admin_follow_site_take(&follower->site);
-}
-
-static enum admin_follow_outcome stream_begin(struct follower *follower)
-{
-    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_LOADING);
-    TORC_ASSERT(follower->is_loaded);
-    struct admin_follow_site *site = &follower->site;
-    struct admin_follow_position next = position_next(follower);
-    uint64_t keys, rows;
-    if (!admin_follow_site_count_keys(site, &keys) || !admin_follow_site_count_rows(site, &rows))
-        return ADMIN_FOLLOW_AGAIN;
-    if (keys != follower->snapshot_keys)
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "all keys of the snapshot were acknowledged, but the cluster has another "
-                    "number of keys; " RESTART_ADVICE);
-    next.stage = ADMIN_FOLLOW_APPLYING;
-    next.offset = follower->spool.snapshot_offset;
-    next.database = (uint32_t)follower->spool.snapshot_database;
-    next.swaps = site->swaps;
-    next.other_rows = rows - keys;
-    return admin_follow_site_commit(site, base_bytes_text(""), &next);
-}
-
-/* The command stands on a line of its own, so that the operator can copy it. */
-static void next_step_print(const struct follower *follower)
-{
-    static const char command[] = "torc-admin import --finish";
-    fputs("The cluster has the snapshot, and now gets the source's writes. Once it has caught up, "
-          "stop the writers, and run this in another terminal:\n    ",
-          follower->out);
-    admin_command_write(command, sizeof(command) - 1, follower->out);
-    admin_source_options_write(&follower->wish->login, follower->out);
-    fputc('\n', follower->out);
-    fflush(follower->out);
-}
-
-static enum admin_follow_outcome apply(struct follower *follower)
-{
-    TORC_ASSERT(follower->site.position.stage == ADMIN_FOLLOW_APPLYING);
-    TORC_ASSERT(follower->site.position.spool_id == follower->spool.spool_id);
-    struct admin_follow_position next = position_next(follower);
-    if (follower->spool.has_snapshot)
-        admin_source_replica_drop_snapshot(follower->replica);
-    if (!follower->has_applied)
-        next_step_print(follower);
-    follower->has_applied = true;
-    follower->phase = ADMIN_PHASE_APPLYING;
-    return admin_applier_step(&follower->applier, &next);
-}
-
-static enum admin_follow_outcome step(struct follower *follower)
-{
-    const struct admin_follow_position *position = &follower->site.position;
-    admin_source_replica_state(follower->replica, &follower->spool);
-    if (position->stage == ADMIN_FOLLOW_NO_ROW || follower->must_claim)
-        return claim(follower);
-    if (position->stage == ADMIN_FOLLOW_CLAIMED) {
-        follower->is_loaded = false;
-        return follower->phase == ADMIN_PHASE_WAITING
-                   ? empty(follower)
-                   : note(follower, ADMIN_FOLLOW_STOPPED,
-                          "another command has restarted the import");
-    }
-    if (position->spool_id != follower->spool.spool_id)
-        return note(follower, ADMIN_FOLLOW_STOPPED, "another command has taken the import over");
-    if (admin_follow_site_has_recovered(&follower->site))
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE);
-    if (position->stage == ADMIN_FOLLOW_APPLYING)
-        return apply(follower);
-    return follower->is_loaded ? stream_begin(follower) : load(follower);
-}
-
-/* Returns OPEN or STOPPED. The cluster may be away for any time: the spool takes the writes meanwhile. */
-static enum admin_follow_outcome follow(struct follower *follower)
-{
-    struct admin_follow_site *site = &follower->site;
-    enum admin_follow_outcome outcome = admin_follow_site_take(site);
-    bool has_begun = false;
-    for (struct admin_wait retry = admin_service_backoff(RETRY_MIN_MS);;) {
-        if (outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED)
-            return outcome;
-        if (outcome == ADMIN_FOLLOW_DONE) {
-            /* The row has gone with the mark, which the nodes' maps will soon show. */
-            if (has_begun && site->position.stage == ADMIN_FOLLOW_NO_ROW)
-                return ADMIN_FOLLOW_OPEN;
-            has_begun = site->position.stage != ADMIN_FOLLOW_NO_ROW;
-            outcome = step(follower);
-            if (outcome == ADMIN_FOLLOW_DONE) {
-                retry = admin_service_backoff(RETRY_MIN_MS);
-                tell(follower, follower->phase, NULL);
-            }
-            continue;
-        }
-        /* One failure, as after an election or at the end of the mark, is not worth a word. */
-        tell(follower, follower->phase, retry.tries > 1 ? site->trouble : NULL);
-        admin_wait_next(&retry);
-        outcome = admin_follow_site_take(site);
-        admin_reporter_set_map(follower->reporter, &site->view->map);
-    }
-}
-
-/* ---- Before the start ---- */
-
-static int spool_open(struct follower *follower)
+static int spools_open(struct follower *follower)
 {
     char error[ADMIN_SOURCE_ERROR_SIZE];
-    const struct admin_follow_wish *wish = follower->wish;
-    const struct admin_source_replica_config config = {
-        .source = &wish->source, .dir = wish->spool, .spool_size_max = wish->spool_size_max};
-    follower->replica = NULL;
-    if (admin_source_replica_open(&config, error, &follower->replica) != TORC_OK)
-        return admin_fail("%s", error);
-    admin_source_replica_state(follower->replica, &follower->spool);
-    return 0;
+    return admin_primaries_open(&follower->source, error) ? 0 : admin_fail("%s", error);
+}
+
+/* Tells the nodes too, since `status` would otherwise show only a follower that does not report. */
+static int migration_refuse(struct follower *follower, char error[ADMIN_SOURCE_ERROR_SIZE])
+{
+    admin_text_add(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    Torc__Wire__ToolReport report =
+        admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__IMPORT, "stopped", error);
+    report.point_ms = follower->site.position.unix_ms;
+    if (!admin_is_dry_run)
+        admin_service_report_send(&follower->site.view->map, &report);
+    return admin_fail("%s. The cluster stays closed", error);
+}
+
+static int primaries_find(struct follower *follower, bool begins)
+{
+    static const struct admin_follow_position none;
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    const struct admin_follow_position *position = begins ? &none : &follower->site.position;
+    const struct admin_source_peer given = admin_source_peer_of(&follower->wish->source);
+    struct admin_source_layout *layout = &follower->source.layout;
+    if (admin_primaries_find(&follower->wish->source, position, error, layout) != TORC_OK) {
+        if (position->count != 1)
+            return admin_fail("%s", error);
+        admin_source_layout_single(&given, layout); /* The receiver waits for the server. */
+    }
+    if (!begins && !admin_primaries_keep_slots(layout, position->layout_checksum, error))
+        return layout->is_cluster ? migration_refuse(follower, error) : admin_fail("%s", error);
+    return admin_primaries_name(&follower->source, error) ? 0 : admin_fail("%s", error);
 }
 
 static int cluster_check(struct follower *follower)
@@ -302,18 +83,74 @@ static int cluster_check(struct follower *follower)
                                    admin_count(count, number));
 }
 
-static int source_check(const struct follower *follower)
+static bool is_excluded(const void *exclusions, uint64_t database)
+{
+    return admin_exclusions_have_database(exclusions, database);
+}
+
+/* Adds the figures and findings of one primary to those of the others, and releases `one`. Either may be NULL. */
+static json_t *checks_merge(json_t *all, json_t *one, const char *source)
+{
+    json_t *findings = json_object_get(one, "findings"), *value;
+    const char *name;
+    for (size_t i = 0; i < json_array_size(findings); i++)
+        json_object_set_new(json_array_get(findings, i), "source", json_string(source));
+    if (all == NULL)
+        return one;
+    json_object_foreach(all, name, value)
+    {
+        if (json_is_integer(value))
+            json_integer_set(value, json_integer_value(value) +
+                                        json_integer_value(json_object_get(one, name)));
+    }
+    json_array_extend(json_object_get(all, "findings"), findings);
+    json_decref(one);
+    return all;
+}
+
+static int migrations_exclude(struct admin_primaries *source)
+{
+    char error[ADMIN_SOURCE_ERROR_SIZE];
+    for (size_t i = 0; source->layout.is_cluster && i < source->layout.count; i++) {
+        if (admin_source_layout_get(source->source, &source->layout.primaries[i], error,
+                                    &source->seen) != TORC_OK)
+            return admin_fail("%s", error);
+        if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, error))
+            return admin_fail(
+                "%s, so nothing was changed. Let all migrations end, and run this command again",
+                error);
+    }
+    return 0;
+}
+
+static int source_check(struct follower *follower)
 {
     const struct admin_follow_wish *wish = follower->wish;
-    const struct admin_source_checks checks = {.source = &wish->source,
-                                               .spool_dir = wish->spool,
-                                               .spool_size_max = wish->spool_size_max,
-                                               .database_count = BASE_DATABASES_MAX,
-                                               .has_command = admin_effect_is_known,
-                                               .out = follower->out};
+    const struct admin_exclusions *exclusions = &wish->import.exclusions;
+    const size_t count = follower->source.layout.count;
+    struct admin_source_checks checks = {.spool_dir = wish->spool,
+                                         .spool_size_max = wish->spool_size_max / count,
+                                         .database_count = BASE_DATABASES_MAX,
+                                         .has_command = admin_effect_is_known,
+                                         .out = follower->out,
+                                         .other_spools = count - 1,
+                                         .is_excluded = exclusions->size > 0 ? is_excluded : NULL,
+                                         .context = exclusions};
     json_t *json = NULL;
-    int code = admin_source_check(&checks, wish->import.json ? &json : NULL);
+    if (count > 1)
+        fprintf(follower->out,
+                "%s is a node of a Redis Cluster with %zu primaries. No slot may migrate until the "
+                "import has ended.\n",
+                wish->source.name, count);
+    int code = migrations_exclude(&follower->source);
+    for (size_t i = 0; i < count && code == 0; i++) {
+        json_t *one = NULL;
+        checks.source = &follower->source.servers[i];
+        code = admin_source_check(&checks, wish->import.json ? &one : NULL);
+        json = checks_merge(json, one, checks.source->name);
+    }
     if (json != NULL) {
+        json_object_set_new(json, "primaries", admin_json_number(true, count));
         json_object_set_new(json, "error", admin_json_error(code));
         if (admin_is_dry_run)
             json_object_set_new(json, "dry_run", json_true());
@@ -323,19 +160,20 @@ static int source_check(const struct follower *follower)
 }
 
 /* A spool that the cluster does not know may be that of another cluster, so only --restart deletes it. */
-static int spool_check(const struct follower *follower)
+static int spool_check(const struct follower *follower, size_t index)
 {
-    const struct admin_follow_position *position = &follower->site.position;
-    const struct admin_source_state *spool = &follower->spool;
-    bool has_spool = spool->phase == ADMIN_SOURCE_STREAMING;
-    if (position->stage >= ADMIN_FOLLOW_LOADING &&
-        (!has_spool || spool->spool_id != position->spool_id))
+    const struct admin_follow_stream *stream = &follower->site.position.streams[index];
+    struct admin_source_state spool;
+    admin_source_replica_state(follower->source.replicas[index], &spool);
+    if (spool.spool_id == stream->spool_id)
+        return 0;
+    if (stream->stage >= ADMIN_FOLLOW_LOADING)
         return admin_fail(
             "the cluster has keys from another spool than %s, so nothing was changed. "
             "Name the spool with which the import began, or " RESTART_ADVICE,
             follower->wish->spool);
-    if (position->stage < ADMIN_FOLLOW_LOADING && has_spool &&
-        (!spool->has_snapshot || !admin_follow_is_marked(follower->site.view)))
+    if (spool.spool_id != 0 &&
+        (!spool.has_snapshot || !admin_follow_is_marked(follower->site.view)))
         return admin_fail(
             "%s has the spool of another import, so nothing was changed. Name another "
             "directory, or add --restart, which deletes that spool",
@@ -343,9 +181,26 @@ static int spool_check(const struct follower *follower)
     return 0;
 }
 
+/* The cluster lacks the earlier writes of an excluded key, so only a new snapshot can bring the key back. */
+static int exclusions_check(const struct follower *follower)
+{
+    char text[ADMIN_EXCLUSIONS_TEXT_SIZE];
+    const struct admin_exclusions *stored = &follower->site.position.exclusions;
+    const struct admin_exclusions *given = &follower->wish->import.exclusions;
+    if (!admin_exclusions_cover(given, stored))
+        return admin_refuse("this import has left keys out with%s, so nothing was changed. Repeat "
+                            "these options, or " RESTART_ADVICE,
+                            admin_exclusions_text(stored, text));
+    if (!admin_exclusions_cover(stored, given))
+        fprintf(follower->out,
+                "The import now leaves keys out with%s, and deletes those keys from the cluster.\n",
+                admin_exclusions_text(given, text));
+    return 0;
+}
+
 static int begin(struct follower *follower)
 {
-    char cluster[33];
+    char cluster[33], rules[ADMIN_EXCLUSIONS_TEXT_SIZE];
     const struct admin_follow_wish *wish = follower->wish;
     struct admin_follow_site *site = &follower->site;
     bool has_functions;
@@ -358,15 +213,16 @@ static int begin(struct follower *follower)
             "Cluster %s will follow %s.%s%s\n"
             "Clients of the cluster get the error LOADING until the end.\n",
             admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE, cluster), wish->source.name,
-            site->position.stage >= ADMIN_FOLLOW_LOADING
-                ? " The keys that it has so far are deleted."
-                : "",
+            has_keys(&site->position) ? " The keys that it has so far are deleted." : "",
             has_functions ? " Its libraries of functions are replaced by the source's." : "");
+    if (wish->import.exclusions.size > 0)
+        fprintf(follower->out, "The import leaves keys out with%s.\n",
+                admin_exclusions_text(&wish->import.exclusions, rules));
     if (!admin_agree(wish->import.agreed, "Begin?"))
         return 1;
     if (wish->restarts) {
-        admin_source_replica_close(follower->replica, true /* removes */);
-        if ((code = spool_open(follower)) != 0)
+        admin_primaries_close(&follower->source, true /* removes */);
+        if ((code = spools_open(follower)) != 0)
             return code;
         follower->must_claim = true;
     }
@@ -379,7 +235,11 @@ static int prepare(struct follower *follower)
 {
     const struct admin_follow_wish *wish = follower->wish;
     int code = cluster_check(follower);
-    bool begins = wish->restarts || follower->site.position.stage == ADMIN_FOLLOW_NO_ROW;
+    bool begins = wish->restarts || follower->site.position.count == 0;
+    if (code == 0 && !begins)
+        code = exclusions_check(follower);
+    if (code == 0)
+        code = primaries_find(follower, begins);
     /* Opening the spool writes files, so a dry run leaves the spool unchecked. */
     if (code == 0 && begins && admin_is_dry_run)
         return begin(follower);
@@ -389,9 +249,9 @@ static int prepare(struct follower *follower)
         return 1;
     }
     if (code == 0)
-        code = spool_open(follower);
-    if (code == 0 && !wish->restarts)
-        code = spool_check(follower);
+        code = spools_open(follower);
+    for (size_t i = 0; code == 0 && !wish->restarts && i < follower->source.layout.count; i++)
+        code = spool_check(follower, i);
     if (code == 0 && begins)
         code = begin(follower);
     return code;
@@ -401,22 +261,29 @@ static int prepare(struct follower *follower)
 static int serve(struct follower *follower)
 {
     struct admin_follow_site *site = &follower->site;
-    bool resumes = site->position.stage == ADMIN_FOLLOW_APPLYING && !follower->must_claim;
+    struct admin_primaries *source = &follower->source;
+    const size_t count = source->layout.count;
+    bool resumes = admin_follow_position_count(&site->position, ADMIN_FOLLOW_APPLYING) > 0 &&
+                   !follower->must_claim;
     admin_service_ready();
-    admin_source_replica_start(follower->replica);
-    follower->reporter = admin_reporter_start(follower->replica, &site->view->map,
+    for (size_t i = 0; i < count; i++)
+        admin_source_replica_start(source->replicas[i]);
+    follower->reporter = admin_reporter_start(source->replicas, count, &site->view->map,
                                               resumes ? site->position.unix_ms : admin_unix_ms(),
                                               follower->wish->import.json);
     if (follower->reporter == NULL)
         return admin_fail("the system gives no thread");
-    admin_applier_init(&follower->applier, site, follower->replica);
-    tell(follower, resumes ? ADMIN_PHASE_APPLYING : ADMIN_PHASE_WAITING, NULL);
-    enum admin_follow_outcome outcome = follow(follower);
+    for (size_t i = 0; i < count; i++)
+        admin_applier_init(&follower->primaries[i].applier,
+                           (struct admin_applier_config){site, source, i, &follower->excluded});
+    admin_follower_tell(follower, resumes ? ADMIN_PHASE_APPLYING : ADMIN_PHASE_WAITING, NULL);
+    enum admin_follow_outcome outcome = admin_follower_run_stages(follower);
     TORC_ASSERT(outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED);
     if (outcome == ADMIN_FOLLOW_STOPPED)
-        tell(follower, ADMIN_PHASE_STOPPED, site->trouble);
+        admin_follower_tell(follower, ADMIN_PHASE_STOPPED, site->trouble);
     admin_reporter_stop(follower->reporter);
-    admin_applier_fini(&follower->applier);
+    for (size_t i = 0; i < count; i++)
+        admin_applier_fini(&follower->primaries[i].applier);
     if (outcome == ADMIN_FOLLOW_OPEN) {
         fputs("The cluster is open, so it follows the source no longer.\n", follower->out);
         if (follower->wish->import.json)
@@ -435,17 +302,23 @@ int admin_follow_run(struct admin_follow_wish *wish)
 {
     static const struct admin_service service = {.name = "import", .dies_of_signal = true};
     static struct follower follower;
-    follower = (struct follower){.wish = wish,
-                                 .out = wish->import.json ? stderr : stdout,
-                                 .site.view = wish->import.view,
-                                 .code = 1};
-    if (wish->import.only_checks)
-        return source_check(&follower);
-    int code = prepare(&follower);
-    bool is_service = code == 0;
+    memset(&follower, 0, sizeof(follower));
+    follower.wish = wish;
+    follower.out = wish->import.json ? stderr : stdout;
+    follower.site.view = wish->import.view;
+    follower.source.source = &wish->source;
+    follower.source.dir = wish->spool;
+    follower.source.spool_size_max = wish->spool_size_max;
+    follower.code = 1;
+    bool only_checks = wish->import.only_checks;
+    int code = only_checks ? primaries_find(&follower, true /* begins */) : prepare(&follower);
+    if (code == 0 && only_checks)
+        code = source_check(&follower);
+    bool is_service = code == 0 && !only_checks;
     if (is_service && (code = admin_service_begin(&service)) == 0)
         code = serve(&follower);
-    admin_source_replica_close(follower.replica, code == 0 /* removes */);
+    admin_primaries_close(&follower.source, is_service && code == 0 /* removes */);
+    explicit_bzero(follower.source.servers, sizeof(follower.source.servers));
     admin_follow_site_close(&follower.site);
     return is_service ? admin_service_end(code) : code;
 }

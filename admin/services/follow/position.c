@@ -4,65 +4,180 @@
 
 #include "lib/base/assert.h"
 
-enum { FORMAT = 1, HEAD_SIZE = 53 };
+enum { FORMAT_OF_ONE = 1, FORMAT = 2 };
+enum { HAS_TLS = 1, HAS_EXCLUDED_KEYS = 2, LACKS_SUSPECTS = 4, FLAGS_MAX = 7 };
+
+size_t admin_follow_position_count(const struct admin_follow_position *position,
+                                   enum admin_follow_stage stage)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < position->count; i++)
+        count += position->streams[i].stage == stage;
+    return count;
+}
+
+/* ---- Writing ---- */
+
+static void number_write(uint64_t number, struct base_builder *out, size_t size)
+{
+    uint8_t bytes[sizeof(number)];
+    base_put_le64(bytes, number);
+    base_builder_append(out, base_bytes_of(bytes, size));
+}
 
 static void text_write(const char *text, struct base_builder *out)
 {
     base_builder_append(out, base_bytes_of(text, strlen(text) + 1));
 }
 
+static void sized_write(struct base_bytes bytes, struct base_builder *out)
+{
+    number_write(bytes.size, out, 2);
+    base_builder_append(out, bytes);
+}
+
 void admin_follow_position_write(const struct admin_follow_position *position,
                                  struct base_builder *out)
 {
-    TORC_ASSERT(position->stage != ADMIN_FOLLOW_NO_ROW);
-    uint8_t *at = base_builder_grow(out, HEAD_SIZE);
-    at[0] = FORMAT;
-    at[1] = (uint8_t)position->stage;
-    at[2] = position->has_tls;
-    base_put_le16(at + 3, position->port);
-    base_put_le32(at + 5, position->database);
-    base_put_le64(at + 9, position->spool_id);
-    base_put_le64(at + 17, position->offset);
-    base_put_le64(at + 25, position->swaps);
-    base_put_le64(at + 33, position->other_rows);
-    base_put_le64(at + 41, position->unix_ms);
-    base_put_le32(at + 49, position->recovery);
-    text_write(position->replication_id, out);
+    TORC_ASSERT(position->count > 0);
+    TORC_ASSERT(position->count <= ADMIN_FOLLOW_PRIMARIES_MAX);
+    number_write(FORMAT, out, 1);
+    number_write((position->has_tls ? HAS_TLS : 0U) |
+                     (position->has_excluded_keys ? HAS_EXCLUDED_KEYS : 0U) |
+                     (position->lacks_suspects ? LACKS_SUSPECTS : 0U),
+                 out, 1);
+    number_write(position->count, out, 1);
+    number_write(position->suspects.cut, out, 1);
+    number_write(position->recovery, out, 4);
+    number_write(position->layout_checksum, out, 8);
+    number_write(position->swaps, out, 8);
+    number_write(position->other_rows, out, 8);
+    number_write(position->kept_keys, out, 8);
+    number_write(position->unix_ms, out, 8);
     text_write(position->host, out);
     text_write(position->user, out);
+    sized_write(base_bytes_of(position->exclusions.rules, position->exclusions.size), out);
+    sized_write(base_bytes_of(position->suspects.entries, position->suspects.size), out);
+    for (size_t i = 0; i < position->count; i++) {
+        const struct admin_follow_stream *stream = &position->streams[i];
+        number_write(stream->stage, out, 1);
+        number_write(stream->server.port, out, 2);
+        number_write(stream->database, out, 4);
+        number_write(stream->spool_id, out, 8);
+        number_write(stream->offset, out, 8);
+        text_write(stream->replication_id, out);
+        text_write(stream->server.host, out);
+    }
 }
 
-static bool text_read(struct base_bytes *rest, char *text, size_t size_max)
+/* ---- Reading ---- */
+
+/* After a flaw, all reads give zeros and empty texts. */
+struct reader {
+    struct base_bytes rest;
+    bool has_flaw;
+};
+
+static struct base_bytes bytes_read(struct reader *reader, size_t size)
 {
-    const uint8_t *end = memchr(rest->data, '\0', rest->size < size_max ? rest->size : size_max);
-    if (end == NULL)
-        return false;
-    size_t size = (size_t)(end - rest->data) + 1;
-    memcpy(text, rest->data, size);
-    *rest = base_bytes_of(rest->data + size, rest->size - size);
-    return true;
+    reader->has_flaw |= size > reader->rest.size;
+    if (reader->has_flaw)
+        return base_bytes_text("");
+    reader->rest = base_bytes_of(reader->rest.data + size, reader->rest.size - size);
+    return base_bytes_of(reader->rest.data - size, size);
+}
+
+static uint64_t number_read(struct reader *reader, size_t size)
+{
+    uint8_t number[sizeof(uint64_t)] = {0};
+    const struct base_bytes bytes = bytes_read(reader, size);
+    memcpy(number, bytes.data, bytes.size);
+    return base_get_le64(number);
+}
+
+static void text_read(struct reader *reader, char *text, size_t size_max)
+{
+    const size_t size = strnlen((const char *)reader->rest.data, reader->rest.size) + 1;
+    reader->has_flaw |= size > size_max;
+    const struct base_bytes bytes = bytes_read(reader, size);
+    memcpy(text, bytes.data, bytes.size);
+}
+
+static enum admin_follow_stage stage_read(struct reader *reader)
+{
+    const uint64_t stage = number_read(reader, 1);
+    reader->has_flaw |= stage < ADMIN_FOLLOW_CLAIMED || stage > ADMIN_FOLLOW_APPLYING;
+    return reader->has_flaw ? ADMIN_FOLLOW_CLAIMED : (enum admin_follow_stage)stage;
+}
+
+static void stream_numbers_read(struct reader *reader, struct admin_follow_stream *stream)
+{
+    stream->server.port = (uint16_t)number_read(reader, 2);
+    stream->database = (uint32_t)number_read(reader, 4);
+    stream->spool_id = number_read(reader, 8);
+    stream->offset = number_read(reader, 8);
+}
+
+static void stream_texts_read(struct reader *reader, struct admin_follow_stream *stream)
+{
+    text_read(reader, stream->replication_id, sizeof(stream->replication_id));
+    text_read(reader, stream->server.host, sizeof(stream->server.host));
+}
+
+static void format_of_one_read(struct reader *reader, struct admin_follow_position *position)
+{
+    struct admin_follow_stream *stream = &position->streams[position->count++];
+    stream->stage = stage_read(reader);
+    position->has_tls = number_read(reader, 1) != 0;
+    stream_numbers_read(reader, stream);
+    position->swaps = number_read(reader, 8);
+    position->other_rows = number_read(reader, 8);
+    position->unix_ms = number_read(reader, 8);
+    position->recovery = (uint32_t)number_read(reader, 4);
+    stream_texts_read(reader, stream);
+    text_read(reader, position->user, sizeof(position->user));
+    memcpy(position->host, stream->server.host, sizeof(position->host));
+    position->lacks_suspects = stream->stage == ADMIN_FOLLOW_APPLYING;
+}
+
+static void format_read(struct reader *reader, struct admin_follow_position *position)
+{
+    const uint64_t flags = number_read(reader, 1);
+    position->has_tls = (flags & HAS_TLS) != 0;
+    position->has_excluded_keys = (flags & HAS_EXCLUDED_KEYS) != 0;
+    position->lacks_suspects = (flags & LACKS_SUSPECTS) != 0;
+    position->count = number_read(reader, 1);
+    const uint8_t cut = (uint8_t)number_read(reader, 1);
+    position->recovery = (uint32_t)number_read(reader, 4);
+    position->layout_checksum = number_read(reader, 8);
+    position->swaps = number_read(reader, 8);
+    position->other_rows = number_read(reader, 8);
+    position->kept_keys = number_read(reader, 8);
+    position->unix_ms = number_read(reader, 8);
+    text_read(reader, position->host, sizeof(position->host));
+    text_read(reader, position->user, sizeof(position->user));
+    const struct base_bytes rules = bytes_read(reader, number_read(reader, 2));
+    const struct base_bytes entries = bytes_read(reader, number_read(reader, 2));
+    reader->has_flaw |= flags > FLAGS_MAX || position->count > ADMIN_FOLLOW_PRIMARIES_MAX ||
+                        !admin_exclusions_read(rules, &position->exclusions) ||
+                        !admin_suspects_read(cut, entries, &position->suspects);
+    for (size_t i = 0; i < position->count && !reader->has_flaw; i++) {
+        position->streams[i].stage = stage_read(reader);
+        stream_numbers_read(reader, &position->streams[i]);
+        stream_texts_read(reader, &position->streams[i]);
+    }
 }
 
 bool admin_follow_position_read(struct base_bytes bytes, struct admin_follow_position *ret_position)
 {
-    const uint8_t *at = bytes.data;
-    if (bytes.size < HEAD_SIZE || at[0] != FORMAT || at[1] < ADMIN_FOLLOW_CLAIMED ||
-        at[1] > ADMIN_FOLLOW_APPLYING || at[2] > 1)
-        return false;
-    struct admin_follow_position position = {.stage = (enum admin_follow_stage)at[1],
-                                             .has_tls = at[2] != 0,
-                                             .port = base_get_le16(at + 3),
-                                             .database = base_get_le32(at + 5),
-                                             .spool_id = base_get_le64(at + 9),
-                                             .offset = base_get_le64(at + 17),
-                                             .swaps = base_get_le64(at + 25),
-                                             .other_rows = base_get_le64(at + 33),
-                                             .unix_ms = base_get_le64(at + 41),
-                                             .recovery = base_get_le32(at + 49)};
-    struct base_bytes rest = base_bytes_of(at + HEAD_SIZE, bytes.size - HEAD_SIZE);
-    if (!text_read(&rest, position.replication_id, sizeof(position.replication_id)) ||
-        !text_read(&rest, position.host, sizeof(position.host)) ||
-        !text_read(&rest, position.user, sizeof(position.user)) || rest.size != 0)
+    struct reader reader = {.rest = bytes};
+    struct admin_follow_position position = {.count = 0};
+    const uint64_t format = number_read(&reader, 1);
+    if (format == FORMAT_OF_ONE)
+        format_of_one_read(&reader, &position);
+    else if (format == FORMAT)
+        format_read(&reader, &position);
+    if (position.count == 0 || reader.has_flaw || reader.rest.size != 0)
         return false;
     *ret_position = position;
     return true;

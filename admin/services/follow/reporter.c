@@ -23,17 +23,20 @@ enum {
 static const char *const phase_names[] = {"waiting", "receiving", "checking",
                                           "loading", "applying",  "stopped"};
 
-/* The content of a line or a report. */
+/* The content of a line or a report. Bytes are sums over the primaries, and times are those of the slowest primary. */
 struct sight {
     enum admin_follow_phase phase;
     uint64_t write_count;
-    uint64_t lag_bytes, lag_ms;
+    uint64_t lag_bytes, lag_ms, reached_ms;
+    uint64_t snapshot_received, snapshot_size, spool_size;
+    bool lacks_snapshot_size;
     bool catches_up;
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
 };
 
 struct admin_reporter {
-    struct admin_source_replica *replica;
+    struct admin_source_replica *const *replicas;
+    size_t count;
     bool json;
     pthread_t thread;
 
@@ -46,46 +49,71 @@ struct admin_reporter {
 
     /* These belong to the thread. */
     struct cluster_map map;
-    struct admin_source_state source;
-    struct admin_lag lag;
+    struct admin_lag lags[ADMIN_FOLLOW_PRIMARIES_MAX];
+    uint64_t spool_ids[ADMIN_FOLLOW_PRIMARIES_MAX]; /* The lags have offsets of these spools. */
     struct sight shown;
     uint64_t shown_ms, reported_ms;
 };
 
+/* Adds one primary to the sight. The caller holds the mutex. */
+static void primary_look(struct admin_reporter *reporter, size_t index,
+                         const struct admin_source_state *source, struct sight *sight)
+{
+    const struct admin_follow_reach reach = reporter->progress.primaries[index];
+    struct admin_lag *lag = &reporter->lags[index];
+    bool streams = source->phase == ADMIN_SOURCE_STREAMING;
+    bool has_snapshot = streams && reach.spool_id == source->spool_id;
+    if (reporter->spool_ids[index] != source->spool_id)
+        *lag = (struct admin_lag){.reached_ms = lag->reached_ms};
+    reporter->spool_ids[index] = source->spool_id;
+    /* One is added to the offsets, so that 0 stands for a cluster that lacks the snapshot. */
+    admin_lag_update(
+        lag, (struct admin_lag_sight){.now_ms = admin_unix_ms(),
+                                      .applied_offset = has_snapshot ? reach.offset + 1 : 0,
+                                      .source_offset = streams ? source->source_offset + 1 : 0,
+                                      .is_connected = streams && source->is_connected});
+    if (sight->phase == ADMIN_PHASE_WAITING && !has_snapshot &&
+        source->phase != ADMIN_SOURCE_WAITING)
+        sight->phase = ADMIN_PHASE_RECEIVING;
+    sight->lag_bytes += has_snapshot ? lag->bytes
+                        : streams    ? source->source_offset - source->snapshot_offset
+                                     : 0;
+    sight->lag_ms = lag->ms > sight->lag_ms ? lag->ms : sight->lag_ms;
+    sight->reached_ms = lag->reached_ms < sight->reached_ms ? lag->reached_ms : sight->reached_ms;
+    sight->snapshot_received += source->snapshot_received;
+    sight->snapshot_size += source->snapshot_size;
+    sight->lacks_snapshot_size |= source->snapshot_size == 0;
+    sight->spool_size += source->spool_size;
+    /* The receiver's own text advises a restart of the whole import. */
+    if (sight->trouble[0] == '\0' && source->needs_snapshot && reporter->count > 1)
+        snprintf(sight->trouble, sizeof(sight->trouble),
+                 "no server continues the stream of the primary %s:%u", source->host, source->port);
+    else if (sight->trouble[0] == '\0')
+        memcpy(sight->trouble, source->trouble, sizeof(sight->trouble));
+    sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble[0] == '\0';
+}
+
 /* False: the reporter is to stop. */
 static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
 {
-    const struct admin_source_state *source = &reporter->source;
-    admin_source_replica_state(reporter->replica, &reporter->source);
+    struct admin_source_state source;
+    struct admin_source_peer promoted = {.port = 0};
     pthread_mutex_lock(&reporter->mutex);
-    const struct admin_follow_progress progress = reporter->progress;
-    bool streams = source->phase == ADMIN_SOURCE_STREAMING;
-    uint64_t source_offset = source->source_offset > source->synced_offset ? source->source_offset
-                                                                           : source->synced_offset;
-    /* One is added to the offsets, so that 0 stands for a cluster that lacks the snapshot. */
-    admin_lag_update(
-        &reporter->lag,
-        (struct admin_lag_sight){.now_ms = admin_unix_ms(),
-                                 .applied_offset = progress.has_snapshot ? progress.offset + 1 : 0,
-                                 .source_offset = streams ? source_offset + 1 : 0,
-                                 .is_connected = streams && source->is_connected});
-    *ret_sight = (struct sight){
-        .phase = progress.phase == ADMIN_PHASE_WAITING && source->phase != ADMIN_SOURCE_WAITING
-                     ? ADMIN_PHASE_RECEIVING
-                     : progress.phase,
-        .write_count = progress.write_count,
-        .lag_bytes = progress.has_snapshot ? reporter->lag.bytes
-                     : streams             ? source_offset - source->snapshot_offset
-                                           : 0,
-        .lag_ms = reporter->lag.ms,
-        .catches_up = progress.phase == ADMIN_PHASE_APPLYING && reporter->lag.catches_up};
-    snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), "%s",
-             reporter->trouble[0] != '\0' ? reporter->trouble : source->trouble);
-    ret_sight->catches_up &= ret_sight->trouble[0] == '\0';
-    if (ret_sight->trouble[0] == '\0' && source->promoted.port != 0)
+    *ret_sight = (struct sight){.phase = reporter->progress.phase,
+                                .write_count = reporter->progress.write_count,
+                                .reached_ms = UINT64_MAX,
+                                .catches_up = reporter->progress.phase == ADMIN_PHASE_APPLYING};
+    memcpy(ret_sight->trouble, reporter->trouble, sizeof(ret_sight->trouble));
+    for (size_t i = 0; i < reporter->count; i++) {
+        admin_source_replica_state(reporter->replicas[i], &source);
+        primary_look(reporter, i, &source, ret_sight);
+        if (source.promoted.port != 0)
+            promoted = source.promoted;
+    }
+    if (ret_sight->trouble[0] == '\0' && promoted.port != 0)
         snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), ADMIN_SOURCE_PROMOTED ": %s:%u",
-                 source->promoted.host, source->promoted.port);
-    reporter->reached_ms = reporter->lag.reached_ms;
+                 promoted.host, promoted.port);
+    reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
     reporter->has_next_map = false;
@@ -103,7 +131,6 @@ static void line_log(const struct admin_reporter *reporter, const struct sight *
                      uint64_t passed_ms)
 {
     char line[LINE_SIZE] = "", a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE], c[ADMIN_NUMBER_SIZE];
-    const struct admin_source_state *source = &reporter->source;
     uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
     if (sight->phase == ADMIN_PHASE_WAITING)
         admin_text_add(line, sizeof(line), "waiting for the snapshot%s",
@@ -112,9 +139,9 @@ static void line_log(const struct admin_reporter *reporter, const struct sight *
                            : ", which the source begins after its repl-diskless-sync-delay");
     else if (sight->phase == ADMIN_PHASE_RECEIVING)
         admin_text_add(line, sizeof(line), "receiving the snapshot: %s%s%s",
-                       admin_bytes(source->snapshot_received, a),
-                       source->snapshot_size != 0 ? " of " : "",
-                       source->snapshot_size != 0 ? admin_bytes(source->snapshot_size, b) : "");
+                       admin_bytes(sight->snapshot_received, a),
+                       sight->lacks_snapshot_size ? "" : " of ",
+                       sight->lacks_snapshot_size ? "" : admin_bytes(sight->snapshot_size, b));
     else if (sight->phase != ADMIN_PHASE_APPLYING)
         admin_text_add(line, sizeof(line), "%s the snapshot", phase_names[sight->phase]);
     else
@@ -136,13 +163,13 @@ static void line_log(const struct admin_reporter *reporter, const struct sight *
 static void json_print(const struct admin_reporter *reporter, const struct sight *sight)
 {
     json_t *json = json_pack(
-        "{s:s, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:o}", "phase", phase_names[sight->phase],
+        "{s:s, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "phase", phase_names[sight->phase],
         "lag_bytes", admin_json_number(true, sight->lag_bytes), "lag_ms",
         admin_json_number(true, sight->lag_ms), "catches_up", sight->catches_up, "caught_up",
         has_caught_up(sight), "writes", admin_json_number(true, sight->write_count),
-        "snapshot_bytes", admin_json_number(true, reporter->source.snapshot_received),
-        "spool_bytes", admin_json_number(true, reporter->source.spool_size), "trouble",
-        admin_json_label(sight->trouble));
+        "snapshot_bytes", admin_json_number(true, sight->snapshot_received), "spool_bytes",
+        admin_json_number(true, sight->spool_size), "trouble", admin_json_label(sight->trouble),
+        "primaries", admin_json_number(true, reporter->count));
     admin_json_print(json);
 }
 
@@ -176,7 +203,7 @@ static void report_send(const struct admin_reporter *reporter, const struct sigh
                                                          phase_names[sight->phase], sight->trouble);
     report.lag_bytes = sight->lag_bytes;
     report.lag_ms = sight->lag_ms;
-    report.point_ms = reporter->lag.reached_ms;
+    report.point_ms = sight->reached_ms;
     report.catches_up = sight->catches_up;
     admin_service_report_send(&reporter->map, &report);
 }
@@ -209,14 +236,18 @@ static void reporter_free(struct admin_reporter *reporter)
     base_free(base_allocator_system(), reporter, sizeof(*reporter));
 }
 
-struct admin_reporter *admin_reporter_start(struct admin_source_replica *replica,
-                                            const struct cluster_map *map, uint64_t reached_unix_ms,
-                                            bool json)
+struct admin_reporter *admin_reporter_start(struct admin_source_replica *const *replicas,
+                                            size_t count, const struct cluster_map *map,
+                                            uint64_t reached_unix_ms, bool json)
 {
     struct admin_reporter *reporter = base_alloc_zero(base_allocator_system(), sizeof(*reporter));
-    reporter->replica = replica;
+    TORC_ASSERT(count > 0 && count <= ADMIN_FOLLOW_PRIMARIES_MAX);
+    reporter->replicas = replicas;
+    reporter->count = count;
     reporter->json = json;
-    reporter->reached_ms = reporter->lag.reached_ms = reached_unix_ms;
+    reporter->reached_ms = reached_unix_ms;
+    for (size_t i = 0; i < count; i++)
+        reporter->lags[i].reached_ms = reached_unix_ms;
     reporter->shown.phase = ADMIN_PHASE_STOPPED;
     reporter->shown_ms = admin_now_ms();
     pthread_mutex_init(&reporter->mutex, NULL);
@@ -240,14 +271,15 @@ void admin_reporter_stop(struct admin_reporter *reporter)
     reporter_free(reporter);
 }
 
-void admin_reporter_tell(struct admin_reporter *reporter, struct admin_follow_progress progress)
+void admin_reporter_tell(struct admin_reporter *reporter,
+                         const struct admin_follow_progress *progress)
 {
-    TORC_ASSERT(progress.phase != ADMIN_PHASE_RECEIVING);
+    TORC_ASSERT(progress->phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
     snprintf(reporter->trouble, sizeof(reporter->trouble), "%s",
-             progress.trouble != NULL ? progress.trouble : "");
-    progress.trouble = NULL;
-    reporter->progress = progress;
+             progress->trouble != NULL ? progress->trouble : "");
+    reporter->progress = *progress;
+    reporter->progress.trouble = NULL;
     pthread_mutex_unlock(&reporter->mutex);
 }
 

@@ -5,7 +5,7 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_REPORTER_H
 #define TORC_ADMIN_SERVICES_FOLLOW_REPORTER_H
 
-#include "admin/data/source/replica.h"
+#include "admin/services/follow/position.h"
 #include "ring/cluster/map.h"
 
 enum admin_follow_phase {
@@ -19,24 +19,27 @@ enum admin_follow_phase {
 
 struct admin_follow_progress {
     enum admin_follow_phase phase;
-    bool has_snapshot;    /* The cluster has all of it, */
-    uint64_t offset;      /* and the stream up to here. */
+    struct admin_follow_reach {
+        uint64_t spool_id; /* The cluster has the whole snapshot of this spool, or 0, */
+        uint64_t offset;   /* and its stream up to here. */
+    } primaries[ADMIN_FOLLOW_PRIMARIES_MAX];
     uint64_t write_count; /* Commands that this process has applied. */
     const char *trouble;  /* Why the cluster takes no writes. NULL: it does. */
 };
 
 struct admin_reporter; /* Opaque. */
 
-/* Borrows the replica. The cluster has all that the source had at `reached_unix_ms`. NULL: the system gives no
+/* Borrows the replicas, one for each primary. The cluster has all that the source had at `reached_unix_ms`. NULL: the system gives no
  * thread. */
-struct admin_reporter *admin_reporter_start(struct admin_source_replica *replica,
-                                            const struct cluster_map *map, uint64_t reached_unix_ms,
-                                            bool json);
+struct admin_reporter *admin_reporter_start(struct admin_source_replica *const *replicas,
+                                            size_t count, const struct cluster_map *map,
+                                            uint64_t reached_unix_ms, bool json);
 /* If the phase is STOPPED, the nodes get a last report. NULL is a no-op. */
 void admin_reporter_stop(struct admin_reporter *reporter);
 
 /* Both copy what they get. The first is cheap enough for each batch. */
-void admin_reporter_tell(struct admin_reporter *reporter, struct admin_follow_progress progress);
+void admin_reporter_tell(struct admin_reporter *reporter,
+                         const struct admin_follow_progress *progress);
 void admin_reporter_set_map(struct admin_reporter *reporter, const struct cluster_map *map);
 /* Returns the present value of `reached_unix_ms`. */
 uint64_t admin_reporter_reached_ms(struct admin_reporter *reporter);

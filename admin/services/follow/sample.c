@@ -80,6 +80,7 @@ struct sample {
     struct admin_source_link *link;
     const struct admin_keyspace *keyspace;
     bool (*stops)(void);
+    const struct admin_suspects *skipped;
     uint32_t database;
     uint64_t count, end_count, end_ms; /* The last two are for this database. */
     struct base_builder keys, types, drawn, theirs, ours;
@@ -94,7 +95,8 @@ static uint64_t part_number(struct base_bytes value, const char *name)
     return base_number_read_unsigned(admin_source_info_part(value, name), &number) ? number : 0;
 }
 
-struct admin_keyspace admin_keyspace_read(struct base_bytes info)
+struct admin_keyspace admin_keyspace_read(struct base_bytes info,
+                                          const struct admin_exclusions *exclusions)
 {
     struct admin_keyspace keyspace = {.key_count = 0};
     struct base_bytes name, value;
@@ -103,6 +105,10 @@ struct admin_keyspace admin_keyspace_read(struct base_bytes info)
         if (name.size < 3 || memcmp(name.data, "db", 2) != 0 ||
             !base_number_read_unsigned(base_bytes_of(name.data + 2, name.size - 2), &database))
             continue;
+        if (admin_exclusions_have_database(exclusions, database)) {
+            keyspace.excluded_count += part_number(value, "keys");
+            continue;
+        }
         keyspace.key_count += part_number(value, "keys");
         if (database < BASE_DATABASES_MAX)
             keyspace.keys[database] = part_number(value, "keys");
@@ -379,6 +385,20 @@ static enum torc_status batch_compare(struct sample *sample, struct key *keys, s
     return status;
 }
 
+/* Takes the next name that is to be compared. */
+static bool name_next(const struct sample *sample, struct base_bytes *names,
+                      struct base_bytes *ret_name)
+{
+    while (text_next(names, ret_name)) {
+        if (!admin_exclusions_have_key(&sample->site->position.exclusions, sample->database,
+                                       *ret_name) &&
+            (sample->skipped == NULL ||
+             !admin_suspects_have(sample->skipped, (uint8_t)sample->database, *ret_name)))
+            return true;
+    }
+    return false;
+}
+
 /* Compares a batch from the beginning of these names, and removes its names. */
 static enum torc_status names_compare(struct sample *sample, struct base_bytes *names)
 {
@@ -386,11 +406,15 @@ static enum torc_status names_compare(struct sample *sample, struct base_bytes *
     struct base_bytes rest = *names, name;
     size_t count = 0;
     while (count < BATCH_KEYS && sample->count + count < sample->end_count &&
-           text_next(&rest, &keys[count].name))
+           name_next(sample, &rest, &keys[count].name))
         count++;
+    if (count == 0) {
+        *names = rest;
+        return TORC_OK;
+    }
     enum torc_status status = keys_examine(sample, keys, &count);
     for (size_t i = 0; i < count; i++)
-        (void)text_next(names, &name);
+        (void)name_next(sample, names, &name);
     return status == TORC_OK ? batch_compare(sample, keys, count) : status;
 }
 
@@ -432,9 +456,10 @@ enum torc_status admin_sample_compare(struct admin_follow_site *site,
                                       struct admin_sample_size size, uint64_t *ret_count)
 {
     const struct base_builder empty = base_builder_empty(base_allocator_system());
-    struct sample sample = {site,  link,  keyspace, size.stops, .keys = empty,
-                            empty, empty, empty,    empty};
+    struct sample sample = {site,          link,  keyspace, size.stops, size.skipped,
+                            .keys = empty, empty, empty,    empty,      empty};
     enum torc_status status = TORC_OK;
+    const uint64_t all_keys = keyspace->key_count + size.other_keys;
     uint64_t used = 0;
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
         used += keyspace->keys[i] > 0;
@@ -444,10 +469,14 @@ enum torc_status admin_sample_compare(struct admin_follow_site *site,
         if (keys == 0)
             continue;
         /* Each database gets its share, rounded up. A sample that is as large as the data has every key. */
-        double part = (double)(size.keys != 0 ? size.keys : KEYS_MAX) / (double)keyspace->key_count;
+        double part = (double)(size.keys != 0 ? size.keys : KEYS_MAX) / (double)all_keys;
         sample.end_count =
             part >= 1 ? UINT64_MAX : sample.count + (uint64_t)ceil(part * (double)keys);
-        sample.end_ms = size.keys != 0 ? UINT64_MAX : admin_now_ms() + TIME_MS / used;
+        sample.end_ms =
+            size.keys != 0
+                ? UINT64_MAX
+                : admin_now_ms() +
+                      (uint64_t)(TIME_MS * (double)keyspace->key_count / (double)all_keys) / used;
         status = database_compare(&sample);
     }
     base_builder_fini(&sample.keys);

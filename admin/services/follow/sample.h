@@ -10,15 +10,20 @@
 
 /* The figures of INFO keyspace. */
 struct admin_keyspace {
-    uint64_t keys[256], key_count;
+    uint64_t keys[256], key_count; /* Without the excluded databases, */
+    uint64_t excluded_count;       /* which have so many keys. */
     bool has_timed_fields;
 };
 
-struct admin_keyspace admin_keyspace_read(struct base_bytes info);
+struct admin_keyspace admin_keyspace_read(struct base_bytes info,
+                                          const struct admin_exclusions *exclusions);
 
 struct admin_sample_size {
     uint64_t keys;       /* 0: up to 1,000, for about half a second. */
     bool (*stops)(void); /* Ends the comparison early. */
+    /* The primaries share the keys and the time, by their numbers of keys. The others have so many. */
+    uint64_t other_keys;
+    const struct admin_suspects *skipped; /* May be NULL. Excluded keys are skipped too. */
 };
 
 /*

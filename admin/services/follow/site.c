@@ -40,6 +40,8 @@ void admin_follow_site_close(struct admin_follow_site *site)
     if (site->torc != NULL)
         torc_close(site->torc);
     site->torc = NULL;
+    if (site->row.allocator != NULL)
+        base_builder_fini(&site->row);
 }
 
 /* ---- The mark ---- */
@@ -112,6 +114,13 @@ static struct torc_reply *code_get(struct admin_follow_site *site, const char *n
     return NULL;
 }
 
+static void row_keep(struct admin_follow_site *site, struct base_bytes row)
+{
+    site->row.allocator = base_allocator_system();
+    site->row.size = 0;
+    base_builder_append(&site->row, row);
+}
+
 enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
 {
     struct torc_reply *reply = code_get(site, POSITION_NAME);
@@ -122,6 +131,7 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
     bool is_read =
         is_absent || admin_follow_position_read(base_bytes_of(row->bytes.data, row->bytes.size),
                                                 &site->position);
+    row_keep(site, base_bytes_of(row->bytes.data, row->bytes.size));
     site->swaps = libtorc_reply_swaps(reply);
     torc_reply_free(reply);
     if (!is_read)
@@ -129,7 +139,7 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
                     "a later version of torc-admin has begun this import; use that version");
     if (!is_absent)
         return ADMIN_FOLLOW_DONE;
-    site->position = (struct admin_follow_position){.stage = ADMIN_FOLLOW_NO_ROW};
+    site->position = (struct admin_follow_position){.count = 0};
     admin_view_refresh(site->view);
     return admin_follow_is_marked(site->view) ? ADMIN_FOLLOW_DONE : ADMIN_FOLLOW_OPEN;
 }
@@ -154,10 +164,10 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
 {
     uint8_t key[BASE_KEY_HEAD_SIZE + sizeof(POSITION_NAME)];
     struct base_builder values = base_builder_empty(base_allocator_system());
-    bool exists = site->position.stage != ADMIN_FOLLOW_NO_ROW;
+    bool exists = site->position.count > 0;
     TORC_ASSERT(site->torc != NULL);
-    if (exists)
-        admin_follow_position_write(&site->position, &values);
+    TORC_ASSERT(exists == (site->row.size > 0));
+    base_builder_append(&values, base_builder_bytes(&site->row));
     /* Only the mark keeps a row whose expiry has passed. So the row goes with the mark, however that ends. */
     struct wire_op guard = {.type = WIRE_OP_PUT,
                             .condition = exists ? WIRE_IF_VALUE : WIRE_IF_ABSENT,
@@ -165,14 +175,19 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
                             .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
                             .b = 1,
                             .key = base_key_code_write(key, base_bytes_text(POSITION_NAME))};
-    admin_follow_position_write(next, &values);
+    if (next != NULL)
+        admin_follow_position_write(next, &values);
+    else
+        base_builder_append(&values, base_builder_bytes(&site->row));
     guard.value = base_builder_bytes(&values);
     struct torc_reply *reply = libtorc_exec_guarded(site->torc, &guard, resp);
     enum admin_follow_outcome outcome = outcome_of(site, reply);
     torc_reply_free(reply);
-    base_builder_fini(&values);
-    if (outcome == ADMIN_FOLLOW_DONE)
+    if (outcome == ADMIN_FOLLOW_DONE && next != NULL) {
         site->position = *next;
+        row_keep(site, base_bytes_of(values.data + guard.a, values.size - guard.a));
+    }
+    base_builder_fini(&values);
     return outcome;
 }
 

@@ -31,6 +31,7 @@ struct admin_follow_site {
     struct admin_view *view;
     struct torc *torc;
     struct admin_follow_position position; /* As it was last read or written. */
+    struct base_builder row;               /* Its bytes, which may be of an older format. */
     uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
 };
@@ -59,7 +60,8 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
  * the site be written. */
 enum admin_follow_outcome admin_follow_site_take(struct admin_follow_site *site) TORC_MUST_CHECK;
 
-/* Runs the commands of `resp`, and replaces the position, all in one transaction. */
+/* Runs the commands of `resp`, and replaces the position, all in one transaction. Nothing happens unless the cluster
+ * still has the position of the site. `next` NULL: the position stays as it is. */
 enum admin_follow_outcome
 admin_follow_site_commit(struct admin_follow_site *site, struct base_bytes resp,
                          const struct admin_follow_position *next) TORC_MUST_CHECK;

@@ -468,7 +468,7 @@ def snapshots(rig):
     for server in servers:
         server.all(*commands)  # It refuses the keys of the others.
     where = "redis://%s:%d" % address(cluster, 203)
-    assert "3 primaries" in rig.admin("import", where, *follow_words(cluster)[2:], expect=2)
+    assert "3 primaries" in rig.admin("import", where, *follow_words(cluster, "--check")[2:], expect=0)
     do(servers[0], [["CLUSTER", "SETSLOT", 0, "MIGRATING", servers[2]("CLUSTER", "MYID")]])
     assert "migrating" in rig.admin("import", where, "--yes", expect=1) and not is_closed(cluster)
     do(servers[0], [["CLUSTER", "SETSLOT", 0, "STABLE"]])

@@ -54,3 +54,25 @@ torc_python_test(
         ("failover_test", "after_a_failover", ["long"]),
     ]
 ]
+
+# Each script also runs with the servers that TORC_REDIS_SERVERS names.
+[
+    torc_python_test(
+        name = name + "_test",
+        size = "large",
+        script = name + ".py",
+        tags = ["long"],
+    )
+    for name in [
+        "exceptions",
+        "primaries",
+    ]
+]
+
+# An application moves from a Redis Cluster, and then works through a rolling restart of the routers.
+torc_python_test(
+    name = "application_test",
+    size = "large",
+    script = "application.py",
+    tags = ["long"],
+)

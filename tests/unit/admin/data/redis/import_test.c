@@ -25,7 +25,8 @@ Test(import, a_truncated_snapshot_is_refused_before_any_write)
         .space = {base_allocator_system(), dir, ADMIN_WORKSPACE_MEMORY},
         .files = &file,
         .file_count = 1};
-    cr_assert_eq(admin_import_snapshot(&wish, never, NULL, &keys), 2);
+    cr_assert_eq(
+        admin_import_snapshot(&wish, &(struct admin_import_follower){.checked = never}, &keys), 2);
     admin_rdb_close(&file);
     scratch_remove(dir);
 }

@@ -30,6 +30,8 @@ cc_library(
         "checks_test",
         "disk_test",
         "fetch_test",
+        "keys_test",
+        "layout_test",
         "link_test",
         "position_test",
         "promotions_test",

@@ -89,7 +89,4 @@ Test(checks, other_servers_are_refused)
     mock_on_text(mock, "INFO", "role:slave\nmaster_host:first.test\nmaster_port:7\n");
     expect(2, "replica! ");
     cr_assert(strstr(printed, "host first.test, port 7") != NULL);
-    mock_on_text(mock, "INFO", PLAIN "cluster_enabled:1\n");
-    mock_on_text(mock, "CLUSTER INFO", "cluster_size:3\n");
-    expect(2, "cluster! ");
 }

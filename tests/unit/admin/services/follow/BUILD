@@ -6,9 +6,12 @@ torc_unit_test(
         "effect_test.c",
         "lag_test.c",
         "position_test.c",
+        "primaries_test.c",
         "reporter_test.c",
         "sample_test.c",
+        "scope_test.c",
         "spooled.h",
+        "suspects_test.c",
     ],
     deps = [
         "//admin/services/follow",
@@ -28,6 +31,11 @@ torc_unit_test(
         "//tests/lib:scratch",
         "//tests/unit/admin/data/source:mock",
     ],
+)
+
+torc_unit_test(
+    name = "sweep_test",
+    deps = ["//admin/services/follow"],
 )
 
 # These have a mock of the cluster.

@@ -7,8 +7,11 @@
 #define WRONG  "*2\r\n$4\r\nDECR\r\n$5\r\nwrong\r\n"
 #define SWAPDB "*3\r\n$6\r\nSWAPDB\r\n$1\r\n0\r\n$1\r\n1\r\n"
 
-static struct admin_follow_position stored = {.stage = ADMIN_FOLLOW_APPLYING,
-                                              .offset = SNAPSHOT_OFFSET};
+static struct admin_follow_position stored = {
+    .count = 1, .streams = {{.stage = ADMIN_FOLLOW_APPLYING, .offset = SNAPSHOT_OFFSET}}};
+static struct admin_excluded excluded;
+static struct admin_view view;
+static const char *refusal = "ERR no number";
 static uint64_t increments, swaps;
 static bool loses_answers; /* Each write takes effect, and the applier does not hear of it. */
 
@@ -24,7 +27,7 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
                                                    const struct admin_follow_position *next)
 {
     if (resp.size > 0 && memchr(resp.data, 'D', resp.size) != NULL) {
-        snprintf(site->trouble, sizeof(site->trouble), "ERR no number");
+        snprintf(site->trouble, sizeof(site->trouble), "%s", refusal);
         return ADMIN_FOLLOW_REFUSED;
     }
     increments += resp.size / strlen(INCR);
@@ -41,16 +44,27 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
     return loses_answers ? ADMIN_FOLLOW_AGAIN : ADMIN_FOLLOW_DONE;
 }
 
+bool admin_follow_site_count_keys(struct admin_follow_site *site, uint64_t *ret_count)
+{
+    (void)site;
+    *ret_count = 0;
+    return true;
+}
+
 /* Returns why the applier has stopped, or "". */
 static const char *apply(const char *stream)
 {
-    static struct admin_follow_site site;
+    static struct admin_follow_site site = {.view = &view};
+    static struct admin_primaries source;
     struct admin_applier applier;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     spool(stream);
-    admin_applier_init(&applier, &site, replica);
-    for (int i = 0;
-         outcome != ADMIN_FOLLOW_STOPPED && stored.offset < SNAPSHOT_OFFSET + strlen(stream); i++) {
+    source.layout.count = 1;
+    source.replicas[0] = replica;
+    admin_applier_init(&applier, (struct admin_applier_config){&site, &source, 0, &excluded});
+    for (int i = 0; outcome != ADMIN_FOLLOW_STOPPED &&
+                    stored.streams[0].offset < SNAPSHOT_OFFSET + strlen(stream);
+         i++) {
         cr_assert_lt(i, 100);
         cr_assert(outcome == ADMIN_FOLLOW_DONE ||
                   admin_follow_site_read(&site) == ADMIN_FOLLOW_DONE);
@@ -74,5 +88,21 @@ Test(applier, stops_right_before_a_command_that_fails)
     const char *trouble = apply(INCR INCR INCR INCR INCR WRONG INCR INCR);
     cr_assert_not_null(
         strstr(trouble, "DECR \"wrong\" in database 0 cannot be applied: ERR no number"));
-    cr_assert(increments == 5 && stored.offset == SNAPSHOT_OFFSET + 5 * strlen(INCR));
+    cr_assert(increments == 5 && stored.streams[0].offset == SNAPSHOT_OFFSET + 5 * strlen(INCR));
+}
+
+Test(applier, leaves_excluded_keys_out_and_stops_at_a_mix)
+{
+    cr_assert(admin_exclusions_add(&stored.exclusions, ADMIN_EXCLUDE_KEYS, "w*"));
+    const char *trouble = apply(INCR WRONG INCR "*3\r\n$4\r\nCOPY\r\n$1\r\nw\r\n$1\r\nn\r\n" INCR);
+    cr_assert_not_null(strstr(trouble, "COPY \"w\" in database 0 mixes excluded keys"));
+    cr_assert(increments == 2 && excluded.listed_count == 1);
+}
+
+Test(applier, does_not_advise_raising_a_limit_at_its_maximum)
+{
+    view.map.limits.value_size_max = 14 << 20;
+    refusal = "ERR value would be larger than the limit value_size_max";
+    const char *trouble = apply(WRONG);
+    cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
 }

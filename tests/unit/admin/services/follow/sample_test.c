@@ -9,10 +9,12 @@
 Test(sample, reads_the_keyspace)
 {
     const struct admin_keyspace keyspace = admin_keyspace_read(
-        base_bytes_text("db0:keys=3,expires=1,subexpiry=0\r\ndb0_distrib_hashes_items:2=1\r\n"
-                        "db255:keys=4,keys_with_volatile_items=1\r\ndb256:keys=5\r\n"));
+        base_bytes_text(
+            "db0:keys=3,expires=1,subexpiry=0\r\ndb0_distrib_hashes_items:2=1\r\n"
+            "db255:keys=4,keys_with_volatile_items=1\r\ndb256:keys=5\r\ndb7:keys=2\r\n"),
+        &(struct admin_exclusions){sizeof("d7"), "d7"});
     cr_assert(keyspace.keys[0] == 3 && keyspace.keys[255] == 4 && keyspace.key_count == 12);
-    cr_assert(keyspace.has_timed_fields);
+    cr_assert(keyspace.excluded_count == 2 && keyspace.has_timed_fields);
 }
 
 /* `--finish` continues after a missing right, and after no other error. */
@@ -22,7 +24,7 @@ Test(sample, tells_a_missing_right_from_other_errors)
     const struct admin_keyspace keyspace = {.keys = {1}, .key_count = 1};
     struct mock *mock = mock_start();
     struct admin_source_link *link = mock_link(mock);
-    const struct admin_sample_size size = {0, admin_is_interrupted};
+    const struct admin_sample_size size = {.stops = admin_is_interrupted};
     uint64_t count;
     mock_on(mock, "SCAN", MOCK_WHOLE, "-NOPERM no permissions to run the 'scan' command\r\n");
     cr_assert_eq(admin_sample_compare(&site, link, &keyspace, size, &count), TORC_DENIED);

@@ -1,0 +1,89 @@
+#!/usr/bin/python3
+"""Keys that the stream does not bring: excluded ones, and those from commands with an undefined result."""
+
+import random
+
+from tests.cluster.lib.following import (assert_same, finish, follower_end, follower_start, is_closed, source_address,
+                                         source_start, wait_caught_up)
+from tests.cluster.lib.processes import run
+from tests.cluster.lib.redis_servers import LATER, admin_json, create, do
+from tests.cluster.lib.waiting import wait_until
+from tests.cluster.services.follow.redis_cluster import for_each_server
+
+UNSENT = "redis.set_repl(redis.REPL_NONE) return redis.call(unpack(ARGV))"
+
+
+def exclusions(cluster, program):
+    torc, source = create(cluster), source_start(cluster, "--proto-max-bulk-len", "512mb", program=program)
+    do(source, [["DEBUG", "POPULATE", 3000], ["SETRANGE", "huge", 20 << 20, "x"], ["RPUSH", "blob:small", 1],
+                ["SELECT", 2], ["SET", "cached", 1], ["SELECT", 7], ["SET", "blob:far", 1], ["SELECT", 0]])
+    rules = ["--exclude-database", 2]
+    follower_start(cluster, *rules)
+    assert "--exclude" in follower_end(cluster, 2)
+    rules += ["--exclude", "huge"]
+    follower_start(cluster, *rules)
+    wait_caught_up(cluster)
+
+    do(source, [["INCR", "once"], ["SET", "blob:brief", (70 << 20) * "x"], ["DEL", "blob:brief"], ["INCR", "once"]])
+    error = follower_end(cluster, 1)
+    assert '"blob:brief"' in error and "--exclude" in error and "Raise" not in error, error
+    follower_start(cluster, "--exclude", "blob:*")
+    assert "--exclude-database 2 --exclude 'huge'" in follower_end(cluster, 2)
+    rules += ["--exclude", "blob:*"]
+    follower_start(cluster, *rules)
+    wait_caught_up(cluster)
+    assert 'Left out: writes to "blob:brief"' in cluster.log("follower")
+
+    source.all(["ARSET", "blob:array", 0, "x"], ["DEL", "blob:array"])  # Only Redis 8.8 has this command.
+    do(source, [["SELECT", 2], ["INCR", "cached"], ["SELECT", 0], ["COPY", "blob:small", "copy"]])
+    assert "mixes excluded keys" in follower_end(cluster, 1) and is_closed(cluster)
+    rules += ["--exclude", "copy"]
+    follower_start(cluster, *rules)
+    wait_caught_up(cluster)
+    for change in ["SET", "unsent", 1], ["DEL", "key:1"]:
+        do(source, [["EVAL", UNSENT, 0, *change]])
+        assert "keys, and the source" in admin_json(cluster, "import", "--finish", expect=1)["error"]
+        do(source, [["SET", change[1], 1]])
+
+    # The paused source counts this key, and does not list it.
+    do(source, [["DEBUG", "SET-ACTIVE-EXPIRE", 0], ["SET", "blob:expired", 1, "PX", 1]])
+    told = finish(cluster, "--pause-writers", "1h", "--sample", 100000)
+    assert (told["keys"], told["sampled"], told["excluded"]["count"]) == (3002, 3002, 5), told
+    assert {key["name"] for key in told["excluded"]["examples"]} == {"huge", "blob:small", "blob:far", "copy"}, told
+    assert "sync_full:1\r" in source("INFO", "stats")
+    do(source, [["CLIENT", "UNPAUSE"], ["DEL", "blob:expired"]])
+    wait_until(lambda: torc("GET", "once") == "2" and torc("FLUSHALL") == "OK", "the cluster is empty")
+    told = admin_json(cluster, "import", source_address(cluster), "--yes", *rules)
+    assert (told["keys"], told["excluded"]["count"]) == (3002, 5), told
+
+
+def undefined_results(cluster, program):
+    torc, source, draw = create(cluster), source_start(cluster, program=program), random.Random(1)
+    do(source, (command for i in range(1500) for command in (
+        ["GEOADD", "places", draw.uniform(-3, 3), draw.uniform(-3, 3), i], ["SADD", "set", f"m{i}"])))
+    near = ["places", "FROMLONLAT", 0.1, 0.1, "BYRADIUS", 400, "km", "COUNT"]
+    for many in 0, 600:  # The names of so many keys do not fit into the position.
+        follower_start(cluster)
+        wait_caught_up(cluster)
+        do(source, [["GEOSEARCHSTORE", "near", *near, 700, "ANY"], ["PEXPIREAT", "near", LATER],
+                    ["COPY", "near", "copy", "DB", 1, "REPLACE"], ["SWAPDB", 1, 2], ["RENAME", "near", "renamed"],
+                    ["GEORADIUS", "places", 0.1, 0.1, 400, "km", "COUNT", 5, "ANY", "STOREDIST", "distances"],
+                    ["SORT", "set", "BY", "none*", "ALPHA", "STORE", "sorted"],
+                    ["LMOVE", "sorted", "taken", "LEFT", "LEFT"],
+                    ["ZRANGESTORE", "lex", "places", "[3", "[7", "BYLEX"],
+                    ["GEOSEARCHSTORE", "emptied", *near, 1, "ANY"],
+                    *(["GEOSEARCHSTORE", f"many:{i}", *near, 1, "ANY"] for i in range(many))])
+        do(source, [["ZREM", "emptied", *source("ZRANGE", "emptied", 0, -1)]])
+        wait_caught_up(cluster)
+        cluster.stop("follower")
+        follower_start(cluster)
+        wait_caught_up(cluster)
+        planned = admin_json(cluster, "import", "--finish", "--dry-run")["plan"]["fetched"]
+        told = finish(cluster, "--sample", 1)
+        print(told)
+        assert told["fetched"] == planned >= many + 4, (planned, told)
+        assert_same(cluster, source, program)
+        wait_until(lambda: torc("FLUSHALL") == "OK", "the cluster is empty")
+
+
+run(*for_each_server(exclusions, undefined_results))

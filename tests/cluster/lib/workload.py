@@ -125,44 +125,60 @@ class Workload:
             self.writes.append(Write("take", job.decode(), sent, time.time()))
             self.record(Write("delete", job.decode(), time.time()), lambda: client.delete(b"job:" + job))  # noqa: B023
 
-    # ---- The judge ----
-
-    def found_in(self, client):
-        """Returns the kind and name of each write that the keys show. Nobody may write to them meanwhile."""
-        queue, finished = ([job.decode() for job in client.lrange(key, 0, -1)] for key in ("queue", "finished"))
-        assert len({*queue, *finished}) == len(queue) + len(finished), "a job is there twice"
-        keys = list(client.scan_iter("job:*", count=1000))
-        bodies = {key.decode().removeprefix("job:"): body for key, body in zip(keys, client.mget(keys) if keys else [])}
-        assert not (wrong := [job for job, body in bodies.items() if body != body_of(job)]), f"wrong bodies: {wrong}"
-        assert not (bare := set(queue) - set(bodies)), f"queued jobs lack their bodies: {bare}"
-        names = {"store": [*bodies, *finished], "push": queue + finished, "take": finished,
-                 "delete": set(finished) - set(bodies),
-                 "transfer": [name.decode() for i in range(TELLERS) for name in client.smembers(f"ledger:teller{i}")]}
-        return {(kind, name) for kind in names for name in names[kind]}
-
     def judge(self, client, at=math.inf, slack_s=0.002):
-        """Asserts that the keys are those of one instant, between `at` - `slack_s` and `at`.
+        return judge_keys(read_keys(client), list(self.writes), at, slack_s)
 
-        The default slack is for a time in whole milliseconds. With math.inf, any instant up to `at` passes. Returns
-        the acknowledged writes that the keys lack.
-        """
-        found, writes = self.found_in(client), list(self.writes)
-        there = [write for write in writes if (write.kind, write.name) in found]
-        absent = [write for write in writes if (write.kind, write.name) not in found]
-        unsent = {one for one in found - {(write.kind, write.name) for write in there} if one[0] != "take"}
-        assert not unsent, f"no client has sent {unsent}"  # A take without a reply is not recorded.
 
-        balances, expected = [int(value) for value in client.mget(ACCOUNTS)], dict.fromkeys(ACCOUNTS, BALANCE)
-        assert sum(balances) == BALANCE * len(ACCOUNTS), f"the total is {sum(balances)}"
-        for payer, payee, amount in (write.transfer for write in there if write.transfer):
-            expected[payer] -= amount
-            expected[payee] += amount
-        assert balances == list(expected.values()), "the balances do not match the transfers in the ledgers"
+# ---- The judge ----
 
-        lost = sorted((write for write in absent if write.acknowledged < math.inf), key=lambda one: one.acknowledged)
-        newest = max(there, key=lambda write: write.sent, default=None)
-        assert not newest or newest.sent <= at + 0.001, f"{newest} was sent after {at}"
-        if lost:
-            assert not newest or newest.sent <= lost[0].acknowledged, f"{newest} is there without the earlier {lost[0]}"
-            assert slack_s == math.inf or lost[0].acknowledged >= at - slack_s, f"{lost[0]} is missing at {at}"
-        return lost
+
+def read_keys(client):
+    """Returns the workload's keys in a form that JSON can store. Nobody may write to them meanwhile."""
+    jobs = list(client.scan_iter("job:*", count=1000))
+    return {
+        **{key: [job.decode() for job in client.lrange(key, 0, -1)] for key in ("queue", "finished")},
+        "bodies": {key.decode().removeprefix("job:"): (body or b"").decode("latin-1")
+                   for key, body in zip(jobs, client.mget(jobs) if jobs else [])},
+        "transfers": [name.decode() for i in range(TELLERS) for name in client.smembers(f"ledger:teller{i}")],
+        "balances": [value and int(value) for value in client.mget(ACCOUNTS)],
+    }
+
+
+def found_in(keys):
+    """Returns the kind and name of each write that the keys show."""
+    queue, finished, bodies = keys["queue"], keys["finished"], keys["bodies"]
+    assert None not in keys["balances"], "an account is missing"
+    assert len({*queue, *finished}) == len(queue) + len(finished), "a job is there twice"
+    assert not (wrong := [job for job in bodies if bodies[job] != body_of(job).decode()]), f"wrong bodies: {wrong}"
+    assert not (bare := set(queue) - set(bodies)), f"queued jobs lack their bodies: {bare}"
+    names = {"store": [*bodies, *finished], "push": queue + finished, "take": finished,
+             "delete": set(finished) - set(bodies), "transfer": keys["transfers"]}
+    return {(kind, name) for kind in names for name in names[kind]}
+
+
+def judge_keys(keys, writes, at=math.inf, slack_s=0.002):
+    """Asserts that the keys are those of one instant, between `at` - `slack_s` and `at`.
+
+    The default slack is for a time in whole milliseconds. With math.inf, any instant up to `at` passes. Returns
+    the acknowledged writes that the keys lack.
+    """
+    found = found_in(keys)
+    there = [write for write in writes if (write.kind, write.name) in found]
+    absent = [write for write in writes if (write.kind, write.name) not in found]
+    unsent = {one for one in found - {(write.kind, write.name) for write in there} if one[0] != "take"}
+    assert not unsent, f"no client has sent {unsent}"  # A take without a reply is not recorded.
+
+    balances, expected = keys["balances"], dict.fromkeys(ACCOUNTS, BALANCE)
+    assert sum(balances) == BALANCE * len(ACCOUNTS), f"the total is {sum(balances)}"
+    for payer, payee, amount in (write.transfer for write in there if write.transfer):
+        expected[payer] -= amount
+        expected[payee] += amount
+    assert balances == list(expected.values()), "the balances do not match the transfers in the ledgers"
+
+    lost = sorted((write for write in absent if write.acknowledged < math.inf), key=lambda one: one.acknowledged)
+    newest = max(there, key=lambda write: write.sent, default=None)
+    assert not newest or newest.sent <= at + 0.001, f"{newest} was sent after {at}"
+    if lost:
+        assert not newest or newest.sent <= lost[0].acknowledged, f"{newest} is there without the earlier {lost[0]}"
+        assert slack_s == math.inf or lost[0].acknowledged >= at - slack_s, f"{lost[0]} is missing at {at}"
+    return lost

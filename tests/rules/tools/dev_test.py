@@ -400,7 +400,7 @@ class DevTest(unittest.TestCase):
             usage = stream.read().partition("<<'END'")[2].partition("\nEND\n")[0]
         commands = re.findall(r"(?m)^  ([a-z]+) ", usage)
         self.assertGreater(len(commands), 15)
-        for command in set(commands) - {"bench", "help", "version"}:
+        for command in set(commands) - {"bench", "trial", "help", "version"}:
             for word in ("--help", "-h"):
                 done = self.run_in(["dev", command, word], {"tests": {}, "build": 9}, FAKE_MISSING="gcc")
                 self.assertEqual((done.returncode, done.stderr), (0, ""), command)

@@ -1,0 +1,200 @@
+#!/usr/bin/python3
+"""Tests the pure parts of ./dev trial: its schedule, each check with a record that must fail, and its command line."""
+
+import contextlib
+import io
+import math
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from xml.etree import ElementTree
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+
+from tests.cluster.lib.workload import ACCOUNTS, BALANCE  # noqa: E402
+from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, work  # noqa: E402
+from tests.trial.record import (Audit, Began, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record,  # noqa: E402
+                                Recovery, Session, Stall, Status, StepDone, Transaction, Trouble, Usage, Writer, Writes)
+
+PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4}
+
+
+def keys(*transfers):
+    """The bank after these transfers, each of 5 from the first account to the second."""
+    balances = [BALANCE - 5 * len(transfers), BALANCE + 5 * len(transfers)] + [BALANCE] * (len(ACCOUNTS) - 2)
+    return {"queue": [], "finished": [], "bodies": {}, "transfers": transfers, "balances": balances}
+
+
+def usage(measure, value_at):
+    return [Usage(200 + at, "node", {measure: value_at(at)}) for at in range(0, 200, 5)]
+
+
+def status(at, health):
+    return Status(at, at + 0.1, "east", True, health, {})
+
+
+GOOD = [
+    Began(1, "./dev trial", "torc"),
+    Writes([("transfer", name, sent, acknowledged, (*ACCOUNTS[:2], 5))
+            for name, sent, acknowledged in [("first", 2, 3), ("second", 6, 7), ("unanswered", 8, math.inf)]]),
+    Keys(50, keys("first"), 5), Keys(400, keys("first", "second"), None),
+    Catalog(1, "written", [1, 2]), Catalog(2, "read", [1, 2]), Catalog(3, "restored", [1, 2]),
+    Transaction(1, 2, ["a", "b"], {"a": 1, "b": 1}), Audit(3, BALANCE * len(ACCOUNTS)),
+    StepDone(10, 20, "kill", "a kill"), Exit(10, "node", -9, -9), Recovery(20, 23), status(22, "healthy"),
+    Operation(10, 11.3, "write", 1, ["CONNECTION closed"]),
+    Calm(200, 400),
+    *(one._replace(owner="router") for one in usage("descriptors", lambda _: 9)), Ended(401),
+]
+
+
+class Schedule(unittest.TestCase):
+    def test_a_seed_gives_one_schedule(self):
+        self.assertEqual(schedule.draw(1, 40), schedule.draw(1, 40))
+        self.assertNotEqual(schedule.draw(1, 40), schedule.draw(2, 40))
+        short = schedule.draw(1, 4)
+        self.assertEqual(short, schedule.draw(1, 40)[:len(short)])
+        self.assertEqual([step[:4] for steps in short[1:] for step in steps], [
+            ("grow", 2, 1, 30), ("slow", 2, 1, 15), ("freeze", 1, 2, 18), ("oneway", 1, 2, 14), ("hang", 3, 2, 19)])
+
+    def test_two_zones_stay_untouched(self):
+        """The lists are independent of the schedule's own table: a new kind counts as a fault of its zone."""
+        harmless = {"bulk", "undelete", "restore", "services", "grow", "shrink", "cancel"}
+        for seed in range(100):
+            for steps in schedule.draw(seed, 40):
+                primary, standby = [], []
+                for step in (one for one in steps if one.kind not in harmless):
+                    zone = step.kind if step.kind in ("restart", "rotate", "upgrade", "switch") else step.zone
+                    primary += [zone] * (step.kind != "standby")
+                    standby += [zone] * (step.kind in ("standby", "upgrade", "switch"))
+                self.assertLessEqual(max(len(set(primary)), len(set(standby))), 1, steps)
+
+    def test_a_default_run_has_every_step_and_pairs(self):
+        self.assertEqual({*faults.ALL, *work.ALL}, set(schedule.KINDS))
+        for seed in range(30):
+            rounds = schedule.draw(seed, main.MINUTES)
+            self.assertEqual({step.kind for steps in rounds for step in steps}, set(schedule.KINDS) - {"sabotage"})
+            self.assertEqual({len(steps) for steps in rounds[1:]}, {1, 2})
+
+    def test_chosen_steps_keep_the_rules(self):
+        rounds = schedule.parse(1, "kill+grow,shrink")
+        self.assertEqual([[step.kind for step in steps] for steps in rounds], [["grow", "kill"], ["shrink"]])
+        for text in "kill+restart", "kill+slow+clock", "grow,grow", "grow,switch,shrink", "kill,upgrade", "kil", "":
+            with self.subTest(text), self.assertRaises(ValueError):
+                schedule.parse(1, text)
+
+
+class Checks(unittest.TestCase):
+    def expect(self, failed, *entries):
+        verdicts = checks.judge(Record([*GOOD, *entries]), PAUSES)
+        self.assertEqual(" ".join(one.name for one in verdicts if one.word != "passed"), failed, verdicts)
+
+    def test_lost_writes(self):
+        self.expect("", Keys(400, keys("first", "second", "unanswered"), None))
+        self.expect("writes", Keys(400, keys("first"), None))
+        self.expect("writes", Keys(400, keys("first", "second") | {"balances": keys()["balances"]}, None))
+        self.expect("writes", Writes([("push", "job", 9, 10, ())]))
+        self.expect("writes", Catalog(9, "read", [1, 3]))
+
+    def test_sessions(self):
+        for failed, at, value in ("", 17, None), ("", 24, "s"), ("writes", 15, None), ("writes", 26, "s"):
+            self.expect(failed, Session(at, at, "s", 20, 21, value))
+        self.expect("writes", Session(9, 9, "s", 20, 21, "other"))
+
+    def test_restores(self):
+        self.expect("restores", Keys(50, keys(), 5))
+        self.expect("restores", Keys(50, keys("first", "second"), 5))
+        self.expect("restores", Catalog(9, "restored", [1, 0]))
+
+    def test_a_stale_or_torn_read(self):
+        self.expect("", Transaction(1.5, 4, [], {"a": 0, "b": 0}))
+        self.expect("order", Transaction(3, 4, [], {"a": 0}))
+        self.expect("order", Transaction(1.5, 4, [], {"a": 1, "b": 0}))
+        self.expect("order", Audit(5, 1))
+
+    def test_a_write_skew(self):
+        first = Transaction(3, 4, ["a"], {"a": 2, "b": 1})
+        self.expect("", first, Transaction(3, 4, ["b"], {"a": 2, "b": 2}))
+        self.expect("order", first, Transaction(3, 4, ["b"], {"a": 1, "b": 2}))
+
+    def test_an_increment_is_applied_once(self):
+        unanswered = Transaction(3, math.inf, ["a"], {})
+        self.expect("", unanswered, Transaction(4, 5, [], {"a": 1}), Transaction(6, 7, [], {"a": 2}))
+        self.expect("order", unanswered, Transaction(4, 5, [], {"a": 2}), Transaction(6, 7, [], {"a": 1}))
+        self.expect("order", unanswered, Transaction(4, 5, [], {"a": 3}))
+        self.expect("order", unanswered, Transaction(2.1, 2.2, [], {"a": 2}))
+        self.expect("order", Transaction(1, 2, ["a"], {"a": 1}))
+
+    def test_exits(self):
+        self.expect("exits", Exit(5, "node", 0, None))
+        self.expect("exits", Exit(5, "node", -6, 0))
+
+    def test_pauses(self):
+        self.expect("pauses", Operation(10, 11.5, "write", 1, []))
+        self.expect("pauses", Operation(30, 31.3, "write", 1, []), Stall(30, 31.3))
+        self.expect("pauses", Operation(30, 37, "transfer", 1, [], False))
+        self.expect("pauses", Operation(30, 30.1, "transfer", 1, ["WRONGPASS"]))
+
+    def test_an_outage_covers_only_its_clients_and_its_time(self):
+        read = Operation(30, 38, "read", 1, [])
+        self.expect("", read, Outage(30.5, 37.5, 1, False))
+        for outage in (30, 38, 2, False), (30, 38, None, True), (30, 36, None, False), (32, 38, None, False):
+            self.expect("pauses", read, Outage(*outage))
+
+    def test_status(self):
+        failing = Operation(30, 50, "write", 1, []), Outage(30, 50, None, True)
+        self.expect("", *failing, status(39, "healthy"), status(41, "unavailable"), status(51, "healthy"))
+        self.expect("status", *failing, status(41, "healthy"))
+        self.expect("status", Recovery(60, 107), status(100, "degraded"), status(106, "healthy"))
+
+    def test_growth(self):
+        for measure, (_, amount) in bounds.GROWTH.items():
+            self.expect("growth", *usage(measure, lambda at: amount * at / 50))
+            self.expect("", *usage(measure, lambda at: amount * (at % 25)))
+            self.expect("", *usage(measure, lambda at: amount * 9 * (at > 150)))
+        self.expect("growth", Usage(5, "node", {"memory, MiB": 513, "budget, MiB": 512}))
+
+    def test_a_failed_or_unfinished_run(self):
+        self.expect("steps", Trouble(5, "grow has failed"))
+        self.assertEqual([one.word for one in checks.judge(Record([]), PAUSES)], ["not judged"] * 7 + ["FAILED"])
+
+    def test_the_manual_has_the_bounds_and_the_old_version(self):
+        self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))
+        for kind in schedule.KINDS:  # etcd's column has pauses of 19 s.
+            self.assertLess(bounds.pause_seconds(bounds.read_pauses(), [kind]), bounds.NOTICE_SECONDS)
+        row = f"| {programs.OLD_VERSION} | `{programs.OLD_COMMIT}` |"
+        self.assertIn(row, (ROOT / "docs/run/upgrading.md").read_text())
+
+
+class CommandLine(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.enterContext(contextlib.redirect_stderr(self.output))
+
+    def test_a_kept_record_is_judged_again(self):
+        writer = Writer(self.folder / "record.jsonl")
+        with writer.file:
+            for entry in GOOD:
+                writer.add(entry)
+            self.assertEqual(main.main(["--judge", str(self.folder)]), 0)
+            writer.add(Trouble(5, "<grow>"))
+            writer.file.write('["Operation", 1')
+        self.assertEqual(main.main(["--judge", str(self.folder)]), 1)
+        page = (self.folder / "index.html").read_text()
+        picture = ElementTree.fromstring(page[page.index("<svg"):page.index("</svg>")] + "</svg>")
+        self.assertLessEqual({"a kill", "<grow>", "FAILED: steps"}, set(picture.itertext()))
+
+    def test_help_lists_the_steps(self):
+        self.assertIn("\n  partition ", subprocess.check_output([ROOT / "dev", "trial", "--help"], text=True))
+
+    def test_wrong_folders_are_refused(self):
+        (self.folder / "mine").touch()
+        for option, text in ("--dir", "is not empty"), ("--new", "has no program"):
+            self.assertEqual(main.main([option, str(self.folder)]), 2)
+            self.assertIn(text, self.output.getvalue())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,252 @@
+"""Judges a record. Pure. No check looks at the stalls of the machine."""
+
+import bisect
+import graphlib
+import itertools
+import math
+import statistics
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from tests.cluster.lib import workload
+from tests.trial import bounds
+from tests.trial.record import (Audit, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record, Recovery, Session,
+                                Status, StepDone, Transaction, Trouble, Usage, Writes)
+
+PROBES = ("read", "write", "transaction")  # The light clients of the manual's table, which share no keys.
+READERS = ("read", "audit")
+# Errors that say "try again". clients.py begins the text of a lost connection or reply with CONNECTION.
+PASSING_ERRORS = ("CONNECTION", *workload.PASSING_ERRORS)
+
+
+class Flaw(NamedTuple):
+    time: float
+    text: str
+
+
+class Verdict(NamedTuple):
+    name: str
+    claim: str
+    judged: int  # How many observations the check has had.
+    unit: str
+    flaws: list[Flaw]
+
+    @property
+    def word(self) -> str:
+        return "FAILED" if self.flaws else "passed" if self.judged else "not judged"
+
+
+# ---- Data ----
+
+
+def differing_keys(record: Record, copies: list[Keys]) -> Iterator[Flaw]:
+    writes = [workload.Write(*row) for one in record.all(Writes) for row in one.rows]
+    for copy in copies:
+        try:
+            workload.judge_keys(copy.keys, writes, at=copy.point_time or math.inf)
+        except AssertionError as error:
+            yield Flaw(copy.time, f"the bank and the queue: {error}")
+
+
+def differing_catalogs(record: Record, action: str) -> Iterator[Flaw]:
+    written: list[int] = []
+    for one in record.all(Catalog):
+        if one.action == "written":
+            written = one.checksums
+        elif one.action == action and one.checksums != written:
+            parts = [part for part, (found, wanted) in enumerate(zip(one.checksums, written)) if found != wanted]
+            yield Flaw(one.time, f"the parts {parts} of the catalog differ from the last bulk load")
+
+
+def wrong_sessions(record: Record) -> Iterator[Flaw]:
+    for one in record.all(Session):
+        if one.value is None:
+            if one.ended < one.expires_from - bounds.EXPIRY_ERROR_SECONDS:
+                yield Flaw(one.ended, f"{one.key} is missing {one.expires_from - one.ended:.1f} s before its expiry")
+        elif one.value != one.key:
+            yield Flaw(one.ended, f"{one.key} has the value {one.value!r}")
+        elif one.began > one.expires_until + bounds.EXPIRY_ERROR_SECONDS:
+            yield Flaw(one.ended, f"{one.key} exists {one.began - one.expires_until:.1f} s after its expiry")
+
+
+def check_writes(record: Record) -> Verdict:
+    copies = [one for one in record.all(Keys) if one.point_time is None]
+    flaws = [*differing_keys(record, copies), *differing_catalogs(record, "read"), *wrong_sessions(record)]
+    count = sum(len(one.rows) for one in record.all(Writes)) + len(record.all(Session)) if copies else 0
+    return Verdict("writes", "no acknowledged write is lost, and keys expire on time", count, "writes", flaws)
+
+
+def check_restores(record: Record) -> Verdict:
+    copies = [one for one in record.all(Keys) if one.point_time is not None and record.all(Writes)]
+    flaws = [*differing_keys(record, copies), *differing_catalogs(record, "restored")]
+    count = len(copies) + sum(one.action == "restored" for one in record.all(Catalog))
+    return Verdict("restores", "each restore equals the clients' record", count, "restores", flaws)
+
+
+# ---- A serial order ----
+
+
+def impossible_values(transactions: list[Transaction]) -> Iterator[Flaw]:
+    """Each value of a counter needs an increment of its own: one that returned it, or else one without a reply."""
+    made: dict[str, list[int]] = defaultdict(list)
+    unknown: dict[str, list[float]] = defaultdict(list)
+    for one in transactions:
+        for key in one.increments:
+            if one.values:
+                bisect.insort(made[key], one.values[key])
+            else:
+                bisect.insort(unknown[key], one.began)
+    reported = set()
+    for one in transactions:
+        for key, value in one.values.items():
+            below, up_to = bisect.bisect_left(made[key], value), bisect.bisect_right(made[key], value)
+            is_repeated, is_excessive = up_to - below > 1, value > up_to + bisect.bisect(unknown[key], one.ended)
+            if (is_repeated or is_excessive) and key not in reported:
+                reported.add(key)
+                yield Flaw(one.ended, f"two increments of {key} have returned {value}" if is_repeated else
+                           f"{key} is {value}, which is more than its increments")
+
+
+def cycles(transactions: list[Transaction]) -> Iterator[Flaw]:
+    """Uses the rule of tests/lib/history/cycles.h, with the value of a counter as its version.
+
+    A vertex is the index of a transaction, or a barrier between two sets of them. Barriers keep the graph linear."""
+    graph: graphlib.TopologicalSorter[object] = graphlib.TopologicalSorter()
+    answered = sorted((one for one in transactions if one.values), key=lambda one: one.ended)
+    ends = [one.ended for one in answered]
+    users: dict[tuple[str, int, bool], list[int]] = defaultdict(list)
+    for index, one in enumerate(answered):
+        graph.add(("ended", index + 1), ("ended", index), index)
+        graph.add(index, ("ended", bisect.bisect_left(ends, one.began)))
+        for key, value in one.values.items():
+            users[key, value, key not in one.increments].append(index)
+    for earlier, later in itertools.pairwise(sorted(users)):  # The writer of a value sorts before its readers.
+        if earlier[0] == later[0]:
+            graph.add(earlier, *users[earlier])
+            for index in users[later]:
+                graph.add(index, earlier)
+    try:
+        graph.prepare()
+    except graphlib.CycleError as error:
+        cycle = [answered[vertex] for vertex in error.args[1][1:] if isinstance(vertex, int)]
+        yield Flaw(max(one.ended for one in cycle), f"each must precede the next, and the last the first: {cycle}")
+
+
+def check_order(record: Record) -> Verdict:
+    transactions, audits = record.all(Transaction), record.all(Audit)
+    # An interrupted run lacks the increments that were under way.
+    flaws = [*cycles(transactions), *(impossible_values(transactions) if record.all(Writes) else ())]
+    flaws += [Flaw(one.time, f"an audit has read a total of {one.total}") for one in audits
+              if one.total != workload.BALANCE * len(workload.ACCOUNTS)]
+    return Verdict("order", "transactions have a serial order", len(transactions) + len(audits), "transactions", flaws)
+
+
+# ---- Service ----
+
+
+def check_exits(record: Record) -> Verdict:
+    flaws = [Flaw(one.time, f"{one.process} has exited with the status {one.status}") for one in record.all(Exit)
+             if one.status != one.asked_status]
+    count = len({one.owner for one in record.all(Usage) if "descriptors" in one.values})
+    return Verdict("exits", "no process exits unasked", count, "processes", flaws)
+
+
+def promised_seconds(record: Record, operation: Operation) -> float:
+    """Returns the longest part of the operation during which the manual promises service."""
+    longest, since = 0.0, operation.began
+    for outage in sorted(record.all(Outage), key=lambda one: one.began):
+        applies = outage.router in (None, operation.router) and not (outage.only_writes and operation.kind in READERS)
+        if applies and outage.began < operation.ended and outage.ended > since:
+            longest, since = max(longest, outage.began - since), outage.ended
+    return max(longest, operation.ended - since)
+
+
+def recovered_at(record: Record, step: StepDone) -> float:
+    return min((one.ended for one in record.all(Recovery) if one.began >= step.ended), default=math.inf)
+
+
+def steps_during(record: Record, began: float, ended: float) -> list[str]:
+    return [one.kind for one in record.all(StepDone) if one.began < ended and began < recovered_at(record, one)]
+
+
+def check_pauses(record: Record, pauses: dict[str, float]) -> Verdict:
+    flaws = []
+    for one in record.all(Operation):
+        client = f"a client of host {one.router} ({one.kind})"
+        flaws += [Flaw(one.began, f"{client} got the error {error}") for error in one.errors
+                  if not any(word in error for word in PASSING_ERRORS)]
+        if one.ended - one.began <= bounds.CLIENT_TIMEOUT_SECONDS:
+            continue
+        kinds, seconds = steps_during(record, one.began, one.ended), promised_seconds(record, one)
+        bound = bounds.pause_seconds(pauses, kinds) + (0 if one.kind in PROBES else bounds.REQUEST_TIMEOUT_SECONDS)
+        if seconds > bound:
+            flaws.append(Flaw(one.began, f"{client} paused for {seconds:.2f} s during {'+'.join(kinds) or 'no step'},"
+                                         f" where the bound is {bound:.1f} s; errors: {one.errors}"))
+    return Verdict("pauses", "clients fail for no longer than the manual says", len(record.all(Operation)),
+                   "operations", flaws)
+
+
+def check_status(record: Record) -> Verdict:
+    flaws, statuses = [], record.all(Status)
+    long = [one for one in record.all(Operation) if one.ended - one.began > bounds.NOTICE_SECONDS]
+    for status in (one for one in statuses if one.is_primary and one.health == "healthy"):
+        since = min((one.began for one in long if one.ended > status.ended), default=math.inf)
+        if status.began - since > bounds.NOTICE_SECONDS:
+            flaws.append(Flaw(status.began, f"{status.site} is healthy, though a client has failed for"
+                                            f" {status.began - since:.0f} s"))
+    for recovery, site in itertools.product(record.all(Recovery), sorted({one.site for one in statuses})):
+        after = [one for one in statuses
+                 if one.site == site and 0 <= one.began - recovery.began <= bounds.RECOVERY_SECONDS]
+        if not any(one.health == "healthy" for one in after):
+            flaws.append(Flaw(recovery.began, f"{site} is not healthy within {bounds.RECOVERY_SECONDS} s:"
+                                              f" {after[-1].problems if after else 'no answer'}"))
+    return Verdict("status", "status reports failing clients, and is healthy after each fault", len(statuses),
+                   "answers", flaws)
+
+
+# ---- Resources ----
+
+
+def series_of(samples: Iterable[Usage]) -> dict[tuple[str, str], list[tuple[float, float]]]:
+    """Returns the times and values for each measure and owner."""
+    series = defaultdict(list)
+    for one in samples:
+        for measure, value in one.values.items():
+            series[measure, one.owner].append((one.time, value))
+    return series
+
+
+def check_growth(record: Record) -> Verdict:
+    """Leaves out the first quarter of the calm time, in which caches fill. One step up is no growth."""
+    flaws, count = [], 0
+    for calm in (one for one in record.all(Calm) if one.ended - one.began >= bounds.GROWTH_SECONDS_MIN):
+        series = series_of(one for one in record.all(Usage) if calm.began <= one.time <= calm.ended)
+        for (measure, owner), points in series.items():
+            if measure not in bounds.GROWTH or (size := len(points) // 4) == 0:
+                continue
+            count += 1
+            values = [value for _, value in points[-3 * size:]]
+            early, middle, late = (statistics.median(values[at:at + size]) for at in (0, size, 2 * size))
+            share, amount = bounds.GROWTH[measure]
+            allowed = early * share + amount
+            if late - early > allowed and min(middle - early, late - middle) > allowed / 4:
+                flaws.append(Flaw(calm.ended, f"{owner}: {measure}: {early:.1f}, then {middle:.1f}, then {late:.1f}"))
+    over = {one.owner: one for one in reversed(record.all(Usage))
+            if one.values.get("memory, MiB", 0) > one.values.get("budget, MiB", math.inf)}
+    flaws += [Flaw(one.time, f"{one.owner} exceeds its setting `memory`: {one.values}") for one in over.values()]
+    return Verdict("growth", "memory, descriptors, disks and backlogs do not keep growing", count, "series", flaws)
+
+
+def check_steps(record: Record) -> Verdict:
+    flaws = [Flaw(*one) for one in record.all(Trouble)]
+    if not flaws and not record.all(Ended):
+        flaws.append(Flaw(max((one.ended for one in record.all(Operation)), default=0), "the run was cut short"))
+    return Verdict("steps", "every command works, and replicas and the standby have equal keys",
+                   len(record.all(StepDone)), "steps", flaws)
+
+
+def judge(record: Record, pauses: dict[str, float]) -> list[Verdict]:
+    verdicts = [check_writes(record), check_order(record), check_restores(record), check_exits(record),
+                check_pauses(record, pauses), check_status(record), check_growth(record), check_steps(record)]
+    return [one._replace(flaws=sorted(one.flaws)) for one in verdicts]

@@ -7,19 +7,36 @@
 
 /* ---- Choice of keys ---- */
 
+enum { TERMS_SUMMED_MAX = 10000 };
+
+#define YCSB_RANK_COUNT UINT64_C(10000000000)
+
+/* Returns the sum of 1 / i^theta up to `count`. The later terms change so slowly that an integral
+ * gives their sum to nine digits. */
+static double zeta_of(uint64_t count, double theta)
+{
+    uint64_t summed = count < TERMS_SUMMED_MAX ? count : TERMS_SUMMED_MAX;
+    double sum = 0;
+    for (uint64_t i = 1; i <= summed; i++)
+        sum += 1 / pow((double)i, theta);
+    return sum + (pow((double)count + 0.5, 1 - theta) - pow((double)summed + 0.5, 1 - theta)) /
+                     (1 - theta);
+}
+
 /* Follows Gray et al., "Quickly generating billion-record synthetic databases", as YCSB does. */
-void data_choice_init(struct data_choice *choice, uint64_t key_count, bool zipf, double theta)
+void data_choice_init(struct data_choice *choice, uint64_t key_count,
+                      enum data_distribution distribution, double theta)
 {
     TORC_ASSERT(key_count > 0);
     TORC_ASSERT(theta > 0 && theta < 1);
-    *choice = (struct data_choice){.zipf = zipf, .key_count = key_count, .theta = theta};
-    if (!zipf || key_count < 3)
+    *choice = (struct data_choice){.key_count = key_count, .theta = theta};
+    if (distribution == DATA_UNIFORM || key_count < 3)
         return;
-    for (uint64_t i = 1; i <= key_count; i++)
-        choice->zeta += 1 / pow((double)i, theta);
-    double zeta_of_two = 1 + 1 / pow(2, theta);
+    choice->rank_count = distribution == DATA_YCSB ? YCSB_RANK_COUNT : key_count;
+    choice->zeta = zeta_of(choice->rank_count, theta);
     choice->alpha = 1 / (1 - theta);
-    choice->eta = (1 - pow(2.0 / (double)key_count, 1 - theta)) / (1 - zeta_of_two / choice->zeta);
+    choice->eta = (1 - pow(2.0 / (double)choice->rank_count, 1 - theta)) /
+                  (1 - zeta_of(2, theta) / choice->zeta);
 }
 
 static uint64_t rank_of(const struct data_choice *choice, double drawn)
@@ -30,14 +47,14 @@ static uint64_t rank_of(const struct data_choice *choice, double drawn)
     if (scaled < 1 + pow(0.5, choice->theta))
         return 1;
     double rank =
-        (double)choice->key_count * pow(choice->eta * drawn - choice->eta + 1, choice->alpha);
+        (double)choice->rank_count * pow(choice->eta * drawn - choice->eta + 1, choice->alpha);
     uint64_t whole = (uint64_t)rank;
-    return whole < choice->key_count ? whole : choice->key_count - 1;
+    return whole < choice->rank_count ? whole : choice->rank_count - 1;
 }
 
 uint64_t data_choose_key(const struct data_choice *choice, struct base_prng *prng)
 {
-    if (!choice->zipf || choice->key_count < 3)
+    if (choice->rank_count == 0)
         return base_prng_range(prng, 0, choice->key_count - 1);
     double drawn = (double)(base_prng_next(prng) >> 11) * 0x1p-53;
     uint64_t scattered = (rank_of(choice, drawn) + 1) * UINT64_C(0x9E3779B97F4A7C15);

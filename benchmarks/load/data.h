@@ -23,16 +23,25 @@ enum {
     DATA_POOL_SIZE = 2 * DATA_VALUE_SIZE_MAX,
 };
 
+enum data_distribution {
+    DATA_UNIFORM,
+    DATA_ZIPF, /* As many ranks as keys. */
+    /* YCSB's "zipfian" has ten billion ranks, whatever the number of keys. Many rare ranks fall on
+     * each key, so a cache helps much less than with DATA_ZIPF. */
+    DATA_YCSB,
+};
+
 /* Complete here so that other structs can contain it. */
 struct data_choice {
-    bool zipf; /* Zipf distribution. Otherwise uniform. */
     uint64_t key_count;
+    uint64_t rank_count; /* 0: the choice is uniform. */
     double theta, zeta, alpha, eta;
 };
 
-/* Zipf: the i-th most frequent key appears about 1 / i^theta times as often as the first one. The
- * frequent keys are scattered over all keys. `theta` must lie between 0 and 1. */
-void data_choice_init(struct data_choice *choice, uint64_t key_count, bool zipf, double theta);
+/* Zipf: rank i appears about 1 / i^theta times as often as the first rank. The
+ * ranks are scattered over all keys. `theta` must lie between 0 and 1. */
+void data_choice_init(struct data_choice *choice, uint64_t key_count,
+                      enum data_distribution distribution, double theta);
 uint64_t data_choose_key(const struct data_choice *choice, struct base_prng *prng);
 
 void data_key_write(uint8_t key[DATA_KEY_SIZE], uint64_t index);

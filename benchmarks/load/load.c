@@ -80,11 +80,30 @@ static enum load_op pick_op(struct load *load)
     return LOAD_SET;
 }
 
+static void send_requests(struct load *load, struct load_client *client)
+{
+    bool sets = false;
+    for (unsigned i = 0; i < client->request_count; i++)
+        sets = sets || client->requests[i].op == LOAD_SET;
+    if (load->options.wait && sets)
+        client->requests[client->request_count++] =
+            (struct load_request){.client = client, .op = LOAD_WAIT};
+    client->answered = 0;
+    load->options.backend->send(load, client);
+}
+
+static void send_set_after_get(struct load *load, struct load_client *client)
+{
+    TORC_ASSERT(client->request_count == 1);
+    client->set_follows = false;
+    client->requests[0].op = LOAD_SET;
+    send_requests(load, client);
+}
+
 /* Sends the next requests of a client. Returns false if none is left. */
 static bool begin_round(struct load *load, struct load_client *client)
 {
     const struct load_options *options = &load->options;
-    bool sets = false;
     client->request_count = client->answered = client->bad = 0;
     client->wait_bad = false;
     for (unsigned i = 0; i < options->pipeline; i++) {
@@ -94,16 +113,15 @@ static bool begin_round(struct load *load, struct load_client *client)
             break;
         *request = (struct load_request){.client = client, .op = pick_op(load)};
         data_key_write(request->key, key);
-        sets = sets || request->op == LOAD_SET;
         client->request_count++;
     }
     if (client->request_count == 0)
         return false;
-    if (options->wait && sets)
-        client->requests[client->request_count++] =
-            (struct load_request){.client = client, .op = LOAD_WAIT};
+    client->set_follows = options->reads_first && client->requests[0].op == LOAD_SET;
+    if (client->set_follows)
+        client->requests[0].op = LOAD_GET;
     client->began_ns = load_now_ns();
-    options->backend->send(load, client);
+    send_requests(load, client);
     return true;
 }
 
@@ -184,7 +202,9 @@ void load_answered(struct load *load, struct load_request *request, bool good)
     if (load->options.overload)
         (*(good ? &load->done : &load->errors))++;
     TORC_ASSERT(client->answered < client->request_count);
-    if (++client->answered == client->request_count)
+    if (client->set_follows)
+        send_set_after_get(load, client);
+    else if (++client->answered == client->request_count)
         end_round(load, client);
 }
 
@@ -257,7 +277,7 @@ void load_run(struct load *load)
     memset(load->clients, 0, clients_size);
     memset(load->connections, 0, connections_size);
     load->prng = base_prng_seeded(options->seed);
-    data_choice_init(&load->choice, options->key_count, options->zipf, 0.99);
+    data_choice_init(&load->choice, options->key_count, options->distribution, 0.99);
     options->backend->open(load);
     int epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_fd < 0)

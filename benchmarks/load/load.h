@@ -47,11 +47,13 @@ struct load_options {
     unsigned writes_percent; /* For LOAD_MODE_MIX. */
     /* Send WAIT 1 after the SETs of a round. They count as errors unless it returns 1 or more. */
     bool wait;
+    /* Each SET waits for a GET of its key, and both count as one operation. Needs a pipeline of 1. */
+    bool reads_first;
     unsigned clients, pipeline, connections, seconds;
     unsigned rate; /* Rounds per second, of all clients together. 0: as many as they can. */
     size_t value_size;
     uint64_t key_count, seed;
-    bool zipf;
+    enum data_distribution distribution;
     bool overload;
     bool noise; /* Every byte of a value is random, so no reader can check it. */
     int cpu;    /* Run only on this CPU. -1: on any. */
@@ -69,7 +71,8 @@ struct load_request {
 struct load_client {
     struct load_connection *connection;
     unsigned request_count, answered, bad;
-    bool wait_bad; /* WAIT returned less than 1. */
+    bool wait_bad;    /* WAIT returned less than 1. */
+    bool set_follows; /* The GET of `reads_first` is under way. */
     uint64_t began_ns;
     struct load_client *next_idle;
     struct load_request requests[LOAD_PIPELINE_MAX + 1];

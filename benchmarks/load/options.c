@@ -15,6 +15,7 @@ static const char help[] =
     "  --cluster ID       libtorc: the cluster's id\n"
     "  --op OP            set, get, mix or fill (each key once)\n"
     "  --writes PERCENT   the share of SETs in a mix (50)\n"
+    "  --read-first       each SET waits for a GET of its key; both count as one operation\n"
     "  --first TEXT       resp: a command that each client sends first, and that answers OK\n"
     "  --commands TEXT    instead of --backend and --op: commands of Redis, joined by ';'. The\n"
     "                     words KEY, OTHER (a second key) and VALUE are replaced\n"
@@ -33,7 +34,8 @@ static const char help[] =
     "  --seconds N        length of the load (5)\n"
     "  --value BYTES      size of the values (256)\n"
     "  --keys N           number of keys (1000000)\n"
-    "  --choice HOW       distribution of the keys: uniform, or zipf with 0.99 (uniform)\n"
+    "  --choice HOW       distribution of the keys: uniform, zipf with 0.99, or ycsb, which is\n"
+    "                     zipf over ten billion ranks that share the keys (uniform)\n"
     "  --seed N           seed for keys and values (1)\n"
     "  --cpu N            run only on this CPU\n"
     "  --report N         print a line every N seconds, for the time since the last line\n"
@@ -89,6 +91,19 @@ static bool read_op(const char *text, struct load_options *options)
     for (unsigned i = 0; i < 4; i++) {
         if (strcmp(text, names[i]) == 0) {
             options->mode = (enum load_mode)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool read_choice(const char *text, struct load_options *options)
+{
+    static const char *const names[] = {
+        [DATA_UNIFORM] = "uniform", [DATA_ZIPF] = "zipf", [DATA_YCSB] = "ycsb"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcmp(text, names[i]) == 0) {
+            options->distribution = (enum data_distribution)i;
             return true;
         }
     }
@@ -152,10 +167,8 @@ static bool read_option(const char *name, const char *text, struct load_options 
         options->owners = text;
         return true;
     }
-    if (strcmp(name, "--choice") == 0) {
-        options->zipf = strcmp(text, "zipf") == 0;
-        return options->zipf || strcmp(text, "uniform") == 0;
-    }
+    if (strcmp(name, "--choice") == 0)
+        return read_choice(text, options);
     return read_numeric(name, text, options);
 }
 
@@ -174,6 +187,9 @@ static const char *check_combination(struct load_options *options, bool op_given
     if (options->overload &&
         (options->wait || (options->backend != &load_resp && options->backend != &load_etcd)))
         return "--overload works only with --backend resp or etcd, and without --wait";
+    if (options->reads_first &&
+        (options->pipeline > 1 || options->overload || options->commands != NULL))
+        return "--read-first does not work with --pipeline, --overload or --commands";
     if (options->first != NULL && options->backend != &load_resp)
         return "--first works only with --backend resp";
     if ((options->backend == &load_torc) != (options->cluster != NULL))
@@ -211,6 +227,8 @@ enum options_outcome options_read(int argc, char **argv, struct load_options *re
             options.wait = true;
         } else if (strcmp(argv[i], "--overload") == 0) {
             options.overload = true;
+        } else if (strcmp(argv[i], "--read-first") == 0) {
+            options.reads_first = true;
         } else if (strcmp(argv[i], "--noise") == 0) {
             options.noise = true;
         } else if (i + 1 == argc || !read_option(argv[i], argv[i + 1], &options)) {

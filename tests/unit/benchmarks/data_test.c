@@ -6,11 +6,11 @@
 
 enum { KEY_COUNT = 1000, DRAWS = 200000 };
 
-static void draw(bool zipf, unsigned counts[KEY_COUNT])
+static void draw(enum data_distribution distribution, unsigned counts[KEY_COUNT])
 {
     struct data_choice choice;
     struct base_prng prng = base_prng_seeded(7);
-    data_choice_init(&choice, KEY_COUNT, zipf, 0.99);
+    data_choice_init(&choice, KEY_COUNT, distribution, 0.99);
     memset(counts, 0, KEY_COUNT * sizeof(counts[0]));
     for (int i = 0; i < DRAWS; i++) {
         uint64_t key = data_choose_key(&choice, &prng);
@@ -29,7 +29,7 @@ static int more_first(const void *a, const void *b)
 Test(data, uniform_is_even)
 {
     static unsigned counts[KEY_COUNT];
-    draw(false, counts);
+    draw(DATA_UNIFORM, counts);
     for (int i = 0; i < KEY_COUNT; i++)
         cr_assert(counts[i] > 100 && counts[i] < 320, "key %d: %u", i, counts[i]);
 }
@@ -39,11 +39,24 @@ Test(data, uniform_is_even)
 Test(data, zipf_is_as_steep_as_asked)
 {
     static unsigned counts[KEY_COUNT];
-    draw(true, counts);
+    draw(DATA_ZIPF, counts);
     qsort(counts, KEY_COUNT, sizeof(counts[0]), more_first);
     cr_assert(counts[0] > DRAWS / 8.2 && counts[0] < DRAWS / 7.3, "%u", counts[0]);
     double half = (double)counts[1] / counts[0];
     cr_assert(half > 0.46 && half < 0.55, "%f", half);
+}
+
+/* Ten billion ranks: the first gets 1 / 26.469 of all draws, and the rare ranks reach every key. */
+Test(data, ycsb_has_few_hot_keys_and_no_unused_key)
+{
+    static unsigned counts[KEY_COUNT];
+    struct data_choice choice;
+    data_choice_init(&choice, KEY_COUNT, DATA_YCSB, 0.99);
+    cr_assert_float_eq(choice.zeta, 26.4690282, 1e-7);
+    draw(DATA_YCSB, counts);
+    qsort(counts, KEY_COUNT, sizeof(counts[0]), more_first);
+    cr_assert(counts[0] > DRAWS / 28 && counts[0] < DRAWS / 24, "%u", counts[0]);
+    cr_assert_gt(counts[KEY_COUNT - 1], DRAWS / KEY_COUNT / 3);
 }
 
 /* A key has 16 bytes and ends with its number in decimal. */

@@ -1,5 +1,7 @@
 #include <criterion/criterion.h>
 #include <netinet/in.h>
+#include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -53,4 +55,58 @@ Test(load, an_overload_ends_on_time_although_the_server_stops_answering)
     cr_assert_eq(load.unknown, 1);
     cr_assert_eq(load.summary.count, 10);
     cr_assert_geq(load.summary.max_ns, 1000000000);
+}
+
+/* ---- A back end without a server. It notes each request, and fails the GET of key 1. ---- */
+
+static char sent[64];
+
+static void open_always_readable(struct load *load)
+{
+    load->connections[0].fd = eventfd(1, EFD_CLOEXEC);
+}
+
+static void note_requests(struct load *load, struct load_client *client)
+{
+    (void)load;
+    char *end = sent + strlen(sent);
+    cr_assert_lt(strlen(sent), sizeof(sent) / 2);
+    for (unsigned i = 0; i < client->request_count; i++)
+        *end++ = "SGW"[client->requests[i].op];
+    *end++ = (char)client->requests[0].key[DATA_KEY_SIZE - 1];
+    *end = ' ';
+}
+
+static void answer_next(struct load *load, struct load_connection *connection)
+{
+    struct load_request *request = &connection->client->requests[connection->client->answered];
+    load_answered(load, request, request->op != LOAD_GET || request->key[DATA_KEY_SIZE - 1] != '1');
+}
+
+static void close_descriptor(struct load *load)
+{
+    close(load->connections[0].fd);
+}
+
+/* The SET and its WAIT leave after the GET's reply. The operation fails if the GET has failed. */
+Test(load, a_read_and_its_write_are_one_operation)
+{
+    static struct load load;
+    static const struct load_backend backend = {.open = open_always_readable,
+                                                .send = note_requests,
+                                                .receive = answer_next,
+                                                .close = close_descriptor};
+    load.options = (struct load_options){.backend = &backend,
+                                         .mode = LOAD_MODE_FILL,
+                                         .clients = 1,
+                                         .connections = 1,
+                                         .pipeline = 1,
+                                         .key_count = 3,
+                                         .wait = true,
+                                         .reads_first = true};
+    load_run(&load);
+    cr_assert_str_eq(sent, "G0 SW0 G1 SW1 G2 SW2 ");
+    cr_assert_eq(load.done, 2);
+    cr_assert_eq(load.errors, 1);
+    cr_assert_eq(load.summary.count, 2);
 }

@@ -26,7 +26,7 @@ Test(load_options, have_defaults)
     cr_assert_eq(options.value_size, 256);
     cr_assert_eq(options.key_count, 1000000);
     cr_assert_eq(options.cpu, -1);
-    cr_assert(!options.wait && !options.zipf);
+    cr_assert(!options.wait && options.distribution == DATA_UNIFORM);
 }
 
 /* All options are accepted. */
@@ -43,7 +43,7 @@ Test(load_options, are_read)
     cr_assert_eq(options.port_count, 3);
     cr_assert_eq(options.ports[2], 65535);
     cr_assert_eq(options.mode, LOAD_MODE_MIX);
-    cr_assert(options.wait && options.zipf);
+    cr_assert(options.wait && options.distribution == DATA_ZIPF);
     cr_assert_eq(options.clients, 64);
     cr_assert_eq(options.connections, 64);
     cr_assert_eq(options.cpu, 1);
@@ -89,6 +89,7 @@ Test(load_options, that_are_wrong_are_refused)
         "--backend resp --ports 1 --op set --colour red",
         "--backend etcd --ports 1 --op set --wait",
         "--backend resp --ports 1 --op set --wait --overload",
+        "--backend resp --ports 1 --op mix --read-first --pipeline 2",
         "--backend libtorc --ports 1 --op set",
     };
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {

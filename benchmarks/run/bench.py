@@ -76,7 +76,6 @@ MODES = {
     "repair": Mode("torc", "size seconds value", value=1000, size=2048),
     "move": Mode("torc", "quick size value rounds seconds", value=1000, size=512),
     "micro": Mode("micro", "keys rounds seconds value"),
-    "soak": Mode("torc", "keys rounds seconds value"),
 }
 COMPARISON = Mode("all", "quick only keys rounds seconds value")
 
@@ -158,8 +157,6 @@ def make_parser() -> Parser:
     parser.add_argument("--value", type=positive, help="size of a value in bytes (256; some modes: 1000)")
     parser.add_argument("--cpu", type=int, default=0, metavar="N", help="shared CPU in pinned cases (0)")
     parser.add_argument("--micro", action="store_true", help="only measure the parts of torc, without servers")
-    soak = "only run torc under load, to find resources that grow"
-    parser.add_argument("--soak", type=positive, metavar="MINUTES", help=soak)
     move = "only move vnodes to a fourth shard and back, and measure the speed and the effect on clients"
     parser.add_argument("--move", action="store_true", help=move)
     repair = "only measure the rebuild of a wiped node, the time without a leader, and 1,000 idle groups"
@@ -600,7 +597,7 @@ def check_outputs(options: argparse.Namespace) -> None:
     option = "--json" if options.json else "--dir"
     options.json = options.json or os.path.join(options.dir, f"{options.mode or 'bench'}.json")
     stem = options.json.removesuffix(".json")
-    endings = {None: ["svg", "md"], "soak": ["svg", "csv"], "capacity": ["svg"], "overload": ["svg"]}
+    endings = {None: ["svg", "md"], "capacity": ["svg"], "overload": ["svg"]}
     outputs.check([options.json, *(f"{stem}.{ending}" for ending in endings.get(options.mode, []))], option)
 
 
@@ -614,7 +611,7 @@ def work(options: argparse.Namespace) -> bool:
         if options.mode is None:
             return compare(options, folder)
         run_mode = getattr(importlib.import_module(options.mode), f"run_{options.mode}")
-        return bool(run_mode(options, folder) if options.soak else run_mode(options, folder, machine(options)))
+        return bool(run_mode(options, folder, machine(options)))
     finally:
         if options.keep:
             say(f"kept: {folder}")

@@ -195,15 +195,3 @@ def bar_table(listed: list[Row]) -> str:
     for one in listed:
         lines.append(f"| {one['name']} | {measured(one['router'])} | {number(one['libtorc'])} |")
     return "\n".join(lines)
-
-
-def level(samples: list[Row], name: str, tolerance: float, slack: float = 0, falling: bool = False) -> Row:
-    """Decides whether a series stays level: compares the median of its last quarter with that of its second."""
-    values = [sample[name] for sample in samples]
-    quarter = len(values) // 4
-    if quarter < 4:
-        return {"name": name, "verdict": "too short to say"}
-    early, late = statistics.median(values[quarter : 2 * quarter]), statistics.median(values[-quarter:])
-    good = late >= early * (1 - tolerance) - slack if falling else late <= early * (1 + tolerance) + slack
-    verdict = "level" if good else "falls" if falling else "grows"
-    return {"name": name, "early": early, "late": late, "verdict": verdict}

@@ -1,6 +1,5 @@
-"""Draws SVG pictures: bars for a comparison, lines for a soak."""
+"""Draws the bars of a comparison as an SVG picture."""
 
-from collections.abc import Iterable
 from html import escape
 
 from figures import Row
@@ -90,23 +89,5 @@ def comparison(rows: list[Row], title: str) -> str:
     top = 58
     for name, ones in panels.items():
         parts += panel(top, name, ones, peers, colours)
-        top += PANEL_HEIGHT
-    return page(parts, top + 10)
-
-
-def series(samples: list[Row], names: Iterable[str], title: str) -> str:
-    """Draws the samples of a soak over time, with a panel for each column."""
-    parts, top = [text(LABEL_WIDTH, 22, title, 15)], 40
-    height = PANEL_HEIGHT - 55
-    last = max(samples[-1]["seconds"], 1)
-    for name in names:
-        most = max(sample[name] for sample in samples) or 1
-        parts += [text(LABEL_WIDTH, top + 14, name, 13)] + axis(top + 22, height, most)
-        points = []
-        for sample in samples:
-            x = LABEL_WIDTH + (WIDTH - LABEL_WIDTH - MARGIN) * sample["seconds"] / last
-            points.append((x, top + 22 + height - height * sample[name] / most))
-        parts.append(line(points, COLOURS[0]))
-        parts.append(text(WIDTH - MARGIN, top + 36 + height, f"{last / 60:.1f} min", 10, "end"))
         top += PANEL_HEIGHT
     return page(parts, top + 10)

@@ -18,7 +18,6 @@ import faults  # noqa: E402
 import move  # noqa: E402
 import outputs  # noqa: E402
 import protocols  # noqa: E402
-import soak  # noqa: E402
 import spent  # noqa: E402
 from processes import Refusal  # noqa: E402
 
@@ -62,7 +61,7 @@ class BenchTest(unittest.TestCase):
             (["--json", self.at("none/x.json")], f"there is no folder {self.at('none')}"),
             (["--json", self.folder], "is a folder"),
             (["--json", "/proc/x.json"], "/proc"),
-            (["--soak", "1", "--json", self.at("none/x.json")], "x.json cannot be written"),
+            (["--cold", "--json", self.at("none/x.json")], "x.json cannot be written"),
             (["--dir", "/proc/none"], "--dir /proc/none"),
         ):
             done = self.bench("--dir", self.folder, *options)
@@ -78,7 +77,7 @@ class BenchTest(unittest.TestCase):
     def test_options_that_do_not_go_together_are_refused(self):
         for options, words in (
             (["--move", "--only", "set"], "--move runs alone"),
-            (["--move", "--soak", "1"], "--move runs alone"),
+            (["--move", "--micro"], "--move runs alone"),
             (["--protocols", "--transactions"], "--protocols runs alone"),
             (["--size", "100"], "--size goes with --move"),
             (["--cold", "--move"], "--cold runs alone"),
@@ -117,15 +116,6 @@ class BenchTest(unittest.TestCase):
         self.assertNotIn("first", output.getvalue())
         self.assertIn(self.at("none/x.md"), errors.getvalue())
         self.assertEqual(os.listdir(self.folder), ["x.json"])
-
-    def test_a_soak_goes_on_when_its_table_cannot_be_written(self):
-        output = io.StringIO()
-        table = soak.Table("/dev/full")
-        with contextlib.redirect_stdout(output):
-            table.add({"seconds": 1})
-            table.add({"seconds": 2})
-        table.close()
-        self.assertEqual(output.getvalue().count("/dev/full cannot be written"), 1)
 
     def test_a_move_is_compared_with_its_targets(self):
         def clients(ops_s, p99_us):

@@ -1,6 +1,6 @@
 #!/bin/bash
-# bench.sh all|redis|etcd|torc|capacity|cuts|faults|micro|layout|instructions DIR [PART...] -- installs and builds the programs
-# that ./dev bench measures. The PARTs are those of `capacity`.
+# bench.sh all|redis|etcd|torc|capacity|cuts|faults|ycsb|micro|layout|instructions DIR [PART...] -- installs and builds the programs
+# that ./dev bench measures. The PARTs are those of `capacity` and `ycsb`.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -24,6 +24,12 @@ install_peers() {
         say "Debian's packages have started servers: stop them, because they distort the figures"
 }
 
+# benchmarks/run/servers.py starts Valkey if that is unpacked, and otherwise Debian's Redis.
+install_valkey_or_redis() {
+    get_from_conda "$(later_server valkey9)" valkey-server 9.1 "Debian's Redis is measured instead of"
+    [[ -x $(later_server valkey9) ]] || install_peers redis-server
+}
+
 install_needed
 case $what in
 micro | layout)
@@ -36,21 +42,22 @@ instructions)
     ;;
 torc) ;; # No other peer.
 cuts) bazel_build "//benchmarks/cuts:series //tests/cost/traffic:cuts" ;;
-capacity)
+capacity | ycsb)
     for part in "${@:3}"; do
         case $part in
-        redis) install_peers redis-server ;;
+        redis) install_valkey_or_redis ;;
         etcd) install_peers etcd-server etcd-client ;;
         traffic) bazel_build "//tests/cost/traffic" ;;
         esac
     done
     ;;
-redis) install_packages redis-server ;;
+redis) install_valkey_or_redis ;;
 etcd) install_peers etcd-server etcd-client ;;
 faults) install_peers etcd-server iproute2 nftables strace ;;
 *)
     mapfile -t names < <(package_names <benchmarks/packages.txt)
     install_peers "${names[@]}"
+    install_valkey_or_redis
     GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode \
         go build -o "$dir/etcd-load" benchmarks/etcd_load/main.go || fail "etcd-load was not built; the errors of the Go compiler are above"
     ;;

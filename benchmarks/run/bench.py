@@ -25,9 +25,10 @@ import figures  # noqa: E402
 import outputs  # noqa: E402
 import overload  # noqa: E402
 import plot  # noqa: E402
+import ycsb  # noqa: E402
 from figures import Row  # noqa: E402
 from processes import Failure, Refusal, check_ports, cpu_seconds, run, stay_on  # noqa: E402
-from servers import Client, Etcd, Redis, Server, Torc  # noqa: E402
+from servers import Client, Etcd, Redis, Server, Torc, redis_name, redis_server  # noqa: E402
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 PEERS = ("torc", "torc-libtorc", "torc-lease", "etcd", "redis")
@@ -57,6 +58,7 @@ MODES = {
     "bulk": Mode("torc", "quick keys rounds against"),
     "overload": Mode("torc", "quick only seconds against"),
     "faults": Mode("faults", "quick only seconds"),
+    "ycsb": Mode("ycsb", "quick only keys seconds", value=ycsb.RECORD_SIZE),
     "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -146,6 +148,7 @@ def make_parser() -> Parser:
     words += f"; with --capacity: {', '.join(capacity.WORDS)}, or numbers of nodes"
     words += f"; with --overload: {', '.join(overload.WORDS)}"
     words += f"; with --faults: {', '.join(faults.WORDS)}"
+    words += f"; with --ycsb: {', '.join(ycsb.WORDS)}"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -158,7 +161,7 @@ def make_parser() -> Parser:
     parser.add_argument("--cpu", type=int, default=0, metavar="N", help="shared CPU in pinned cases (0)")
     parser.add_argument("--micro", action="store_true", help="only measure the parts of torc, without servers")
     move = "only move vnodes to a fourth shard and back, and measure the speed and the effect on clients"
-    parser.add_argument("--move", action="store_true", help=move)
+    parser.add_argument("--move", nargs="?", const="all", choices=["all", "writers"], help=move)
     repair = "only measure the rebuild of a wiped node, the time without a leader, and 1,000 idle groups"
     parser.add_argument("--repair", nargs="?", const="all", choices=["all", "rebuild", "failover", "groups"],
                         help=repair)
@@ -193,6 +196,8 @@ def make_parser() -> Parser:
     parser.add_argument("--beside", metavar="FILE", help="--overload: also show the curves of this earlier result")
     faulty = "only measure the pauses of clients while a node, link or disk fails, beside etcd"
     parser.add_argument("--faults", action="store_true", help=faulty)
+    mixes = "only run YCSB's workloads A, B and F on more data than memory, beside etcd, Kvrocks and Valkey"
+    parser.add_argument("--ycsb", action="store_true", help=mixes)
     fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
     parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -205,8 +210,8 @@ def make_parser() -> Parser:
     parser.add_argument("--against", metavar="DIR", help=against)
     security = "only measure what users, keys and TLS add to the servers' CPU time"
     parser.add_argument("--security", action="store_true", help=security)
-    elements = "only measure commands on collections, beside Redis and Kvrocks"
-    parser.add_argument("--elements", action="store_true", help=elements)
+    elements = "only measure commands on collections and BullMQ's jobs, beside Redis and Kvrocks"
+    parser.add_argument("--elements", nargs="?", const="all", choices=["all", "jobs"], help=elements)
     hyperloglog = "only compare the CPU time of PFADD with that of SET, and measure other commands on HyperLogLogs"
     parser.add_argument("--hyperloglog", nargs="?", const="all", choices=["all", "adds", "others"], help=hyperloglog)
     layout = "only compare the trees of collections with a row for each element, without servers"
@@ -258,6 +263,15 @@ def read_faults_options(parser: Parser, options: argparse.Namespace) -> None:
     options.seconds = options.seconds or (4 if options.quick else faults.SECONDS)
 
 
+def read_ycsb_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        ycsb.chosen(options.only)
+    except ValueError as error:
+        parser.error(str(error))
+    options.seconds = options.seconds or (1 if options.quick else ycsb.SECONDS)
+    options.keys = options.keys or (10000 if options.quick else ycsb.RECORDS)
+
+
 def read_options(arguments: list[str]) -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args(arguments)
@@ -269,6 +283,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         read_overload_options(parser, options)
     elif options.faults:
         read_faults_options(parser, options)
+    elif options.ycsb:
+        read_ycsb_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
@@ -379,7 +395,7 @@ def machine(options: argparse.Namespace) -> Row:
         "file_system": f"{kind} on {device}, at {at}",
         "load_before": os.getloadavg()[0],
         "etcd": first_line(["etcd", "--version"]),
-        "redis": first_line(["redis-server", "--version"]),
+        "redis": first_line([redis_server(), "--version"]),
     }
 
 
@@ -514,7 +530,7 @@ class Run:
                 "pinned_to": self.options.cpu,
             },
             "sync_probe_p50_us": probe,
-            "bars": figures.bars(rows, probe),
+            "bars": figures.bars(rows, probe, redis_name()),
             "ratios": figures.ratios(rows),
             "rows": rows,
             "measurements": self.measurements,
@@ -531,11 +547,11 @@ def write_report(report: Row, path: str) -> bool:
     stem = path.removesuffix(".json")
     commit = report["machine"]["commit"]
     rounds = report["settings"]["rounds"]
-    title = f"torc {commit} beside etcd and Redis Cluster, {rounds} round(s)" + (
+    title = f"torc {commit} beside etcd and {redis_name()} Cluster, {rounds} round(s)" + (
         ", QUICK: no figures" if report["settings"]["quick"] else ""
     )
     parts = [figures.bar_table(report["bars"]), figures.ratio_table(report["ratios"]), figures.table(report["rows"])]
-    say(f"{figures.peer_table(report['rows'])}\n\n{parts[0]}")
+    say(f"{figures.peer_table(report['rows'], redis_name())}\n\n{parts[0]}")
     return outputs.write(
         {
             path: json.dumps(report, indent=1),
@@ -574,6 +590,8 @@ def prepare(options: argparse.Namespace) -> None:
         check_ports(options.port, PORT_COUNT)
     what = MODES.get(options.mode, COMPARISON).builds
     parts = capacity.chosen(options.only)[0] if options.capacity else []
+    if options.ycsb:
+        parts = ycsb.chosen(options.only)[0]
     if options.overload and "etcd" in overload.chosen(options).stores:
         what = "etcd"
     if subprocess.run(["tools/bench.sh", what, options.dir, *parts], check=False).returncode != 0:

@@ -9,14 +9,14 @@ import figures
 import outputs
 from filled import CLIENTS, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, run
-from servers import FILL, LOAD, Torc
+from servers import FILL, LOAD, Torc, redis_name
 from transactions import start_redis
 
 WRITES_PERCENT, STALENESS_MS = 5, 100
 WARM_UP_READS_PER_KEY = 8
 CPU_SHARE_MOST, GET_SHARE_LEAST = 0.333, 0.8
 REDIS_PORT_OFFSET = 30
-PLAIN, CACHED, REDIS = "torc", "torc with the cache", "Redis"
+PLAIN, CACHED, REDIS = "torc", "torc with the cache", redis_name()
 MIX, GETS = f"{WRITES_PERCENT} % SETs", "only GETs"
 OPS = {MIX: ["--op", "mix", "--writes", str(WRITES_PERCENT)], GETS: ["--op", "get"]}
 
@@ -85,7 +85,7 @@ def run_cache(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         stack.callback(torc.stop)
         torc.start()
         stack.callback(start_redis(f"{folder}/redis", options.port + REDIS_PORT_OFFSET).end)
-        say(f"torc and Redis get {options.keys:,} keys of {options.value} bytes")
+        say(f"torc and {REDIS} get {options.keys:,} keys of {options.value} bytes")
         for server in (PLAIN, REDIS):
             turns.load(server, *FILL)
         torc.settle()
@@ -101,7 +101,7 @@ def run_cache(options: argparse.Namespace, folder: str, machine: Found) -> bool:
         (f"nodes' CPU for a GET, with the cache / without, {MIX}", "<=", CPU_SHARE_MOST,
          turns.ratio("node_cpu_us", MIX, PLAIN)),
         (f"the same, {GETS}", None, None, turns.ratio("node_cpu_us", GETS, PLAIN)),
-        (f"rate with the cache / Redis's, {GETS}", ">=", GET_SHARE_LEAST, turns.ratio("ops_s", GETS, REDIS)),
+        (f"rate with the cache / {REDIS}'s, {GETS}", ">=", GET_SHARE_LEAST, turns.ratio("ops_s", GETS, REDIS)),
         (f"the same, {MIX}", ">=", GET_SHARE_LEAST, turns.ratio("ops_s", MIX, REDIS)),
     ])
     say(f"{turns.table()}\n\n{bar_table(bars)}")

@@ -1,4 +1,4 @@
-"""Limits the CPU time or the writes of processes, in cgroups that the run creates and removes: cgroup v1 or v2.
+"""Limits the CPU time, writes or memory of processes, in cgroups that the run creates and removes: cgroup v1 or v2.
 
 The run writes only into cgroups that it has created. So it never enables a controller in an existing cgroup, and never
 moves a process back into one: the processes exit where they are.
@@ -22,7 +22,7 @@ QUOTA_US, PERCENT_MIN, PERCENT_MAX = 2000, 2, 100
 WEIGHT = 16
 V1_SHARES_DEFAULT, V2_WEIGHT_DEFAULT = 1024, 100
 REMOVAL_SECONDS_MAX = 10
-V1_NAMES = {"cpu": "cpu", "io": "blkio"}
+V1_NAMES = {"cpu": "cpu", "io": "blkio", "memory": "memory"}
 
 
 class Unavailable(Failure):
@@ -204,6 +204,30 @@ class WriteLimits(Tree):
                 self.set_rate(folder, None)
 
 
+class MemoryLimits(Tree):
+    """Limits memory, including the page cache. Use `memory_limits` to get one.
+
+    A page counts for the cgroup whose process has first used it. So a server must join before it gets its data."""
+
+    def join(self, number: int, pid: int) -> None:
+        """A restarted server joins under the same number, where its cached files still count."""
+        folder = self.parent / f"node{number}"
+        if folder not in self.created:
+            self.create(folder)
+        write(folder / "cgroup.procs", pid)
+
+    def limit(self, size: int) -> None:
+        """Sets the limit of each cgroup. The kernel must keep it by dropping cached files, and not by swapping."""
+        swap, limit = ("swappiness", "limit_in_bytes") if self.version == 1 else ("swap.max", "max")
+        for folder in self.created[1:]:
+            with contextlib.suppress(Unavailable):  # A kernel without swap has no such file.
+                write(folder / f"memory.{swap}", 0)
+            write(folder / f"memory.{limit}", size)
+
+    def lift(self) -> None:
+        """A limit of memory does not delay a stop."""
+
+
 def disk_under(folder: str) -> str:
     """Returns MAJOR:MINOR of the whole disk, since the kernel takes no limit for a partition."""
     number = os.stat(folder).st_dev
@@ -242,6 +266,19 @@ def write_limits(place: Place, disk: str) -> Iterator[WriteLimits]:
         made.create(made.parent)
         if place.version == 2:
             write(made.parent / "cgroup.subtree_control", "+io")
+        yield made
+    finally:
+        made.remove_all()
+
+
+@contextlib.contextmanager
+def memory_limits(place: Place) -> Iterator[MemoryLimits]:
+    """However the block ends, no cgroup of it remains."""
+    made = MemoryLimits(place)
+    try:
+        made.create(made.parent)
+        if place.version == 2:
+            write(made.parent / "cgroup.subtree_control", "+memory")
         yield made
     finally:
         made.remove_all()

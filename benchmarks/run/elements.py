@@ -18,7 +18,7 @@ import outputs
 from cold import install_kvrocks
 from filled import Found, bar_table, judged, say
 from processes import Failure, Process, cpu_seconds, run, wait_until
-from servers import Kvrocks, Torc
+from servers import Kvrocks, Torc, redis_name, redis_server
 
 CLIENTS, REQUESTS, FEW = 64, 30000, 1000
 NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
@@ -97,8 +97,8 @@ def start_servers(options: argparse.Namespace, folder: str, stack: contextlib.Ex
     torc.start()
     servers = [Server("torc", port, torc.pids())]
     durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
-    peers = {"Redis": ["redis-server", *durable]}
-    if kvrocks := install_kvrocks(options.dir):
+    peers = {redis_name(): [redis_server(), *durable]}
+    if options.elements == "all" and (kvrocks := install_kvrocks(options.dir)):
         peers["Kvrocks"] = [kvrocks, "--workers", str(Kvrocks.WORKERS), "--rocksdb.write_options.sync", "yes"]
     for number, (name, command) in enumerate(peers.items(), port + 10):
         os.makedirs(f"{folder}/{name}")
@@ -159,26 +159,21 @@ def say_job_rates(kind: str, rates: dict[str, list[dict[str, float]]]) -> float:
     say(f"\n| BullMQ's {kind}, a second | {' | '.join(rates)} |\n|---|{'---|' * len(rates)}")
     for step in rates["torc"][0]:
         say(f"| {step} | {' | '.join(f'{median(name, step):,.0f}' for name in rates)} |")
-    return median("torc") / median("Redis")
+    return median("torc") / median(redis_name())
 
 
-def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bool:
-    """Returns True if the report was written."""
-    many = 100000 if options.quick else 1000000
+def measure_commands(servers: list[Server], many: int, rounds: int) -> tuple[Found, list[Found]]:
+    """Prints the table of rates. Returns the measurements, and the bars."""
     measured: dict[str, dict[str, list[tuple[float, float]]]] = {}
-    with contextlib.ExitStack() as stack:
-        servers = start_servers(options, folder, stack)
-        queues = QUEUES if has_bullmq(folder) else {}
-        jobs = {kind: job_rates(servers, folder, options.rounds, priorities) for kind, priorities in queues.items()}
-        for server in servers:
-            say(f"{server.name} gets collections of {many:,} elements")
-            fill(server, many)
-        for _ in range(options.rounds):
-            for case in cases(many) + lookups(many):
-                # Kvrocks counts members to find a rank, so it would take hours.
-                for server in servers if case in cases(many) else servers[:1]:
-                    measured.setdefault(case.name, {}).setdefault(server.name, []).append(send(server, case, REQUESTS))
-        share = queue_share(servers[0], many)
+    for server in servers:
+        say(f"{server.name} gets collections of {many:,} elements")
+        fill(server, many)
+    for _ in range(rounds):
+        for case in cases(many) + lookups(many):
+            # Kvrocks counts members to find a rank, so it would take hours.
+            for server in servers if case in cases(many) else servers[:1]:
+                measured.setdefault(case.name, {}).setdefault(server.name, []).append(send(server, case, REQUESTS))
+    share = queue_share(servers[0], many)
 
     def median(case: str, server: str = "torc", column: int = 0) -> float:
         return statistics.median(one[column] for one in measured[case][server])
@@ -193,8 +188,19 @@ def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bo
     for command in "ZRANK", "LINDEX":
         ratio = median(f"{command} many", column=1) / median(f"{command} few", column=1)
         listed.append((f"CPU of {command} in {many:,} / in {FEW:,} elements", "<=", 3, ratio))
+    return measured, judged(listed)
+
+
+def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bool:
+    """Returns True if the report was written."""
+    many = 100000 if options.quick else 1000000
+    with contextlib.ExitStack() as stack:
+        servers = start_servers(options, folder, stack)
+        queues = QUEUES if has_bullmq(folder) else {}
+        jobs = {kind: job_rates(servers, folder, options.rounds, priorities) for kind, priorities in queues.items()}
+        measured, bars = measure_commands(servers, many, options.rounds) if options.elements == "all" else ({}, [])
     shares = {kind: say_job_rates(kind, rates) for kind, rates in jobs.items()}
-    bars = judged([*listed, *((f"BullMQ's {kind}, torc / Redis", ">=", 0.4, shares.get(kind)) for kind in QUEUES)])
+    bars += judged([(f"BullMQ's {kind}, torc / {redis_name()}", ">=", 0.4, shares.get(kind)) for kind in QUEUES])
     say("\n" + bar_table(bars))
     report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured, "jobs": jobs}
     return outputs.write({options.json: json.dumps(report, indent=1)})

@@ -76,7 +76,7 @@ def ratios(rows: list[Row]) -> list[Row]:
     return listed
 
 
-def bars(rows: list[Row], probe_p50_us: Optional[float], cpu_max: float = 0.05) -> list[Row]:
+def bars(rows: list[Row], probe_p50_us: Optional[float], redis: str = "Redis", cpu_max: float = 0.05) -> list[Row]:
     """Compares the results with the targets. Each row has the figures through the router and through libtorc."""
     found = index(rows)
 
@@ -93,10 +93,10 @@ def bars(rows: list[Row], probe_p50_us: Optional[float], cpu_max: float = 0.05) 
 
     wide = 64
     wanted: list[tuple[str, str, float, Callable[[str], Optional[float]]]] = [
-        ("SET, 64 clients, x etcd", ">=", 3.5, lambda us: ratio(found, case("set", wide, 1), us, "etcd")),
-        ("SET, 64 clients, x Redis + WAIT", ">=", 1, lambda us: ratio(found, case("set", wide, 1), us, "redis")),
-        ("GET, 64 clients, x etcd", ">=", 7, lambda us: ratio(found, case("get", wide, 1), us, "etcd")),
-        ("GET, 64 clients, x Redis Cluster", ">=", 0.35, lambda us: ratio(found, case("get", wide, 1), us, "redis")),
+        ("SET, 64 clients, x etcd", ">=", 4, lambda us: ratio(found, case("set", wide, 1), us, "etcd")),
+        (f"SET, 64 clients, x {redis} + WAIT", ">=", 1.5, lambda us: ratio(found, case("set", wide, 1), us, "redis")),
+        ("GET, 64 clients, x etcd", ">=", 8, lambda us: ratio(found, case("get", wide, 1), us, "etcd")),
+        (f"GET, 64 clients, x {redis} Cluster", ">=", 0.35, lambda us: ratio(found, case("get", wide, 1), us, "redis")),
         (
             "server CPU seconds per 1,000 SETs, 64 clients",
             "<=",
@@ -104,7 +104,7 @@ def bars(rows: list[Row], probe_p50_us: Optional[float], cpu_max: float = 0.05) 
             lambda us: row_value(us, case("set", wide, 1), "server_cpu_s_per_kop"),
         ),
         (
-            "SET, 64 clients, pipeline 16, x Redis + WAIT",
+            f"SET, 64 clients, pipeline 16, x {redis} + WAIT",
             ">=",
             0.5,
             lambda us: ratio(found, case("set", wide, 16), us, "redis"),
@@ -164,10 +164,10 @@ def table(rows: list[Row]) -> str:
     return "\n".join(lines)
 
 
-def peer_table(rows: list[Row]) -> str:
+def peer_table(rows: list[Row], redis: str = "Redis") -> str:
     """Formats the main figures with a column for each peer. etcd has that of its faster client."""
     found = index(rows)
-    titles = {"torc": "torc", "torc-libtorc": "libtorc", "torc-lease": "leases", "etcd": "etcd", "redis": "Redis"}
+    titles = {"torc": "torc", "torc-libtorc": "libtorc", "torc-lease": "leases", "etcd": "etcd", "redis": redis}
     peers = [peer for peer in titles if any(peer == measured for _, measured in found)]
     cells: dict[str, Callable[[Row], str]] = {
         "{}, per second": lambda row: range_text(row["ops_s"]),

@@ -203,6 +203,14 @@ class Move(Rebalanced):
 # ---- What the run is held to ----
 
 
+def writers_bars(writers: Found) -> list[tuple[str, str, float, float]]:
+    return [
+        ("beside writers: MiB moved in a second", ">=", BUSY_MIB_LEAST, mib_s(writers)),
+        ("beside writers: their operations a second / without moves; none failed", ">=", OPS_LEAST,
+         writers["ops_s"] / max(writers["rest_ops_s"])),
+    ]
+
+
 def bars(found: Found) -> list[Found]:
     # The moves' compactions may slow the clients down afterwards, so the better of the two rests counts.
     rest = max(found["rest"], key=ops_s)
@@ -219,9 +227,7 @@ def bars(found: Found) -> list[Found]:
         ("no clients: rate of the default / of --throttle off", ">=", IDLE_LEAST, auto / off),
         ("no clients: rate of --throttle off / of RocksDB alone", ">=", STORE_LEAST,
          off / found["store_mib_s"] if "store_mib_s" in found else None),
-        ("beside writers: MiB moved in a second", ">=", BUSY_MIB_LEAST, mib_s(writers)),
-        ("beside writers: their operations a second / without moves; none failed", ">=", OPS_LEAST,
-         writers["ops_s"] / max(writers["rest_ops_s"])),
+        *writers_bars(writers),
         ("no clients: MiB moved in a second", None, None, auto),
         ("beside clients: p99 of SETs / without moves", None, None, clients["set"]["p99_us"] / rest["set"]["p99_us"]),
         ("beside clients: p99 of GETs / without moves", None, None, clients["get"]["p99_us"] / rest["get"]["p99_us"]),
@@ -236,9 +242,9 @@ def bars(found: Found) -> list[Found]:
 
 def run_move(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Whether all was measured, and told."""
-    found = Move(options, folder).run()
+    found = Move(options, folder).run() if options.move == "all" else {}
     found["writers"] = Writers(options, folder).run()
-    found["bars"] = bars(found)
+    found["bars"] = bars(found) if options.move == "all" else judged(writers_bars(found["writers"]))
     say(bar_table(found["bars"]))
     settings = {"size_mib": options.size, "value": options.value, "clients": CLIENTS}
     return outputs.write({options.json: json.dumps({"machine": machine, "settings": settings, **found}, indent=1)})

@@ -140,7 +140,7 @@ class Curve:
     def start_servers(self, stack: contextlib.ExitStack, folder: str) -> Running:
         if self.store == "etcd":
             etcd = Etcd(folder, self.options.port + ETCD_PORT_OFFSET)
-            stack.callback(etcd.kill)
+            stack.callback(etcd.stop)
             etcd.start()
             return Running("etcd", etcd.leader() or etcd.port, etcd.pids(), etcd.pids())
         if self.store == "kvrocks":

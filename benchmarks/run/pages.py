@@ -74,9 +74,14 @@ def origin(commit: str, machine: Found, was_busy: bool) -> str:
             f" of memory and {file_system}." + (" **Other programs loaded the machine.**" if was_busy else ""))
 
 
+def versions(machine: Found) -> dict[str, str]:
+    """Returns the peers by name, each with its name and version. A line of `--version` begins with the name."""
+    matches = (re.match(r"(\w+)\D+(\d[\d.]+)", machine[peer]) for peer in ("etcd", "redis"))
+    return {match[1]: f"{match[1]} {match[2]}" for match in matches if match}
+
+
 def section(options: str, seconds: float, where: str, machine: Found, tables: list[str]) -> str:
-    peers = [f"{name} {version[0]}" for name in ("etcd", "Redis")
-             if any(name in table for table in tables) and (version := re.search(r"\d[\d.]+", machine[name.lower()]))]
+    peers = [text for name, text in versions(machine).items() if any(name in table for table in tables)]
     beside = f" beside {' and '.join(peers)}" if peers else ""
     return "\n\n".join([f"`./dev bench {options}` took {max(1, round(seconds / 60))} min{beside}, at {where}", *tables])
 
@@ -86,7 +91,8 @@ def section(options: str, seconds: float, where: str, machine: Found, tables: li
 
 def comparison_summary(report: Found) -> str:
     found = figures.index(report["rows"])
-    peers = {"torc": "torc", "etcd": "etcd", "redis": "Redis Cluster"}
+    etcd, redis = versions(report["machine"]).values()
+    peers = {"torc": "torc", "etcd": etcd, "redis": f"{redis} Cluster"}
     return capacity.table([f"per second: 64 clients, values of {report['settings']['value']} bytes", *peers.values()], [
         [op.upper(), *(f"{found[(op, 64, 1, 'uniform', False), peer]['ops_s']['median']:,.0f}" for peer in peers)]
         for op in ("set", "get")])

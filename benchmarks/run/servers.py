@@ -18,11 +18,22 @@ from processes import Failure, Process, cpu_seconds, run, wait_until
 BIN = "bazel-bin"
 LOAD = f"{BIN}/benchmarks/load/torc-load"
 ADMIN = f"{BIN}/admin/torc-admin"
+VALKEY = os.path.abspath(f"{__file__}/../../../tools/build/unpacked-valkey9/bin/valkey-server")
 FILL = ["--op", "fill", "--clients", "16", "--pipeline", "16"]
 # Servers are idle if they use less than QUIET_SHARE of a CPU for QUIET_SECONDS. A node of torc begins some flushes
 # and compactions only 3.5 s after its last writes.
 QUIET_SHARE = 0.1
 QUIET_SECONDS = 5
+
+
+def redis_server() -> str:
+    """Returns Valkey if tools/bench.sh could get it, and otherwise the system's Redis."""
+    return VALKEY if os.access(VALKEY, os.X_OK) else "redis-server"
+
+
+def redis_name() -> str:
+    """Returns the name of redis_server() for tables."""
+    return "Valkey" if redis_server() == VALKEY else "Redis"
 
 
 def counting(folder: str) -> dict[str, str]:
@@ -151,6 +162,7 @@ class Etcd:
     def __init__(self, folder: str, port: int, go_client: str = "", size: int = 3) -> None:
         self.folder, self.port, self.go_client, self.size = folder, port, go_client, size
         self.members: list[Process] = []
+        self.flags: list[str] = []  # For the next start.
 
     def start(self) -> None:
         os.makedirs(self.folder)
@@ -162,7 +174,7 @@ class Etcd:
             command += ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]
             command += ["--initial-cluster", cluster, "--initial-cluster-state", "new"]
             # The default quota is too small for all revisions of a round.
-            command += ["--quota-backend-bytes", str(8 << 30)]
+            command += ["--quota-backend-bytes", str(8 << 30), *self.flags]
             self.members.append(Process(command, f"{self.folder}/m{i}.log"))
         wait_until(lambda: self.leader() is not None, "etcd has a leader")
 
@@ -220,13 +232,10 @@ class Etcd:
         time.sleep(QUIET_SECONDS)
 
     def stop(self) -> None:
-        for member in self.members:
-            member.end()
-        self.members = []
-
-    def kill(self) -> None:
+        """Kills the members. After SIGTERM, a leader would first try for seconds to hand over to a stopped member."""
         for member in self.members:
             member.kill()
+        self.members = []
 
 
 class Redis:
@@ -246,7 +255,7 @@ class Redis:
         for i, port in enumerate(self.ports()):
             folder = f"{self.folder}/n{i}"
             os.makedirs(folder)
-            command = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--dir", folder]
+            command = [redis_server(), "--port", str(port), "--bind", "127.0.0.1", "--dir", folder]
             command += ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
             command += ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"]
             command += ["--cluster-port", str(port + self.size), "--repl-diskless-sync-delay", "0"]
@@ -296,6 +305,9 @@ class Redis:
     def settle(self) -> None:
         for i in range(self.size):
             self.ask(i, "bgrewriteaof")
+        self.wait_until_idle()
+
+    def wait_until_idle(self) -> None:
         wait_until(self.rewritten, "Redis has rewritten its files", 300)
         wait_until(self.settled, "Redis Cluster is whole")
         wait_until_quiet(self.pids())
@@ -316,27 +328,30 @@ class Kvrocks:
     """One server that keeps its keys in RocksDB, and reads them in its worker threads."""
 
     WORKERS, PORT_OFFSET = 8, 38
+    SYNC = "rocksdb.write_options.sync"
 
     def __init__(self, program: str, folder: str, port: int) -> None:
         self.program, self.folder, self.port = program, folder, port
         self.server: Optional[Process] = None
 
-    def start(self, env: dict[str, str], cache_mib: int, write_buffer_mib: int) -> None:
-        os.makedirs(self.folder)
+    def start(self, env: dict[str, str], cache_mib: int, write_buffer_mib: int, *flags: str) -> None:
+        os.makedirs(self.folder, exist_ok=True)
         command = [self.program, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.folder]
         command += ["--workers", str(self.WORKERS), "--rocksdb.block_cache_size", str(cache_mib)]
-        command += ["--rocksdb.write_buffer_size", str(write_buffer_mib)]
+        command += ["--rocksdb.write_buffer_size", str(write_buffer_mib), *flags]
         self.server = Process(command, f"{self.folder}/log", env)
         wait_until(self.listens, "Kvrocks answers")
 
     def start_syncing(self) -> None:
         """Starts with default settings, except that it syncs its write-ahead log before it answers."""
         os.makedirs(self.folder)
-        setting = "rocksdb.write_options.sync"
         command = [self.program, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.folder]
-        self.server = Process(command + [f"--{setting}", "yes"], f"{self.folder}/log")
+        self.server = Process(command + [f"--{self.SYNC}", "yes"], f"{self.folder}/log")
         wait_until(self.listens, "Kvrocks answers")
-        if run(["redis-cli", "-p", str(self.port), "CONFIG", "GET", setting], 30).split() != [setting, "yes"]:
+        self.check_syncing()
+
+    def check_syncing(self) -> None:
+        if run(["redis-cli", "-p", str(self.port), "CONFIG", "GET", self.SYNC], 30).split() != [self.SYNC, "yes"]:
             raise Failure(f"{self.program} does not sync its writes, although it was told to")
 
     def listens(self) -> bool:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import outputs
 from filled import Found, bar_table, judged, results, say, start
 from processes import Failure, Process, run, wait_until
-from servers import ADMIN, LOAD, Torc
+from servers import ADMIN, LOAD, Torc, redis_name, redis_server
 
 ROUNDS, SECONDS, KEYS = 5, 2, 100000
 SCRIPTS = {
@@ -47,7 +47,7 @@ CASES = {
 def start_redis(folder: str, port: int) -> Process:
     """One server without replicas, which syncs every write."""
     os.makedirs(folder)
-    redis = Process(["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--dir", folder, "--appendonly", "yes",
+    redis = Process([redis_server(), "--port", str(port), "--bind", "127.0.0.1", "--dir", folder, "--appendonly", "yes",
                      "--appendfsync", "always", "--save", ""], f"{folder}/log")
     ping = ["redis-cli", "-p", str(port), "PING"]
     wait_until(lambda: subprocess.run(ping, capture_output=True, check=False).returncode == 0, "Redis answers")
@@ -83,7 +83,8 @@ def bars(rounds: list[Found]) -> list[Found]:
         ("script of GET and SET / SET: rate at 64 clients", ">=", 0.4, ratio("script, 64", "SET, 64")),
         ("rate limiter on one key / INCR on one key, 64 clients", None, None, ratio("limiter", "INCR")),
         ("the same while 64 others INCR that key", None, None, ratio("limiter beside INCR", "INCR")),
-        ("rate limiter / the same on one Redis that syncs", None, None, ratio("limiter", "limiter on Redis")),
+        (f"rate limiter / the same on one {redis_name()} that syncs", None, None,
+         ratio("limiter", "limiter on Redis")),
     ])
 
 

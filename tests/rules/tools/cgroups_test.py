@@ -128,6 +128,25 @@ class ImitatedTest(unittest.TestCase):
         self.v2({"fs/cgroup.subtree_control": "cpu io", "fs/user/cgroup.subtree_control": "cpu"})
         self.check_write_limit("fs", "io.max", "8:0 wbps=1000", "8:0 wbps=max")
 
+    def check_memory_limit(self, below, files):
+        before = self.files()
+        with cgroups.memory_limits(cgroups.find_place(self.root / "proc", "memory")) as memory:
+            memory.join(0, NO_PID + 1)
+            memory.join(0, NO_PID)
+            memory.limit(4096)
+            self.assertEqual(self.files(f"{below}/{NAME}"), {"node0/cgroup.procs": str(NO_PID), **files})
+        self.assertEqual(self.files(), before)
+
+    def test_v1_limits_memory_without_swap(self):
+        self.put({"proc/cgroup": "1:memory:/job\n", "memory/job/tasks": "1",
+                  "proc/mountinfo": f"1 0 0:1 / {self.root}/memory rw - cgroup cgroup rw,memory\n"})
+        self.check_memory_limit("memory/job", {"node0/memory.limit_in_bytes": "4096", "node0/memory.swappiness": "0"})
+
+    def test_v2_limits_memory_without_swap(self):
+        self.v2({"fs/cgroup.subtree_control": "memory"})
+        self.check_memory_limit("fs", {"cgroup.subtree_control": "+memory", "node0/memory.max": "4096",
+                                       "node0/memory.swap.max": "0"})
+
     def test_a_failure_and_ctrl_c_leave_no_cgroup(self):
         self.v1()
         for error in Failure, KeyboardInterrupt:

@@ -102,8 +102,10 @@ class PagesTest(unittest.TestCase):
              **dict.fromkeys(figures.MEASURED, 2), "ops_s": rate * times, "syncs_s": {}}
             for op, times in (("set", 1), ("get", 10))
             for peer, rate in {"torc": 900, "etcd-c": 200, "etcd-go": 300, "redis": 700}.items()])
-        self.assertIn("| SET | 900 | 300 | 700 |\n| GET | 9,000 | 3,000 | 7,000 |",
-                      pages.comparison_summary({"rows": rows, "settings": {"value": 256}}))
+        machine = {"etcd": "etcd Version: 3.5.16", "redis": "Valkey server v=9.1.0 sha=3"}
+        summary = pages.comparison_summary({"rows": rows, "settings": {"value": 256}, "machine": machine})
+        self.assertIn("| SET | 900 | 300 | 700 |\n| GET | 9,000 | 3,000 | 7,000 |", summary)
+        self.assertIn("| torc | etcd 3.5.16 | Valkey 9.1.0 Cluster |", summary)
         self.assertIn("| 900 (900-900) | 300 (300-300) | 700 (700-700) |", figures.peer_table(rows))
 
     def test_the_summary_of_scaling_says_where_the_nodes_were_not_the_limit(self):

@@ -125,6 +125,35 @@ static bool has_code(const struct torc_value *error, const char *code)
     return strncmp(error->bytes.data, code, strlen(code)) == 0;
 }
 
+/* Commands give only a text, which may come from a node of any version. Only its beginning counts, since the rest may
+ * quote the caller's words. */
+static const struct {
+    const char *beginning;
+    enum torc_status status;
+} error_statuses[] = {
+    {"TIMEOUT ", TORC_TIMEOUT},
+    {"UNBLOCKED ", TORC_CLOSED},
+    {"LOADING ", TORC_LOADING},
+    {"ERR the limits of sizes have just changed", TORC_BUSY},
+    {"ERR a producer ID or an idempotent ID may have", TORC_TOO_LARGE},
+    {"ERR an element is larger", TORC_TOO_LARGE},
+    {"ERR command is too large", TORC_TOO_LARGE},
+    {"ERR key is too large", TORC_TOO_LARGE},
+    {"ERR string exceeds maximum allowed size", TORC_TOO_LARGE},
+    {"ERR the command is too large", TORC_TOO_LARGE},
+    {"ERR the keys are longer", TORC_TOO_LARGE},
+    {"ERR the queued commands are larger", TORC_TOO_LARGE},
+    {"ERR the value is too large", TORC_TOO_LARGE},
+    {"ERR the values are too long", TORC_TOO_LARGE},
+    {"ERR too many ", TORC_TOO_LARGE},
+    {"ERR value is too large", TORC_TOO_LARGE},
+    {"ERR value would be larger", TORC_TOO_LARGE},
+    {"ERR idempotent producers, XNACK", TORC_UNSUPPORTED},
+    {"ERR refused: SWAPDB needs", TORC_UNSUPPORTED},
+    {"ERR refused: this needs", TORC_UNSUPPORTED},
+    {"ERR the expiry of fields needs", TORC_UNSUPPORTED},
+};
+
 /* router/command/error.c begins an error with UNKNOWN whenever the command may have changed something. */
 static enum torc_status status_of(const struct torc_value *error, enum torc_status refusal)
 {
@@ -132,9 +161,11 @@ static enum torc_status status_of(const struct torc_value *error, enum torc_stat
         return TORC_UNKNOWN;
     if (refusal != TORC_OK)
         return libtorc_refusal_status(refusal);
-    if (has_code(error, "TIMEOUT "))
-        return TORC_TIMEOUT;
-    return has_code(error, "UNBLOCKED ") ? TORC_CLOSED : TORC_INVALID;
+    for (size_t i = 0; i < sizeof(error_statuses) / sizeof(error_statuses[0]); i++) {
+        if (has_code(error, error_statuses[i].beginning))
+            return error_statuses[i].status;
+    }
+    return TORC_INVALID;
 }
 
 static void outcome_set(struct torc_reply *reply, const struct libtorc_replied *replied)

@@ -46,6 +46,7 @@ Test(libtorc_value, errors_have_outcomes)
         {"-TIMEOUT x\r\n", {.writes = true}, TORC_TIMEOUT, TORC_DID_NOT_HAPPEN, "TIMEOUT x"},
         {"-UNKNOWN x\r\n", {.refusal = TORC_FULL}, TORC_UNKNOWN, TORC_OUTCOME_UNKNOWN, "UNKNOWN x"},
         {"-MISCONF x\r\n", {.refusal = TORC_FULL}, TORC_FULL, TORC_DID_NOT_HAPPEN, "MISCONF x"},
+        {"-LOADING x\r\n", {.writes = true}, TORC_LOADING, TORC_DID_NOT_HAPPEN, "LOADING x"},
         {"-UNBLOCKED x\r\n", {.writes = true}, TORC_CLOSED, TORC_DID_NOT_HAPPEN, "UNBLOCKED x"},
         {"+OK\r\n+QUEUED\r\n_\r\n", {.is_exec = true}, TORC_CONDITION, TORC_DID_NOT_HAPPEN, NULL},
         {"+OK\r\n-ERR x\r\n-EXECABORT y\r\n",

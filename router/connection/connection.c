@@ -218,7 +218,7 @@ bool router_connection_written(struct router *router, uint32_t slot)
     struct router_connection *connection = router_connection_at(router, slot);
     TORC_ASSERT(connection->is_writing);
     connection->is_writing = false;
-    connection->write_count++;
+    connection->write_count += !connection->is_gone;
     connection->write_lingers = false;
     connection->served_us = router->now_us;
     router->stats.bytes_out += connection->writing.size;

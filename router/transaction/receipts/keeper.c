@@ -1,6 +1,7 @@
 #include "router/transaction/receipts/keeper.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/hash_table.h"
 #include "lib/base/hlc.h"
 #include "router/resp/reply.h"
 #include "router/transaction/blocking/waiters.h"
@@ -10,7 +11,8 @@ enum {
     SWEEP_EVERY_US = 1000000,
     RETRY_US = 100000,
     DRAIN_LOOK_US = 10000,
-    RECOVERIES_MAX = 256, /* Under way at once, for each index. */
+    RECOVERIES_MAX = 256,  /* Under way at once, for each index. */
+    REPEATS_MAX = 1 << 17, /* More than the receipts that one index holds. They take 4 MiB. */
 };
 
 /* The reads of one index. */
@@ -24,6 +26,8 @@ struct router_keeper {
     /* Items: receipts, in the order of due_us. Held ones wait for their client, failed ones for another try,
      * and due ones for a transaction. */
     struct router_list held, failed, due;
+    /* By content_hash: how many such pops have gone back after a reset, and were not popped here again. */
+    struct base_hash_table repeats;
     uint64_t sweep_at_us;
     struct watch watches[ROUTER_RECEIPT_INDEX_COUNT];
 };
@@ -39,8 +43,10 @@ BASE_COUNTER(router_stats, receipts_discarded, "receipts_discarded", TOTAL, "rec
 static struct router_keeper *keeper_of(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
-    if (all->keeper == NULL)
+    if (all->keeper == NULL) {
         all->keeper = base_alloc_zero(router->allocator, sizeof(*all->keeper));
+        all->keeper->repeats = base_hash_table_empty(router->allocator);
+    }
     return all->keeper;
 }
 
@@ -72,7 +78,37 @@ void router_keeper_free(const struct base_allocator *allocator, struct router_ke
         while (lists[i]->count > 0)
             router_receipt_free(allocator, take_first(lists[i]));
     }
+    base_hash_table_fini(&keeper->repeats);
     base_free(allocator, keeper, sizeof(*keeper));
+}
+
+/* ---- Elements that a reset has sent back ---- */
+
+/* Returns the count that the hash had. */
+static uint64_t repeats_remove(struct router_keeper *keeper, uint64_t hash)
+{
+    struct base_hash_search search = base_hash_table_search(&keeper->repeats, hash);
+    if (!base_hash_search_next(&search))
+        return 0;
+    (void)base_hash_table_remove(&keeper->repeats, hash, search.item);
+    return search.item.number;
+}
+
+/* The hashes of elements that other routers have handed out stay behind. Forgetting a hash costs at most a duplicate. */
+static void repeat_add(struct router_keeper *keeper, uint64_t hash)
+{
+    uint64_t count = repeats_remove(keeper, hash);
+    if (keeper->repeats.count == REPEATS_MAX)
+        base_hash_table_clear(&keeper->repeats);
+    base_hash_table_add(&keeper->repeats, hash, base_hash_number(count + 1));
+}
+
+static bool repeat_take(struct router_keeper *keeper, uint64_t hash)
+{
+    uint64_t count = repeats_remove(keeper, hash);
+    if (count > 1)
+        base_hash_table_add(&keeper->repeats, hash, base_hash_number(count - 1));
+    return count > 0;
 }
 
 /* ---- The receipts of this router's clients ---- */
@@ -98,6 +134,7 @@ void router_keeper_hold(struct router *router, struct router_transaction *transa
         return;
     }
     receipt->connection = connection;
+    receipt->is_repeat = repeat_take(keeper, receipt->content_hash);
     receipt->heard_us = connection->heard_us;
     receipt->write_count = connection->write_count + connection->is_writing + 1;
     receipt->is_pipelined = connection->input.size > 0 || connection->backlog.size > 0;
@@ -105,16 +142,21 @@ void router_keeper_hold(struct router *router, struct router_transaction *transa
     enlist(&keeper->held, receipt, router->now_us + HOLD_US);
 }
 
-/* A failed write counts as a write too, but the client is gone then. */
 static bool is_written(const struct router_receipt *receipt)
 {
-    return receipt->connection->write_count >= receipt->write_count &&
-           !receipt->connection->is_gone;
+    return receipt->connection->write_count >= receipt->write_count;
 }
 
+/* A reset after the reply comes from a client that has not read the reply, or from one that always closes with a reset,
+ * as Jedis does. TCP does not tell which. So the elements go back, but only once. */
 static void hold_end(struct router_keeper *keeper, struct router_receipt *receipt)
 {
-    receipt->step = is_written(receipt) ? ROUTER_RECEIPT_DROP : ROUTER_RECEIPT_RETURN;
+    bool is_first_reset =
+        is_written(receipt) && receipt->connection->is_gone && !receipt->is_repeat;
+    bool goes_back = is_first_reset || !is_written(receipt);
+    if (is_first_reset || (goes_back && receipt->is_repeat))
+        repeat_add(keeper, receipt->content_hash);
+    receipt->step = goes_back ? ROUTER_RECEIPT_RETURN : ROUTER_RECEIPT_DROP;
     router_list_remove(&receipt->connection->receipts, &receipt->in_connection);
     router_list_remove(&keeper->held, &receipt->in_keeper);
     receipt->connection = NULL;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "lib/base/hlc.h"
 #include "lib/base/word.h"
 #include "router/resp/reply.h"
@@ -187,6 +188,7 @@ static void rows_store(struct router_batch *batch, struct router_receipt *receip
         row_put(batch, part_row(batch, receipt, receipt->entry.part_count++),
                 base_bytes_of(content.data + at, size));
     }
+    receipt->content_hash = base_hash(base_builder_bytes(&content));
     base_builder_fini(&content);
     index_update(batch, receipt, true /* stays */);
     receipt->is_stored = true;

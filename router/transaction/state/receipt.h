@@ -23,6 +23,7 @@ struct router_receipt {
 
     /* The results of the last run. */
     bool is_stored;
+    uint64_t content_hash;
     size_t returned_count; /* Elements. */
     bool is_discarded;     /* Its key has another type now. */
 
@@ -37,6 +38,7 @@ struct router_receipt {
     uint64_t heard_us;    /* connection->heard_us when the pop ended. */
     uint64_t write_count; /* The reply is written when connection->write_count has reached this. */
     bool is_pipelined;    /* The client has sent further commands before the reply was written. */
+    bool is_repeat;       /* The elements have gone back after a reset before. */
 };
 
 struct router_receipt *router_receipt_new(const struct base_allocator *allocator,

@@ -126,6 +126,53 @@ TEST(a_reset_returns_all_elements_at_once_and_in_order)
     expect_back();
 }
 
+static void reset(uint32_t client)
+{
+    router_connection_gone(with_shard.router, client);
+    with_shard_wait(1);
+}
+
+static void pop_and_reset(uint32_t client)
+{
+    with_shard_expect(client, "BRPOP k 0|", POPPED);
+    reset(client);
+}
+
+/* Jedis closes every connection with a reset. A later job with the same text is protected again. */
+TEST(resets_return_an_element_only_once)
+{
+    pop_and_reset(1);
+    pop_and_reset(2);
+    with_shard_expect(0, "RPUSH k b|", ":2|");
+    pop_and_reset(3);
+    expect_back();
+}
+
+TEST(equal_elements_each_go_back_once)
+{
+    with_shard_expect(0, "RPUSH k b|", ":3|");
+    for (uint32_t client = 1; client <= 2; client++) {
+        with_shard_expect(client, "BRPOP k 0|BRPOP k 0|", POPPED POPPED);
+        reset(client);
+    }
+    with_shard_expect(0, "LLEN k|", ":1|");
+}
+
+TEST(a_failed_write_returns_an_element_however_often_it_went_back)
+{
+    struct router_connection *connection = router_connection_at(with_shard.router, 2);
+    pop_and_reset(1);
+    with_shard_expect(2, "BRPOP k 0|", POPPED);
+    /* The fixture has ended the write. The test takes that back, and lets the write fail. */
+    connection->write_count--;
+    connection->is_writing = true;
+    router_connection_gone(with_shard.router, 2);
+    (void)router_connection_written(with_shard.router, 2);
+    with_shard_wait(1);
+    pop_and_reset(3);
+    with_shard_expect(0, "LLEN k|", ":1|");
+}
+
 /* Runs turns until the shard has applied a write, whose answer it then holds back. */
 static void run_until_write(void)
 {

@@ -28,6 +28,9 @@ struct collection_clock {
     uint64_t ahead_ms;  /* How far the shard's clock is ahead of Unix time. */
     bool
         keeps_expired; /* An expiry that has passed is stored like any other, and deletes nothing. */
+    /* A time after COLLECTION_EXPIRY_MS_MAX becomes that time, and is no error. Only routers may set this: the
+     * replicas of all versions must apply a command alike. */
+    bool caps_expiry;
 
     /* Set by commands. */
     uint64_t until_ms;      /* Their results hold only before this time. 0: for ever. */

@@ -30,6 +30,11 @@ static inline bool collection_call_has_router_option(enum collection_command_id 
     return (id == COLLECTION_ZRANK || id == COLLECTION_ZREVRANK) && arg_count > 3;
 }
 
+/* Whether a command that SETS_EXPIRY may name a time after COLLECTION_EXPIRY_MS_MAX. Shards refuse such a time, so the
+ * router runs the command. In hash_expiry.c. */
+bool collection_call_has_far_expiry(enum collection_command_id id, const struct base_bytes *args,
+                                    size_t arg_count);
+
 /* Writes the words that a shard gets for a ONE_KEY command into the empty `out`, and returns the command that
  * it gets. That is a *stand-in* if the command has one: for a BOUNDED command it has the same effect and
  * reply, and for another it reads some of the same pages. Nodes of all versions know the stand-ins.

@@ -4,11 +4,19 @@
  */
 #include "lib/collection/commands/commands_int.h"
 
+#include "lib/base/hlc.h"
+#include "lib/base/number.h"
+#include "lib/base/word.h"
+#include "lib/collection/commands/call.h"
+
+/* The last time that caps_expiry accepts. It is in the year 10889, so it covers 9999, which programs use for "never". */
+#define CAPPED_MS_MAX ((UINT64_C(1) << 48) - 1)
+
 /* The replies for one field. */
 enum { ABSENT = -2, PERSISTENT = -1, UNMET = 0, CHANGED = 1, DELETED = 2 };
 
 /* The units in which a word gives a time. */
-enum { MS = 0, SECONDS = 1, UNIX = 2 };
+enum { MS = 0, SECONDS = 1, UNIX = 2, NO_UNIT = 4 };
 
 enum {
     IF_NX = 1,
@@ -42,22 +50,59 @@ static uint64_t ahead_of(const struct collection *hash)
     return hash->config.clock != NULL ? hash->config.clock->ahead_ms : 0;
 }
 
+static unsigned unit_of(struct base_bytes option)
+{
+    static const char *const units[NO_UNIT] = {
+        [MS] = "PX", [SECONDS] = "EX", [UNIX | MS] = "PXAT", [UNIX | SECONDS] = "EXAT"};
+    unsigned unit = 0;
+    while (unit < NO_UNIT && !base_word_is(option, units[unit]))
+        unit++;
+    return unit;
+}
+
+/* The shard's clock is unknown here, so this leaves room for any clock. */
+static bool may_be_far(struct base_bytes word, bool is_seconds)
+{
+    const int64_t near_ms_max = (int64_t)(COLLECTION_EXPIRY_MS_MAX - BASE_HLC_MS_MAX);
+    int64_t time;
+    return base_number_read(word, &time) && time > near_ms_max / (is_seconds ? 1000 : 1);
+}
+
+/* A field that is named like an option can give a needless true, which only costs time. */
+bool collection_call_has_far_expiry(enum collection_command_id id, const struct base_bytes *args,
+                                    size_t arg_count)
+{
+    if (id != COLLECTION_HGETEX && id != COLLECTION_HSETEX)
+        return may_be_far(args[2], id == COLLECTION_HEXPIRE || id == COLLECTION_HEXPIREAT);
+    for (size_t i = 2; i + 1 < arg_count; i++) {
+        unsigned unit = unit_of(args[i]);
+        if (unit != NO_UNIT && may_be_far(args[i + 1], (unit & SECONDS) != 0))
+            return true;
+    }
+    return false;
+}
+
 static bool expiry_read(struct collection_run *run, size_t word, unsigned unit,
                         struct request *request)
 {
     uint64_t factor = (unit & SECONDS) != 0 ? 1000 : 1;
     uint64_t from_ms = (unit & UNIX) != 0 ? 0 : now_of(request->hash);
+    const struct collection_clock *clock = request->hash->config.clock;
+    uint64_t last_ms =
+        clock != NULL && clock->caps_expiry ? CAPPED_MS_MAX : COLLECTION_EXPIRY_MS_MAX;
     int64_t time;
     if (!collection_integer(run, word, &time))
         return false;
     if (time < 0)
         return collection_fail(run, "ERR invalid expire time, must be >= 0");
-    if ((uint64_t)time > (COLLECTION_EXPIRY_MS_MAX - from_ms) / factor)
+    if ((uint64_t)time > (last_ms - from_ms) / factor)
         return collection_fail_with(run, "ERR invalid expire time in '%' command",
                                     base_bytes_text(request->name), base_bytes_of(NULL, 0));
     request->lifetime = EXPIRES;
+    uint64_t expiry_ms = from_ms + (uint64_t)time * factor;
     request->expiry_ms =
-        (uint64_t)time * factor + ((unit & UNIX) != 0 ? ahead_of(request->hash) : from_ms);
+        (expiry_ms < COLLECTION_EXPIRY_MS_MAX ? expiry_ms : COLLECTION_EXPIRY_MS_MAX) +
+        ((unit & UNIX) != 0 ? ahead_of(request->hash) : 0);
     return true;
 }
 
@@ -145,19 +190,15 @@ static bool expire_read(struct collection_run *run, unsigned unit, struct reques
 static bool lifetime_read(struct collection_run *run, size_t *word, bool sets,
                           struct request *request)
 {
-    static const char *const units[] = {
-        [MS] = "PX", [SECONDS] = "EX", [UNIX | MS] = "PXAT", [UNIX | SECONDS] = "EXAT"};
     const char *without_time = sets ? "KEEPTTL" : "PERSIST";
-    unsigned unit = 0, unit_count = sizeof(units) / sizeof(units[0]);
-    while (unit < unit_count && !collection_word_is(run, *word, units[unit]))
-        unit++;
-    if (unit == unit_count && !collection_word_is(run, *word, without_time))
+    unsigned unit = unit_of(run->args[*word]);
+    if (unit == NO_UNIT && !collection_word_is(run, *word, without_time))
         return false;
     if (request->lifetime != AS_USUAL)
         (void)collection_fail_with(
             run, "ERR Only one of EX, PX, EXAT, PXAT or % arguments can be specified",
             base_bytes_text(without_time), base_bytes_of(NULL, 0));
-    else if (unit == unit_count)
+    else if (unit == NO_UNIT)
         request->lifetime = sets ? KEEPS : PERSISTS;
     else if (++*word == run->arg_count)
         (void)collection_fail(run, "ERR missing expire time");

@@ -57,6 +57,9 @@ bool router_command_needs_router(const struct router_command *command,
         return true;
     if (collection_call_has_router_option(command->collection, arg_count))
         return true;
+    if (collection_command_is(of, COLLECTION_SETS_EXPIRY) &&
+        collection_call_has_far_expiry(command->collection, args, arg_count))
+        return true;
     if (collection_command_is(of, COLLECTION_HAS_STAND_IN))
         size = arg_count * STAND_IN_GROWTH_MAX;
     for (size_t i = 2; i < arg_count; i++)

@@ -55,7 +55,7 @@ static bool plan_expire(struct router_planning *planning, enum wire_expiry_mode 
     if (seconds && (time > INT64_MAX / 1000 || time < INT64_MIN / 1000))
         return router_planning_fail_expiry(planning);
     time *= seconds ? 1000 : 1;
-    if (time > (int64_t)BASE_HLC_MS_MAX)
+    if (!router_expiry_fits(mode, time))
         return router_planning_fail_expiry(planning);
     if (time < -(int64_t)BASE_HLC_MS_MAX)
         time = -(int64_t)BASE_HLC_MS_MAX; /* Any time in the past deletes the key. */
@@ -107,7 +107,7 @@ static int64_t time_left_ms(const struct router_key_result *result)
 /* Rounds to the nearest second, as Redis does. */
 static int64_t to_seconds(int64_t ms)
 {
-    return ms < 0 ? ms : (ms + 500) / 1000;
+    return ms < 0 ? ms : ms / 1000 + (ms % 1000 >= 500);
 }
 
 void router_key_reply_ttl(const struct router_key_result *result, struct base_builder *out)

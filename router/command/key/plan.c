@@ -1,6 +1,7 @@
 #include "router/command/key/plan.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/hlc.h"
 #include "lib/base/number.h"
 #include "router/command/computation.h"
 #include "router/resp/empty_key.h"
@@ -23,6 +24,11 @@ bool router_planning_fail_expiry(struct router_planning *planning)
     base_builder_format(planning->error, "ERR invalid expire time in '%s' command",
                         planning->command->name);
     return false;
+}
+
+bool router_expiry_fits(enum wire_expiry_mode mode, int64_t time_ms)
+{
+    return mode == WIRE_EXPIRY_ABSOLUTE || time_ms <= INT64_MAX - (int64_t)BASE_HLC_MS_MAX;
 }
 
 bool router_planning_integer(struct router_planning *planning, struct base_bytes word,

@@ -104,6 +104,9 @@ bool router_planning_integer(struct router_planning *planning, struct base_bytes
  * time is wrong; the error was appended. In string.c. */
 bool router_planning_expiry(struct router_planning *planning, int unit, struct base_bytes word,
                             struct wire_op *op);
+/* A shard stores any 64-bit Unix time. A time to live must leave room for the shard's clock, so that no operation of a
+ * command fails after others have run. */
+bool router_expiry_fits(enum wire_expiry_mode mode, int64_t time_ms);
 /* Numbers EX, PX, EXAT and PXAT from 0 on. -1: the word is none of them. */
 int router_expiry_unit(struct base_bytes word);
 /* Whether keys and values are within the limits. If not, appends the error. router_plan_make calls

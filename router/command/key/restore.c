@@ -1,6 +1,5 @@
 #include "router/command/key/restore.h"
 
-#include "lib/base/hlc.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
@@ -79,10 +78,11 @@ static const char *read_expiry(struct router_planning *planning, bool absolute)
         return "ERR value is not an integer or out of range";
     if (time < 0)
         return "ERR Invalid TTL value, must be >= 0";
-    if ((uint64_t)time > BASE_HLC_MS_MAX)
-        return ROUTER_RESTORE_LATE;
+    enum wire_expiry_mode mode = absolute ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_RELATIVE;
+    if (!router_expiry_fits(mode, time))
+        return "ERR invalid expire time in 'restore' command";
     if (time > 0)
-        op->expiry_mode = absolute ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_RELATIVE;
+        op->expiry_mode = mode;
     op->b = (uint64_t)time;
     return NULL;
 }

@@ -9,7 +9,6 @@
 #include "router/command/key/dump.h"
 
 #define ROUTER_RESTORE_BUSY "BUSYKEY Target key name already exists."
-#define ROUTER_RESTORE_LATE "ERR invalid expire time in 'restore' command"
 
 /* Plans a PUT without a value, from all words of RESTORE but the payload. It leaves the error for a wrong
  * time in plan->error, since Redis reports an existing key first. */

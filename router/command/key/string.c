@@ -2,7 +2,6 @@
  * router/command/key/string -- SET, GETEX and the other commands on a value whose words need more
  * checks than a row of the table can describe.
  */
-#include "lib/base/hlc.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
@@ -114,7 +113,7 @@ static bool read_options(struct router_planning *planning, size_t first, option_
 
 /* Reads the expiry of a value that is written. 0 and negative times are errors. */
 static bool read_expiry(struct router_planning *planning, struct base_bytes word, bool seconds,
-                        uint64_t *ret_ms)
+                        struct wire_op *op)
 {
     int64_t time;
     if (!router_planning_integer(planning, word, &time))
@@ -122,9 +121,9 @@ static bool read_expiry(struct router_planning *planning, struct base_bytes word
     if (time <= 0 || (seconds && time > INT64_MAX / 1000))
         return router_planning_fail_expiry(planning);
     time *= seconds ? 1000 : 1;
-    if ((uint64_t)time > BASE_HLC_MS_MAX)
+    if (!router_expiry_fits(op->expiry_mode, time))
         return router_planning_fail_expiry(planning);
-    *ret_ms = (uint64_t)time;
+    op->b = (uint64_t)time;
     return true;
 }
 
@@ -132,7 +131,7 @@ bool router_planning_expiry(struct router_planning *planning, int unit, struct b
                             struct wire_op *op)
 {
     op->expiry_mode = expiry_units[unit].absolute ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_RELATIVE;
-    return read_expiry(planning, word, expiry_units[unit].seconds, &op->b);
+    return read_expiry(planning, word, expiry_units[unit].seconds, op);
 }
 
 static bool plan_expiry(struct router_planning *planning, const struct set_options *options)
@@ -205,7 +204,7 @@ static bool set_with_expiry(struct router_planning *planning, bool seconds)
     op->value = planning->args[3];
     op->expiry_mode = WIRE_EXPIRY_RELATIVE;
     router_planning_simple(planning, WIRE_OP_PUT, router_key_reply_ok);
-    return read_expiry(planning, planning->args[2], seconds, &op->b);
+    return read_expiry(planning, planning->args[2], seconds, op);
 }
 
 bool router_plan_setex(struct router_planning *planning)

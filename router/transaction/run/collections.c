@@ -80,6 +80,7 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
             row != NULL && row->clock != 0 ? base_hlc_to_ms(row->clock) : router->unix_us / 1000,
     };
     *opened = (struct router_opened){.space = &batch->space, .row = row};
+    opened->clock.caps_expiry = true;
     if (row != NULL) {
         const struct router_fields *fields = &router_row_extra(row)->fields;
         uint64_t now_ms = config.now_ms + fields->ahead_ms;

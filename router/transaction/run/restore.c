@@ -1,7 +1,6 @@
 /*
  * router/transaction/run/restore -- DUMP of a key that may be a collection, and RESTORE of a collection.
  */
-#include "lib/base/hlc.h"
 #include "router/rdb/value.h"
 #include "router/command/handlers.h"
 #include "router/command/key/restore.h"
@@ -47,9 +46,6 @@ static const char *payload_read(const struct router_execution *execution,
                           : batch->router->config.transaction_size_max;
     if (plan->error != NULL)
         return plan->error;
-    if (plan->op.expiry_mode == WIRE_EXPIRY_RELATIVE &&
-        value->config.now_ms + plan->op.b > BASE_HLC_MS_MAX)
-        return ROUTER_RESTORE_LATE;
     batch->space.copied += payload.size;
     enum router_dump_status status = router_dump_read_collection(payload, size_max, value);
     return status == ROUTER_DUMP_TOO_LARGE

@@ -176,14 +176,13 @@ static void add_decimal(struct maker *maker)
  * millisecond. */
 static void add_time(struct maker *maker, bool unix_time, bool milliseconds)
 {
-    static const char *const edges[] = {"-1",
-                                        "9223372036854775807",
-                                        "-9223372036854775808",
-                                        "9223372036854776",
-                                        "9223372036854775",
-                                        "100000000000000"};
+    char far[24];
+    const char *const edges[] = {
+        "-1", "9223372036854775807", "-9223372036854775808", "9223372036854776", "9223372036854775",
+        far};
     char text[24];
     uint64_t seconds = 10000 + pick(maker, 1000000) * 10;
+    snprintf(far, sizeof(far), "%llu000", 100000000000ULL + seconds);
     if (unix_time)
         seconds = chance(maker, 10) ? 1 + pick(maker, 1000000000) : seconds + 9900000000;
     snprintf(text, sizeof(text), "%llu%s", (unsigned long long)seconds, milliseconds ? "000" : "");

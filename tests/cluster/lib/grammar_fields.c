@@ -10,8 +10,8 @@
 #define CONDITION "?{NX|XX|GT|LT|nx|NX XX|GT GT}"
 /* The clocks of two servers differ. So no two times may be close, or GT and LT would compare by chance. */
 #define SECONDS      "{0|-1|abc|100000|9999999999999999}"
-#define UNIX_SECONDS "{1|4000000000|4000000001|70368744177|70368744178}"
-#define UNIX_MS      "{0|-1|4000000000000|4000000000001|70368744177663|70368744177664}"
+#define UNIX_SECONDS "{1|4000000000|4000000001|70368744177|281474976711}"
+#define UNIX_MS      "{0|-1|4000000000000|4000000000001|70368744177663|281474976710656}"
 #define LIFETIME     "EX " SECONDS "|PX {0|100000000}|EXAT " UNIX_SECONDS "|PXAT " UNIX_MS
 
 static const struct grammar grammars[] = {
@@ -34,7 +34,10 @@ static const struct grammar grammars[] = {
     {"httl", "@8 %k " FIELDS, GRAMMAR_TIME, GRAMMAR_ANY},
 };
 
-static const struct known knowns[] = {};
+static const struct known knowns[] = {
+    {"@8 hpexpire", "*", "-ERR invalid expire time in*", 6e13, false,
+     "HPEXPIRE k 253402300799000 FIELDS 1 f"},
+};
 
 const struct grammar_part grammar_fields = {grammars, sizeof(grammars) / sizeof(grammars[0])};
 const struct known_part known_fields = {knowns, sizeof(knowns) / sizeof(knowns[0])};

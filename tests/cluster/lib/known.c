@@ -11,11 +11,11 @@
 
 enum { PREFIX_SIZE = 6144, LINES_MAX = 1 << 16, SECONDS_APART_MAX = 5 };
 
-#define YEAR_2527_MS 17e12
-#define CLOCK_ID     "$15\r\n*-?\r\n" /* A stream id with the present time. */
+#define TTL_S_MAX 9.2233e15 /* A longer time to live may overflow with the clock of a shard. */
+#define CLOCK_ID  "$15\r\n*-?\r\n" /* A stream id with the present time. */
 
 static const struct known knowns[] = {
-    {"*", "-ERR invalid expire time in*", "*", YEAR_2527_MS, false, "SET k v PXAT 100000000000000"},
+    {"*", "-ERR invalid expire time in*", "*", TTL_S_MAX, false, "SET k v EX 9223360000000000"},
     {"@7 bitcount", "-ERR *", ":0*", 0, true, "BITCOUNT nope abc 1"},
     {"@7 bitpos", "-ERR *", ":*", 0, true, "BITPOS nope 0 abc"},
     {"@78 getex", "-ERR *", "[$_]*", 0, true, "GETEX nope EX abc"},

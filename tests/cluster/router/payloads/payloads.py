@@ -67,7 +67,7 @@ def limits(torc, redis):
     assert redis("RPUSH", "element", (2**23 + 1) * "x") == 1 and redis("RPUSH", "total", *20 * [2**19 * "x"]) == 20
     for key in ("element", "total"):
         assert torc("RESTORE", "large", 0, redis("DUMP", key), "REPLACE").startswith("-ERR the value is too large")
-    assert torc("RESTORE", "late", 2**44 - 1, redis("DUMP", "list small")).startswith("-ERR invalid expire time")
+    assert torc("RESTORE", "late", 2**63 - 1, redis("DUMP", "list small")).startswith("-ERR invalid expire time")
     assert torc.all(["LLEN", "large"], ["EXISTS", "late"]) == [8, 0]
 
 

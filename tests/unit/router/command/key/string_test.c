@@ -44,7 +44,7 @@ Test(string, set_refuses_what_redis_refuses)
     plans_expect("set a v EX 0", "ERR invalid expire time in 'set' command");
     plans_expect("set a v PX -1", "ERR invalid expire time in 'set' command");
     plans_expect("set a v EX 9223372036854775807", "ERR invalid expire time in 'set' command");
-    plans_expect("set a v PX 17592186044416", "ERR invalid expire time in 'set' command");
+    plans_expect("set a v PX 9223372036854775807", "ERR invalid expire time in 'set' command");
 }
 
 /* The older forms of SET, and commands that return the old value. */

@@ -66,6 +66,12 @@ struct router_usage {
     uint64_t user_us, system_us;
 };
 
+/* The machine and the program of the router's process. */
+struct router_platform {
+    char os[256], executable[1024];
+    uint64_t memory_size;
+};
+
 enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
 
 struct router_config {
@@ -84,8 +90,9 @@ struct router_config {
     /* The cluster port and the ordinary port, as clients reach them: "host:port". NULL: there is no cluster port. */
     const char *cluster_address, *master_address;
     bool cluster_port_has_tls;
-    const char *master_name; /* For Sentinel clients. NULL: ROUTER_MASTER_NAME. */
-    uint32_t process_id;     /* For INFO. */
+    const char *master_name;                /* For Sentinel clients. NULL: ROUTER_MASTER_NAME. */
+    uint32_t process_id;                    /* For INFO. */
+    const struct router_platform *platform; /* For INFO. NULL: it leaves these fields out. */
     /* The clock of router_turn, to read within a turn. It ends slices of scripts, and tells the age of cached
      * results. NULL: counted work and the time of the turn do, which is repeatable. */
     uint64_t (*script_clock_us)(void);

@@ -204,7 +204,7 @@ struct router_connection {
     struct base_builder output;  /* Replies for the next write. */
     struct base_builder writing; /* Replies that the driver is writing, while is_writing. */
     bool is_writing;
-    uint64_t write_count; /* Writes that have ended. */
+    uint64_t write_count; /* Writes that have succeeded. */
     bool
         is_gone; /* The client has closed its socket. Its commands are run, their replies dropped. */
     size_t held_size;       /* Bytes of replies that wait in calls for an earlier call to end. */
@@ -217,7 +217,8 @@ struct router_connection {
     bool replies_off;                          /* CLIENT REPLY OFF. */
     /* The number of next commands without a reply: CLIENT REPLY SKIP. */
     uint8_t replies_skipped;
-    bool no_evict; /* CLIENT NO-EVICT. */
+    bool no_evict;      /* CLIENT NO-EVICT. */
+    bool asks_sentinel; /* It has sent SENTINEL, and no CLUSTER since. */
     bool no_touch,
         takes_redirects; /* CLIENT NO-TOUCH and CAPA. Only CLIENT LIST and KILL look at them. */
     uint8_t database;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
 #include <uv.h>
@@ -67,6 +68,7 @@ struct host {
     struct wire_id cluster;
     uint32_t incarnation; /* Random, since a router has no storage to count its starts. */
     uint64_t number;      /* The number of the last message that was sent. */
+    struct router_platform platform;
     char run_id[RUN_ID_SIZE];
     struct router_announced announced;
     struct router_stored *stored;
@@ -413,6 +415,17 @@ static struct router_usage usage(void)
     };
 }
 
+static void platform_read(struct router_platform *platform)
+{
+    struct utsname name = {0};
+    (void)uname(&name);
+    (void)snprintf(platform->os, sizeof(platform->os), "%s %s %s", name.sysname, name.release,
+                   name.machine);
+    if (uv_exepath(platform->executable, &(size_t){sizeof(platform->executable)}) != 0)
+        platform->executable[0] = '\0';
+    platform->memory_size = uv_get_total_memory();
+}
+
 static bool open_net(struct host *host)
 {
     struct net_config config = {.keys = host->config->keys,
@@ -506,6 +519,7 @@ static void make_router(struct host *host)
         .run_id = host->run_id,
         .resp_address = router_clients_address(host->clients),
         .process_id = (uint32_t)getpid(),
+        .platform = &host->platform,
         .script_clock_us = now_us,
         .entropy = entropy,
         .usage = usage,
@@ -517,6 +531,7 @@ static void make_router(struct host *host)
         router.master_address = host->announced.master;
         router.cluster_port_has_tls = config->resp_tls_listen[0] != '\0';
     }
+    platform_read(&host->platform);
     router_stored_give(host->stored, &router);
     router.courier.has_key = config->keys != NULL;
     if (router.courier.has_key)

@@ -202,7 +202,8 @@ void router_cluster_command(struct router_local *local)
         {"slots", 2, reply_slots, "SLOTS -- List the ranges of slots, each with its router."},
         {NULL, 0, NULL, NULL},
     };
-    if (base_word_is(local->args[0], "sentinel"))
+    local->connection->asks_sentinel = base_word_is(local->args[0], "sentinel");
+    if (local->connection->asks_sentinel)
         router_sentinel(local);
     else
         router_subcommand_run(local, "CLUSTER", rows);

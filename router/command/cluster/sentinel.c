@@ -8,11 +8,6 @@
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 
-static const char *master_name(const struct router *router)
-{
-    return router->config.master_name != NULL ? router->config.master_name : ROUTER_MASTER_NAME;
-}
-
 /* Any router will do as the master. So one that hears no voter names itself, and not a router that may have died. */
 static const struct router_member *master_of(const struct router *router)
 {
@@ -38,7 +33,7 @@ static size_t other_count(const struct router *router)
 
 static bool names_master(const struct router_local *local)
 {
-    return base_bytes_equal(local->args[2], base_bytes_text(master_name(local->router)));
+    return base_bytes_equal(local->args[2], base_bytes_text(router_master_name(local->router)));
 }
 
 /* False: the error was replied. */
@@ -76,7 +71,7 @@ static void reply_instance(struct router_local *local, const struct router_membe
     (void)router_member_id(member, id);
     router_reply_map(out, local->connection->protocol, 6 + fixed_count + more);
     router_reply_bulk_text(out, "name");
-    router_reply_bulk_text(out, is_master ? master_name(local->router) : id);
+    router_reply_bulk_text(out, is_master ? router_master_name(local->router) : id);
     router_reply_bulk_text(out, "ip");
     router_reply_bulk(out, address.host);
     router_reply_bulk_text(out, "port");
@@ -202,7 +197,7 @@ void router_sentinel_follow(struct router *router)
     if (strcmp(address, port->master_address) == 0)
         return;
     struct base_builder text = base_builder_empty(router->allocator);
-    base_builder_text(&text, master_name(router));
+    base_builder_text(&text, router_master_name(router));
     append_address(&text, port->master_address);
     append_address(&text, address);
     (void)snprintf(port->master_address, sizeof(port->master_address), "%s", address);

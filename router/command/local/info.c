@@ -28,8 +28,10 @@
       "Memory of all connections, and of the operations that wait for an answer.")                 \
     X(memory_peak, "used_memory_peak", GAUGE, "bytes", "The highest used_memory so far.")          \
     X(resident, "used_memory_rss", GAUGE, "bytes", "Resident memory of the router's process.")     \
+    X(system_memory, "total_system_memory", GAUGE, "bytes", "Memory of the router's machine.")     \
     X(scripts_memory, "used_memory_lua", GAUGE, "bytes", "Memory of Lua.")                         \
     X(scripts, "number_of_cached_scripts", GAUGE, "scripts", "Scripts in the router's cache.")     \
+    X(clients_memory, "mem_clients_normal", GAUGE, "bytes", "The same as clients_size.")           \
     X(channels, "pubsub_channels", GAUGE, "channels",                                              \
       "Channels to which clients of this router subscribe.")                                       \
     X(patterns, "pubsub_patterns", GAUGE, "patterns", "Patterns to which they subscribe.")         \
@@ -42,6 +44,8 @@
     X(rate, "instantaneous_ops_per_sec", GAUGE, "commands",                                        \
       "Commands in a second: the mean of the last one or two seconds.")                            \
     X(evicted, "evicted_keys", TOTAL, "keys", "Always 0: torc evicts no keys.")                    \
+    X(output_closes, "client_output_buffer_limit_disconnections", TOTAL, "connections",            \
+      "The same as clients_closed_for_output.")                                                    \
     X(call_us_average, "key_command_us_average", GAUGE, "microseconds",                            \
       "The average time that the key_commands took.")                                              \
     X(map_version, "map_version", GAUGE, "version",                                                \
@@ -155,6 +159,15 @@ static void write_server(const struct router *router, const char *mode, struct b
                         config->resp_address, port_of(config->resp_address),
                         (unsigned long long)router->unix_us);
     write_rows(gauge_rows, 0, GAUGE_AT(clients), &gauges, text);
+    /* Redis shows these zeros too if it was not built from its git repository. */
+    base_builder_text(text,
+                      "redis_git_sha1:00000000\r\nredis_git_dirty:0\r\nio_threads_active:0\r\n");
+    if (config->platform != NULL)
+        base_builder_format(text,
+                            "os:%s\r\narch_bits:%zu\r\nmultiplexing_api:epoll\r\n"
+                            "gcc_version:%d.%d.%d\r\nexecutable:%s\r\n",
+                            config->platform->os, 8 * sizeof(void *), __GNUC__, __GNUC_MINOR__,
+                            __GNUC_PATCHLEVEL__, config->platform->executable);
 }
 
 static void info_server(const struct router *router, struct base_builder *text)
@@ -179,6 +192,7 @@ static void info_stats(const struct router *router, struct base_builder *text)
     struct router_traffic rates = router_activity_rates(&router->command_state->activity, router);
     struct gauges gauges = {
         .rate = rates.commands,
+        .output_closes = stats->connections_killed,
         .channels = router->subscriptions.topics[ROUTER_CHANNEL].count,
         .shard_channels = router->subscriptions.topics[ROUTER_SHARD_CHANNEL].count,
         .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
@@ -190,6 +204,9 @@ static void info_stats(const struct router *router, struct base_builder *text)
     write_counters(router, "Stats", &gauges, text);
     base_builder_format(text, "instantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n",
                         (double)rates.bytes_in / 1024, (double)rates.bytes_out / 1024);
+    base_builder_text(text, "sync_full:0\r\nsync_partial_ok:0\r\nsync_partial_err:0\r\n"
+                            "total_net_repl_input_bytes:0\r\ntotal_net_repl_output_bytes:0\r\n"
+                            "total_forks:0\r\nlatest_fork_usec:0\r\nmigrate_cached_sockets:0\r\n");
 }
 
 /* Writes a gauge of bytes, and the same for people: "1.50M". */
@@ -210,6 +227,7 @@ static void info_memory(const struct router *router, struct base_builder *text)
     size_t memory = router_used_memory(router), peak = router->command_state->activity.memory_peak;
     struct gauges gauges = {
         .memory = memory,
+        .clients_memory = router->clients_size,
         .memory_peak = peak > memory ? peak : memory,
         .scripts_memory = router_scripts_memory(router->command_state->scripts),
         .scripts = router_scripts_count(router->command_state->scripts),
@@ -221,21 +239,41 @@ static void info_memory(const struct router *router, struct base_builder *text)
         gauges.resident = router->config.usage().resident_size;
         write_size(GAUGE_AT(resident), &gauges, text);
     }
-    base_builder_text(text, "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n");
-    write_rows(gauge_rows, GAUGE_AT(scripts_memory), GAUGE_AT(channels), &gauges, text);
+    if (router->config.platform != NULL) {
+        gauges.system_memory = router->config.platform->memory_size;
+        write_size(GAUGE_AT(system_memory), &gauges, text);
+    }
+    base_builder_text(text, "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n");
+    write_size(GAUGE_AT(scripts_memory), &gauges, text);
+    write_rows(gauge_rows, GAUGE_AT(scripts), GAUGE_AT(channels), &gauges, text);
+    base_builder_text(text, "mem_clients_slaves:0\r\nactive_defrag_running:0\r\n"
+                            "lazyfree_pending_objects:0\r\n");
 }
 
+/* Every acknowledged write is on disk, so the last save is now, as in LASTSAVE. The other fields are those of a Redis
+ * that has never saved or rewritten a file in the background. */
 static void info_persistence(const struct router *router, struct base_builder *text)
 {
     base_builder_format(text, "# Persistence\r\nloading:%d\r\naof_enabled:1\r\n",
                         router_is_loading(router));
+    base_builder_format(text, "rdb_last_save_time:%llu\r\n",
+                        (unsigned long long)(router->unix_us / 1000000));
+    base_builder_text(text, "async_loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_saves:0\r\n"
+                            "rdb_bgsave_in_progress:0\r\nrdb_last_bgsave_status:ok\r\n"
+                            "rdb_last_bgsave_time_sec:-1\r\nrdb_current_bgsave_time_sec:-1\r\n"
+                            "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0\r\n"
+                            "aof_last_rewrite_time_sec:-1\r\naof_current_rewrite_time_sec:-1\r\n"
+                            "aof_last_bgrewrite_status:ok\r\n");
 }
 
 static void info_replication(const struct router *router, struct base_builder *text)
 {
     (void)router;
     base_builder_text(text, "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"
-                            "master_repl_offset:0\r\n");
+                            "master_repl_offset:0\r\nsecond_repl_offset:-1\r\n"
+                            "master_failover_state:no-failover\r\n"
+                            "repl_backlog_active:0\r\nrepl_backlog_size:0\r\n"
+                            "repl_backlog_first_byte_offset:0\r\nrepl_backlog_histlen:0\r\n");
 }
 
 static void info_cpu(const struct router *router, struct base_builder *text)
@@ -246,6 +284,8 @@ static void info_cpu(const struct router *router, struct base_builder *text)
     struct router_usage usage = router->config.usage();
     base_builder_format(text, "used_cpu_sys:%.6f\r\nused_cpu_user:%.6f\r\n",
                         (double)usage.system_us / 1e6, (double)usage.user_us / 1e6);
+    base_builder_text(text,
+                      "used_cpu_sys_children:0.000000\r\nused_cpu_user_children:0.000000\r\n");
 }
 
 static void info_cluster(const struct router *router, struct base_builder *text)
@@ -363,7 +403,7 @@ static void write_section(const struct router *router, const struct router_conne
                           size_t i, struct base_builder *text)
 {
     if (connection->is_on_cluster_port && sections[i].write == info_server)
-        write_server(router, "cluster", text);
+        write_server(router, router_local_mode(connection), text);
     else if (connection->is_on_cluster_port && sections[i].write == info_cluster)
         base_builder_text(text, "# Cluster\r\ncluster_enabled:1\r\n");
     else if (connection->is_on_cluster_port && sections[i].write == info_keyspace)

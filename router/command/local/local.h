@@ -88,4 +88,14 @@ static inline bool router_pubsub_is_restricted(const struct router_connection *c
            router_subscriber_count(&connection->subscriber) > 0;
 }
 
+/* ---- server.c ---- */
+
+/* The name by which Sentinel clients ask for the master. */
+const char *router_master_name(const struct router *router);
+
+/* ---- session.c ---- */
+
+/* The kind of server that HELLO and INFO name to this client (ADR 102). */
+const char *router_local_mode(const struct router_connection *connection);
+
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

@@ -29,8 +29,20 @@ void router_local_lastsave(struct router_local *local)
 
 /* ---- Replication ---- */
 
+const char *router_master_name(const struct router *router)
+{
+    return router->config.master_name != NULL ? router->config.master_name : ROUTER_MASTER_NAME;
+}
+
 void router_local_role(struct router_local *local)
 {
+    if (local->connection->asks_sentinel) {
+        router_reply_array(local->out, 2);
+        router_reply_bulk_text(local->out, "sentinel");
+        router_reply_array(local->out, 1);
+        router_reply_bulk_text(local->out, router_master_name(local->router));
+        return;
+    }
     router_reply_array(local->out, 3);
     router_reply_bulk_text(local->out, "master");
     router_reply_integer(local->out, 0);

@@ -75,6 +75,13 @@ void router_local_select(struct router_local *local)
 
 /* ---- HELLO ---- */
 
+const char *router_local_mode(const struct router_connection *connection)
+{
+    if (!connection->is_on_cluster_port)
+        return "standalone";
+    return connection->asks_sentinel ? "sentinel" : "cluster";
+}
+
 static void reply_hello(struct router_local *local)
 {
     struct base_builder *out = local->out;
@@ -89,7 +96,7 @@ static void reply_hello(struct router_local *local)
     router_reply_bulk_text(out, "id");
     router_reply_integer(out, (int64_t)local->connection->id);
     router_reply_bulk_text(out, "mode");
-    router_reply_bulk_text(out, local->connection->is_on_cluster_port ? "cluster" : "standalone");
+    router_reply_bulk_text(out, router_local_mode(local->connection));
     router_reply_bulk_text(out, "role");
     router_reply_bulk_text(out, "master");
     router_reply_bulk_text(out, "modules");

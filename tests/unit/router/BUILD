@@ -314,6 +314,7 @@ cc_library(
         ],
     )
     for name in [
+        "command/cluster/sentinel_test",
         "command/computed/compute_test",
         "command/local/client_filter_test",
         "command/local/client_test",
@@ -337,6 +338,7 @@ cc_library(
     testonly = True,
     srcs = ["with_shard.c"],
     hdrs = ["with_shard.h"],
+    visibility = ["//tests/unit/router/libtorc:__pkg__"],
     deps = [
         ":small_router",
         "//lib/base:criterion",
@@ -367,6 +369,7 @@ cc_library(
         "cache/tracking_test",
         "command/key/call_test",
         "command/key/comparison_test",
+        "command/key/far_expiry_test",
         "command/key/msetex_test",
         "command/key/pfadd_test",
         "command/key/restore_test",

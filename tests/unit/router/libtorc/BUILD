@@ -55,6 +55,14 @@ sh_test(
     ]
 ]
 
+torc_unit_test(
+    name = "statuses_test",
+    deps = [
+        "//router/libtorc:commands",
+        "//tests/unit/router:with_shard",
+    ],
+)
+
 torc_purity_test(
     name = "client_purity_test",
     core = "//router/libtorc:client",

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "router/connection/connection.h"
 #include "tests/unit/router/talk.h"
 
 static struct talk talk;
@@ -18,5 +19,18 @@ Test(info, has_the_sections_of_its_arguments)
     text = talk_ask(&talk, 0, "INFO");
     cr_assert_not_null(strstr(text, "# Server"));
     cr_assert_not_null(strstr(text, "# Torc"));
+    talk_end(&talk);
+}
+
+Test(info, describes_the_platform)
+{
+    static const struct router_platform platform = {"Linux 6.1 x86_64", "/bin/torc-router",
+                                                    3 << 20};
+    talk_begin(&talk);
+    talk.router->config.platform = &platform;
+    const char *text = talk_ask(&talk, 0, "INFO");
+    cr_assert_not_null(strstr(text, "\r\nos:Linux 6.1 x86_64\r\narch_bits:64\r\n"));
+    cr_assert_not_null(strstr(text, "\r\nexecutable:/bin/torc-router\r\n"));
+    cr_assert_not_null(strstr(text, "\r\ntotal_system_memory_human:3.00M\r\n"));
     talk_end(&talk);
 }

@@ -144,9 +144,12 @@ struct router_throttle {
 enum router_routes {
     ROUTER_ROUTES_UNKNOWN,
     ROUTER_ROUTES_NOT,    /* It has sent a key of a router that it should know. */
-    ROUTER_ROUTES_LIKELY, /* The connection or its host has fetched the slots. */
+    ROUTER_ROUTES_LIKELY, /* Its first keys suggest it, or a fetch of the slots does. */
     ROUTER_ROUTES_PROVEN, /* It has sent a long run of this router's keys. */
 };
+
+/* redis-py fetches the slots only at the fifth or tenth MOVED. */
+enum { ROUTER_MOVED_SLOTS_MAX = 16 };
 
 /* A connection's state in router/command/cluster/redirect.h. */
 struct router_routing {
@@ -159,9 +162,10 @@ struct router_routing {
         uint32_t slot_count, length;
     } run; /* Its last commands, as far as all had keys of this router. */
     struct {
-        uint32_t count, slot;
-        uint64_t at_us;
-    } moved; /* How many slots got MOVED since a router joined, and the last of them. */
+        uint16_t count, slots[ROUTER_MOVED_SLOTS_MAX];
+        bool is_ignored; /* The client does not follow. */
+        uint64_t at_us;  /* When the last slot was added. */
+    } moved;             /* The slots that got MOVED since a router joined. */
 };
 
 struct router_connection {

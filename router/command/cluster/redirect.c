@@ -8,14 +8,17 @@
 enum {
     SPREAD_US = 2000 * 1000,  /* Routers ask for the roster once per second. */
     FETCHED_US = 3000 * 1000, /* A host's fetch speaks for its other connections for so long. */
-    /* Different slots of this router in a row. A plain client reaches the latter with a chance of about 2^-30. */
-    LIKELY_SLOTS = 2,
+    /* Different slots of this router in a row. A plain client reaches the last with a chance of about 2^-27. */
+    LIKELY_SLOTS_WITH_FETCH = 2,
+    LIKELY_SLOTS = 6,
     PROVEN_SLOTS = 24,
     /* Among N routers, a client that misses one sends a wrong key once in N commands. */
     RUN_PER_MEMBER = 16,
     /* While the roster stays the same, only so many commands of a connection pay for the computing of slots. */
     LOOKS_MAX = 1000,
-    MOVED_SLOTS_MAX = 16, /* redis-py fetches the slots only at the fifth or tenth MOVED. */
+    /* Several clients hand a MOVED within a pipeline or a transaction to the application. So they get this time to
+     * learn of a new router through a single command. */
+    GRACE_US = 2000 * 1000,
     /* phpredis connects again to a router that it has given up only after MOVED has lasted for its two timeouts. */
     MOVED_AGAIN_US = 11 * 1000 * 1000,
 };
@@ -70,7 +73,7 @@ void router_redirect_note_change(struct router *router, bool is_join)
         at->routing.look_count = 0;
         if (is_join) {
             memset(&at->routing.run, 0, sizeof(at->routing.run));
-            at->routing.moved.count = 0;
+            memset(&at->routing.moved, 0, sizeof(at->routing.moved));
         }
     }
 }
@@ -83,6 +86,8 @@ static void run_extend(const struct router *router, struct router_routing *routi
     routing->run.slot_count += (routing->run.slots & bit) == 0;
     routing->run.slots |= bit;
     routing->run.length++;
+    if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= LIKELY_SLOTS)
+        routing->kind = ROUTER_ROUTES_LIKELY;
     if (routing->run.slot_count < PROVEN_SLOTS)
         return;
     routing->kind = ROUTER_ROUTES_PROVEN;
@@ -115,7 +120,6 @@ static bool is_tied(const struct router_connection *connection)
            connection->database != 0 || connection->replies_off || connection->replies_skipped > 0;
 }
 
-/* Several clients hand a MOVED within a pipeline or a transaction to the application. */
 static bool is_alone(const struct router *router, const struct router_connection *connection,
                      const struct router_command *command)
 {
@@ -125,24 +129,23 @@ static bool is_alone(const struct router *router, const struct router_connection
            router->throttle.input_size == router->throttle.command_size;
 }
 
-/* Counts the MOVED if it returns true. Later commands of a redirected slot must not overtake the first one, and a
- * router that stops has no later chance. So in these two cases a pipeline gets MOVED too. */
+/* Notes the slot if it returns true. Later commands of that slot get MOVED too, or they would overtake this one. */
 static bool may_redirect(const struct router *router, struct router_connection *connection,
-                         const struct router_command *command, uint32_t slot)
+                         uint32_t slot, bool may_begin)
 {
     struct router_routing *routing = &connection->routing;
     if (is_tied(connection) || !router_roster_is_current(router->roster))
         return false;
-    if (routing->moved.count > 0 && routing->moved.slot == slot) {
-        if (router->now_us - routing->moved.at_us < MOVED_AGAIN_US)
-            return true;
-        routing->moved.count = MOVED_SLOTS_MAX;
+    for (size_t i = 0; i < routing->moved.count; i++) {
+        if (routing->moved.slots[i] != slot)
+            continue;
+        routing->moved.is_ignored |= router->now_us - routing->moved.at_us >= MOVED_AGAIN_US;
+        return !routing->moved.is_ignored;
     }
-    if (routing->moved.count == MOVED_SLOTS_MAX ||
-        !(router->is_leaving || is_alone(router, connection, command)))
+    if (!may_begin || routing->moved.is_ignored || routing->moved.count == ROUTER_MOVED_SLOTS_MAX ||
+        (connection->multi.open && connection->multi.count > 0))
         return false;
-    routing->moved.count++;
-    routing->moved.slot = slot;
+    routing->moved.slots[routing->moved.count++] = (uint16_t)slot;
     routing->moved.at_us = router->now_us;
     return true;
 }
@@ -164,7 +167,8 @@ bool router_redirects(struct router *router, const struct router_fetches *fetche
     if (members.count == 0 || !slot_of(command, &connection->resp, &slot))
         return false;
     routing->look_count++;
-    if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= LIKELY_SLOTS &&
+    if (routing->kind == ROUTER_ROUTES_UNKNOWN &&
+        routing->run.slot_count >= LIKELY_SLOTS_WITH_FETCH &&
         host_has_fetched(router, fetches, connection))
         routing->kind = ROUTER_ROUTES_LIKELY;
     size_t index = layout->slots.owners[slot / ROUTER_BLOCK_SLOTS];
@@ -182,7 +186,9 @@ bool router_redirects(struct router *router, const struct router_fetches *fetche
             routing->kind = ROUTER_ROUTES_NOT;
         return false;
     }
-    if (!may_redirect(router, connection, command, slot))
+    bool may_begin = is_alone(router, connection, command) || router->is_leaving ||
+                     router->now_us - owner->listed_us >= GRACE_US;
+    if (!may_redirect(router, connection, slot, may_begin))
         return false;
     struct wire_router_address address = wire_router_address_of(owner->address);
     router->scratch.size = 0;

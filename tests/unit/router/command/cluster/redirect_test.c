@@ -74,6 +74,16 @@ Test(router_redirect, a_fetch_speaks_for_the_next_connections_of_its_host)
     cr_assert(!moves(0, 'a', "GET #") && !moves(2, 'a', "GET #"));
 }
 
+Test(router_redirect, the_first_keys_suggest_a_cluster_client)
+{
+    listed_begin("sa");
+    listed_connect(1);
+    for (uint32_t i = 0; i < 12; i++)
+        moves(i < 3, 's', "GET #");
+    join("s-a");
+    cr_assert(moves(0, 'a', "GET #") && !moves(1, 'a', "GET #"));
+}
+
 Test(router_redirect, a_key_of_a_known_router_shows_a_plain_client)
 {
     listed_begin("sa");
@@ -113,8 +123,20 @@ Test(router_redirect, commands_that_a_client_cannot_repeat_elsewhere_are_served)
     cr_assert(moves(0, 'a', "SET # 1"));
     cr_assert(moves_again(0, "SET # 2\r\nPING"), "it would overtake the first SET");
     router_leave(routed.router);
-    routed_send(0, "MULTI\r\nGET a\r\nGET b\r\nGET c\r\nGET d\r\nGET e\r\nEXEC");
-    cr_assert_not_null(strstr(routed_await(0), "-EXECABORT"));
+    cr_assert(moves(0, 'a', "MULTI\r\nGET #\r\nEXEC"));
+}
+
+Test(router_redirect, a_client_without_single_commands_is_redirected_later)
+{
+    miss_a();
+    listed_pass(2);
+    cr_assert_not(moves(0, 'a', "MULTI\r\nMGET a b\r\nGET #\r\nEXEC"));
+    cr_assert(moves(0, 'a', "MULTI\r\nGET #\r\nEXEC"));
+    unsigned first = number;
+    for (int i = 1; i < 20; i++)
+        cr_assert_eq(moves(0, 'a', "PING\r\nGET #"), i < ROUTER_MOVED_SLOTS_MAX);
+    number = first;
+    cr_assert(moves_again(0, "PING\r\nGET #"));
 }
 
 Test(router_redirect, a_client_that_does_not_follow_is_served_in_the_end)

@@ -21,3 +21,26 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         "secure",
     ]
 ]
+
+# Cluster clients in rolling restarts, of routers and of a real Redis Cluster.
+[
+    torc_python_test(
+        name = name + "_test",
+        size = "enormous",
+        script = "restarts.py",
+        args = [name],
+        data = glob(["*_calls.*"]) + [
+            "python_jobs.py",
+            "//tests/compat/clients:node.sh",
+            "//tests/compat/clients:node_packages",
+        ],
+        tags = [
+            "exclusive",
+            "long",
+        ],
+    )
+    for name in [
+        "two_masters",
+        "three_masters",
+    ]
+]

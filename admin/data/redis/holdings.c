@@ -5,7 +5,6 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/hash.h"
-#include "lib/base/hlc.h"
 #include "ring/cluster/settings.h"
 #include "router/resp/empty_key.h"
 
@@ -73,7 +72,6 @@ static void key_add(struct admin_holdings *holdings, const struct rdb_entry *ent
     holdings->expiring += entry->expires;
     holdings->timed_hashes += entry->has_timed_fields;
     holdings->lasting += !entry->expires && !entry->has_timed_fields;
-    holdings->late += entry->expires && entry->expiry_ms > (int64_t)BASE_HLC_MS_MAX;
 }
 
 bool admin_holdings_add(struct admin_holdings *holdings, size_t file, const struct rdb_entry *entry,
@@ -211,9 +209,6 @@ static void keys_print(const struct admin_holdings *holdings, FILE *out)
     if (holdings->expired > 0)
         fprintf(out, "Keys that have expired already: %s\n",
                 admin_count(holdings->expired, number));
-    if (holdings->late > 0)
-        fprintf(out, "note: torc's times end in the year 2527. Keys whose expiry moves there: %s\n",
-                admin_count(holdings->late, number));
     if (databases > DATABASES_DEFAULT)
         fprintf(out, "note: routers need the setting `databases: %u` to serve all these keys\n",
                 databases);

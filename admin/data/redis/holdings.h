@@ -29,9 +29,9 @@ struct admin_holdings {
     size_t file_count;
     uint32_t key_size_max, value_size_max;
     uint64_t now_ms;
-    /* The next seven fields count only keys that torc can take, and that have not expired. */
+    /* The next six fields count only keys that torc can take, and that have not expired. */
     uint64_t keys, types[BASE_TYPE_STREAM + 1], databases[BASE_DATABASES_MAX];
-    uint64_t expiring, late;
+    uint64_t expiring;
     uint64_t timed_hashes,
         lasting; /* Hashes with an expiring field, and keys without any expiry. */
     uint64_t expired;

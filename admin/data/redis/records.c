@@ -8,7 +8,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/data/redis/trees.h"
-#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/collection/fields.h"
 #include "router/resp/empty_key.h"
@@ -156,8 +155,6 @@ static struct admin_record record_of(struct run *run, const struct rdb_entry *en
                                   .value = entry->string};
     if (entry->expires)
         record.expiry_ms = entry->expiry_ms < 1 ? 1 : (uint64_t)entry->expiry_ms;
-    if (record.expiry_ms > BASE_HLC_MS_MAX)
-        record.expiry_ms = BASE_HLC_MS_MAX;
     return record;
 }
 

@@ -36,7 +36,7 @@ struct admin_reading {
     void *context;
 };
 
-/* The records have expiries in the range of a cluster's clock. Empty collections are left out, as Redis
+/* An expiry before 1970 becomes the first millisecond. Empty collections are left out, as Redis
  * does. TORC_MALFORMED: the file is of no use, though `take` may have got records. TORC_IO: a temporary
  * file or a function of the reading has failed. */
 enum torc_status admin_rdb_read(struct admin_rdb *rdb,

@@ -1,7 +1,6 @@
 #include "admin/services/follow/effect.h"
 
 #include "lib/base/assert.h"
-#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
@@ -157,7 +156,7 @@ static size_t options_find(const struct base_bytes *words, size_t count)
 
 struct rewording {
     size_t dropped[DROPPED_MAX], dropped_count; /* Ascending. Each is an option with one value. */
-    size_t expiry;                              /* 0: no word is a Unix time. */
+    size_t expiry;                              /* 0: no word is the expiry of fields. */
     int64_t expiry_max;
 };
 
@@ -167,7 +166,6 @@ struct rewording {
  */
 static struct rewording rewording_of(const struct base_bytes *words, size_t count)
 {
-    static const char *const after_key[] = {"pexpireat", "hpexpireat", "restore", NULL};
     static const char *const of_fields[] = {"hpexpireat", "hgetex", "hsetex", NULL};
     static const char *const units[] = {"pxat", "exat", "px", "ex", NULL};
     static const char *const comparisons[] = {"ifeq", "ifne", "ifdeq", "ifdne", NULL};
@@ -184,11 +182,11 @@ static struct rewording rewording_of(const struct base_bytes *words, size_t coun
             i += is_among(words[i], comparisons);
         }
     }
-    rewording.expiry = is_among(name_of(words[0]), after_key) ? 2 : option != 0 ? option + 1 : 0;
-    if (rewording.expiry != 0)
-        rewording.expiry_max =
-            (int64_t)(is_among(words[0], of_fields) ? COLLECTION_EXPIRY_MS_MAX : BASE_HLC_MS_MAX) /
-            (option != 0 && base_word_is(words[option], "exat") ? 1000 : 1);
+    if (!is_among(words[0], of_fields))
+        return rewording;
+    rewording.expiry = base_word_is(words[0], "hpexpireat") ? 2 : option != 0 ? option + 1 : 0;
+    rewording.expiry_max = (int64_t)COLLECTION_EXPIRY_MS_MAX /
+                           (option != 0 && base_word_is(words[option], "exat") ? 1000 : 1);
     return rewording;
 }
 
@@ -205,7 +203,7 @@ void admin_effect_write(const struct base_bytes *words, size_t count, struct bas
             i++;
         } else if (i == rewording.expiry && base_number_read(words[i], &time) &&
                    time > rewording.expiry_max) {
-            /* torc's times end sooner than Redis's. The import of the snapshot moves them in the same way. */
+            /* The times of fields end sooner than in Valkey. The import of the snapshot moves them in the same way. */
             router_reply_bulk(out,
                               base_bytes_of(text, base_number_write(rewording.expiry_max, text)));
         } else {

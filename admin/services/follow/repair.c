@@ -16,7 +16,7 @@
 #include "admin/services/follow/scope.h"
 #include "admin/services/follow/sweep.h"
 #include "lib/base/assert.h"
-#include "lib/base/hlc.h"
+#include "lib/base/deadline.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
 
@@ -126,13 +126,6 @@ static bool elements_match(struct repair *repair, bool is_list)
     return match;
 }
 
-/* torc's clock ends sooner than that of Redis, and a later expiry lies somewhere in its last second. */
-static int64_t expiry_limited(int64_t expiry_ms)
-{
-    const int64_t last_ms = (int64_t)(BASE_HLC_MS_MAX / 1000 * 1000);
-    return expiry_ms < last_ms ? expiry_ms : last_ms;
-}
-
 static bool expiries_read(struct repair *repair)
 {
     struct admin_source_reply theirs;
@@ -145,9 +138,10 @@ static bool expiries_read(struct repair *repair)
     torc_reply_free(ours);
     /* A server without PEXPIRETIME tells no exact time, so the cluster's own time stands if there is one. */
     if (is_relative && theirs.number >= 0)
-        repair->their_expiry = repair->our_expiry > 0
-                                   ? repair->our_expiry
-                                   : (int64_t)admin_unix_ms() + expiry_limited(theirs.number);
+        repair->their_expiry =
+            repair->our_expiry > 0
+                ? repair->our_expiry
+                : (int64_t)base_earlier(admin_unix_ms() + (uint64_t)theirs.number, INT64_MAX);
     return true;
 }
 
@@ -160,7 +154,7 @@ static bool key_matches(struct repair *repair)
         return repair->our_expiry == NO_KEY ||
                (repair->finish->paused_ms != 0 && repair->our_expiry > 0 &&
                 (uint64_t)repair->our_expiry <= admin_unix_ms());
-    if (expiry_limited(repair->our_expiry) != expiry_limited(repair->their_expiry))
+    if (repair->our_expiry != repair->their_expiry)
         return false;
     struct torc_reply *ours = both_get(repair, read_of(repair, "TYPE"), &theirs);
     if (ours == NULL)

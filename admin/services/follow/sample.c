@@ -224,8 +224,8 @@ static enum torc_status read_compare(struct sample *sample, const struct base_by
     enum torc_status status = source_ask(sample, words, count, &sample->theirs);
     if (status != TORC_OK || sample->theirs.size == 0)
         return status;
-    /* torc's clock ends in the year 2527. */
-    if (base_word_is(words[0], "pexpiretime") &&
+    /* The versions that note no suspects have also moved later expiries to the year 2527. */
+    if (sample->site->position.lacks_suspects && base_word_is(words[0], "pexpiretime") &&
         base_number_read_unsigned(first_text(&sample->theirs), &number) && number > BASE_HLC_MS_MAX)
         return TORC_OK;
     enum admin_follow_outcome outcome =

@@ -9,7 +9,6 @@ from tests.cluster.lib.talk import Client, address, pairs
 from tests.cluster.lib.waiting import wait_until
 
 SOURCE, BACK = 201, 210
-LAST_SECOND_MS = 2 ** 44 // 1000 * 1000  # torc's clock ends within this second, in the year 2527.
 DATABASES = range(19, -1, -1)  # The connection is left in database 0.
 
 
@@ -85,7 +84,7 @@ def facts(server):
         server.all(*(["PFCOUNT", key] for key, head in zip(keys, heads) if head == "HYLL"))
         for key, kind, expiry, digest in zip(keys, *(server.all(*([*words, key] for key in keys)) for words in
                                                      (["TYPE"], ["PEXPIRETIME"], ["DEBUG", "DIGEST-VALUE"]))):
-            found[database, key] = [kind, min(expiry, LAST_SECOND_MS), digest]
+            found[database, key] = [kind, expiry, digest]
             for group in server("XINFO", "GROUPS", key) if kind == "stream" else []:
                 pending = server("XPENDING", key, group[1], "-", "+", 100000)
                 messages = server.all(*(["XRANGE", key, one[0], one[0]] for one in pending))

@@ -17,6 +17,8 @@ SLOT_OF_B = 3300  # The keys b, c and a belong to the first, the second and the 
 
 
 def write(source, name):
+    source.write([["SET", f"{name}never", 1, "EXAT", 253402300799], ["RPUSH", f"{name}last", 1],
+                  ["PEXPIREAT", f"{name}last", 2 ** 63 - 1]])
     source.write(command for i in range(100) for command in (
         ["INCR", f"count{i}"], ["RPUSH", f"list{i}", name], ["SET", f"{name}{i}", i, "PXAT", LATER],
         ["EVAL", "return redis.call('HINCRBY', KEYS[1], 'n', 1)", 1, f"hash{i}"], ["SPUBLISH", f"news{i}", i]))
@@ -33,7 +35,7 @@ def failovers(cluster, program):
     write(source, "early")
     source.write([["FUNCTION", "LOAD", LIBRARY.format("early")]])
     told = admin_json(cluster, *follow_words(cluster, "--dry-run", place=FIRST))
-    assert (told["primaries"], told["keys"]) == (3, 400) and not (cluster.dir / "spool").exists(), told
+    assert (told["primaries"], told["keys"]) == (3, 402) and not (cluster.dir / "spool").exists(), told
     follower_start(cluster, place=FIRST)
     wait_caught_up(cluster)
     source.write([["FUNCTION", "LOAD", LIBRARY.format("late")], ["PUBLISH", "news", 1], ["SCRIPT", "LOAD", "return 1"]])

@@ -3,7 +3,6 @@
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>
 
-#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "tests/unit/admin/data/redis/fixture.h"
 
@@ -53,7 +52,7 @@ static bool record_show(void *context, const struct admin_record *record)
     return true;
 }
 
-/* A record's expiry of 0 means none, and a cluster refuses times past its clock. */
+/* A record's expiry of 0 means none. */
 TEST(admin_records, names_and_expiries_suit_a_cluster)
 {
     static const char file[] = "REDIS0009"
@@ -66,11 +65,10 @@ TEST(admin_records, names_and_expiries_suit_a_cluster)
                                "\0\3old\1x"
                                "\0\4none\1x"
                                "\xff\0\0\0\0\0\0\0\0";
-    _Static_assert(BASE_HLC_MS_MAX == 17592186044415, "the text below has it");
     cr_assert_eq(check(base_bytes_of(file, sizeof(file) - 1), record_show), TORC_OK);
     base_builder_append(&out, base_bytes_of("", 1));
     cr_assert_str_eq((char *)out.data,
-                     "0 <torc:empty> 1,7 late 17592186044415,7 old 2000,7 none 0,");
+                     "0 <torc:empty> 1,7 late 9223372036854775807,7 old 2000,7 none 0,");
 }
 
 /* The file is whole, so the failure must not be called damage, or a value too large. */

@@ -88,22 +88,23 @@ Test(effect, a_trimming_loses_its_limit)
     assert_written("RESTORE-ASKING k 0 payload", "restore k 0 payload");
 }
 
-Test(effect, a_far_expiry_moves_to_the_end_of_the_clock)
+Test(effect, only_a_far_expiry_of_fields_moves)
 {
 #define FAR "9223372036854775807"
-#define END "17592186044415"
-    assert_written("PEXPIREAT k " FAR, "PEXPIREAT k " END);
+#define END "70368744177663"
+    assert_written("HPEXPIREAT k " FAR " FIELDS 1 f", "HPEXPIREAT k " END " FIELDS 1 f");
+    assert_written("PEXPIREAT k " FAR, "PEXPIREAT k " FAR);
     assert_written("PEXPIREAT k 5", "PEXPIREAT k 5");
-    assert_written("SET pxat " FAR " IFEQ pxat PXAT " FAR, "SET pxat " FAR " IFEQ pxat PXAT " END);
-    assert_written("MSETEX 1 pxat " FAR " pxat " FAR, "MSETEX 1 pxat " FAR " pxat " END);
-    assert_written("RESTORE k " FAR " payload ABSTTL", "RESTORE k " END " payload ABSTTL");
+    assert_written("SET pxat " FAR " IFEQ pxat PXAT " FAR, "SET pxat " FAR " IFEQ pxat PXAT " FAR);
+    assert_written("MSETEX 1 pxat " FAR " pxat " FAR, "MSETEX 1 pxat " FAR " pxat " FAR);
+    assert_written("RESTORE k " FAR " payload ABSTTL", "RESTORE k " FAR " payload ABSTTL");
     assert_written("HSETEX k FIELDS 1 pxat " FAR, "HSETEX k FIELDS 1 pxat " FAR);
 }
 
 Test(effect, only_the_last_expiry_stays)
 {
     assert_written("MSETEX 1 ex px EX 100 XX EX 200 PXAT 5", "MSETEX 1 ex px XX PXAT 5");
-    assert_written("MSETEX 1 k v EXAT 99999999999", "MSETEX 1 k v EXAT 17592186044");
+    assert_written("MSETEX 1 k v EXAT 99999999999", "MSETEX 1 k v EXAT 99999999999");
 }
 
 Test(effect, known_commands)

@@ -156,8 +156,8 @@ def is_full(machine: Machine) -> bool:
 def filled(machine: Machine, share: float) -> Iterator[None]:
     """Another file leaves the node this share of the free space that it needs."""
     before = node_in(machine.site.status(), machine)
-    with open(machine.disk / "filler", "wb") as filler:
-        os.posix_fallocate(filler.fileno(), 0, int(before["disk_free_bytes"] - share * before["disk_needed_bytes"]))
+    size = int(before["disk_free_bytes"] - share * before["disk_needed_bytes"])
+    machine.world.supervisor.run(["fallocate", "--length", str(size), str(machine.disk / "filler")])
     wait_until(lambda: is_full(machine), "status reports the full disk")
     yield
     (machine.disk / "filler").unlink()

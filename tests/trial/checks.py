@@ -171,8 +171,10 @@ def steps_during(record: Record, began: float, ended: float) -> list[str]:
 
 
 def check_pauses(record: Record, pauses: dict[str, float]) -> Verdict:
-    flaws = []
-    for one in record.all(Operation):
+    # An interrupted run lacks the steps and outages of its last round, which set the bounds.
+    until = math.inf if record.all(Writes) else max((one.ended for one in record.all(Recovery)), default=0)
+    flaws, operations = [], [one for one in record.all(Operation) if one.ended <= until]
+    for one in operations:
         client = f"a client of host {one.router} ({one.kind})"
         flaws += [Flaw(one.began, f"{client} got the error {error}") for error in one.errors
                   if not any(word in error for word in PASSING_ERRORS)]
@@ -183,8 +185,7 @@ def check_pauses(record: Record, pauses: dict[str, float]) -> Verdict:
         if seconds > bound:
             flaws.append(Flaw(one.began, f"{client} paused for {seconds:.2f} s during {'+'.join(kinds) or 'no step'},"
                                          f" where the bound is {bound:.1f} s; errors: {one.errors}"))
-    return Verdict("pauses", "clients fail for no longer than the manual says", len(record.all(Operation)),
-                   "operations", flaws)
+    return Verdict("pauses", "clients fail for no longer than the manual says", len(operations), "operations", flaws)
 
 
 def check_status(record: Record) -> Verdict:
@@ -243,7 +244,7 @@ def check_steps(record: Record) -> Verdict:
     if not flaws and not record.all(Ended):
         flaws.append(Flaw(max((one.ended for one in record.all(Operation)), default=0), "the run was cut short"))
     return Verdict("steps", "every command works, and replicas and the standby have equal keys",
-                   len(record.all(StepDone)), "steps", flaws)
+                   len(record.all(StepDone)) + len(record.all(Ended)), "steps", flaws)
 
 
 def judge(record: Record, pauses: dict[str, float]) -> list[Verdict]:

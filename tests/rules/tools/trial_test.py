@@ -157,7 +157,8 @@ class Checks(unittest.TestCase):
 
     def test_a_failed_or_unfinished_run(self):
         self.expect("steps", Trouble(5, "grow has failed"))
-        self.assertEqual([one.word for one in checks.judge(Record([]), PAUSES)], ["not judged"] * 7 + ["FAILED"])
+        interrupted = Record([Recovery(0, 1), Operation(2, 9, "write", 1, [])])
+        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 7 + ["FAILED"])
 
     def test_the_manual_has_the_bounds_and_the_old_version(self):
         self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))

@@ -174,6 +174,15 @@ cc_library(
     deps = [":base"],
 )
 
+# The CPUs of this process, and their idle time.
+cc_library(
+    name = "cpus",
+    srcs = ["cpus.c"],
+    hdrs = ["cpus.h"],
+    visibility = [":shells"],
+    deps = [":cgroup"],
+)
+
 # Text files as users save them.
 cc_library(
     name = "text",

@@ -120,6 +120,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//lib/base:cgroup",
+        "//lib/base:cpus",
         "//shard/move:pace",
     ],
 )

@@ -5,10 +5,9 @@
 #ifndef TORC_SHARD_DRIVER_PROCESSORS_H
 #define TORC_SHARD_DRIVER_PROCESSORS_H
 
-#include <sched.h>
 #include <stdint.h>
-#include <stdio.h>
 
+#include "lib/base/cpus.h"
 #include "shard/move/pace.h"
 
 /* All zero at first. */
@@ -21,8 +20,7 @@ struct shard_processors {
 
 /* Updates `measured`. Call it about once a second. Changes nothing if the system does not tell. */
 void shard_processors_measure(struct shard_processors *processors);
-/* The same, from a text in the format of /proc/stat. Public for its test. */
-void shard_processors_read(struct shard_processors *processors, FILE *stat,
-                           const cpu_set_t *allowed);
+/* The same, from given totals. Public for its test. */
+void shard_processors_note(struct shard_processors *processors, struct base_cpus cpus);
 
 #endif /* TORC_SHARD_DRIVER_PROCESSORS_H */

@@ -27,6 +27,11 @@ torc_unit_test(name = "version_test")
 torc_unit_test(name = "word_test")
 
 torc_unit_test(
+    name = "cpus_test",
+    deps = ["//lib/base:cpus"],
+)
+
+torc_unit_test(
     name = "cgroup_test",
     deps = [
         "//lib/base:cgroup",

@@ -14,7 +14,7 @@ static void feed(const char *text)
     CPU_SET(2, &allowed);
     FILE *stat = fmemopen((void *)(uintptr_t)text, strlen(text), "r");
     cr_assert_not_null(stat);
-    shard_processors_read(&processors, stat, &allowed);
+    shard_processors_note(&processors, base_cpus_read(stat, &allowed));
     fclose(stat);
 }
 

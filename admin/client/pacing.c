@@ -2,53 +2,85 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/loops.h"
 #include "admin/client/routers.h"
 #include "lib/monitor/pacing.h"
 
-enum { TEXT_SIZE = ADMIN_ROUTER_ADDRESS_SIZE + 400 };
+enum { TEXT_SIZE = ADMIN_ROUTER_ADDRESS_SIZE + ADMIN_LOOP_REMEDY_SIZE + 200 };
 
-/* `router` is NULL for a node, and `node` is 0 for a router. */
-static json_t *item_json(uint32_t node, const char *router, const struct monitor_pace *pace,
-                         uint64_t for_ms)
+struct item {
+    uint32_t node;      /* 0 for a router. */
+    const char *router; /* NULL for a node. */
+    struct monitor_pace pace;
+    uint64_t for_ms;
+    uint32_t idle_cpus;
+    const char *remedy;
+};
+
+static json_t *item_json(const struct item *item)
 {
+    const struct monitor_pace *pace = &item->pace;
     char text[TEXT_SIZE] = "", number[ADMIN_NUMBER_SIZE], why[MONITOR_PACE_TEXT_SIZE];
-    bool is_loop = pace->limit == MONITOR_LIMIT_LOOP || pace->limit == MONITOR_LIMIT_ROUTER_LOOP;
-    if (router != NULL)
-        admin_text_add(text, TEXT_SIZE, "the router at %s", router);
+    if (item->router != NULL)
+        admin_text_add(text, TEXT_SIZE, "the router at %s", item->router);
     else
-        admin_text_add(text, TEXT_SIZE, "node %u", node);
-    admin_text_add(text, TEXT_SIZE, " is pacing %s, because %s (", is_loop ? "clients" : "writes",
-                   monitor_pace_why(pace, why));
+        admin_text_add(text, TEXT_SIZE, "node %u", item->node);
+    admin_text_add(text, TEXT_SIZE, " is pacing %s, because ",
+                   monitor_limit_is_loop(pace->limit) ? "clients" : "writes");
+    if (item->idle_cpus > 0)
+        admin_text_add(text, TEXT_SIZE, "its loop is saturated beside %u idle CPU%s (",
+                       item->idle_cpus, item->idle_cpus == 1 ? "" : "s");
+    else
+        admin_text_add(text, TEXT_SIZE, "%s (", monitor_pace_why(pace, why));
     if (pace->bytes_per_s > 0)
         admin_text_add(text, TEXT_SIZE, "%s/s, ", admin_bytes(pace->bytes_per_s, number));
-    admin_text_add(text, TEXT_SIZE, "for %s): %s", admin_duration(for_ms, number),
-                   monitor_limit_remedy(pace->limit));
-    return json_pack("{s:o, s:s?, s:s, s:o, s:o, s:I, s:o, s:s}", "node",
-                     admin_json_number(router == NULL, node), "router", router, "limit",
-                     monitor_limit_name(pace->limit), "follower",
+    admin_text_add(text, TEXT_SIZE, "for %s): %s", admin_duration(item->for_ms, number),
+                   item->remedy);
+    return json_pack("{s:o, s:s?, s:s, s:o, s:o, s:I, s:o, s:o, s:s}", "node",
+                     admin_json_number(item->router == NULL, item->node), "router", item->router,
+                     "limit", monitor_limit_name(pace->limit), "follower",
                      admin_json_number(pace->follower != 0, pace->follower), "group",
-                     admin_json_number(pace->group != 0, pace->group), "for_ms", (json_int_t)for_ms,
-                     "bytes_per_s", admin_json_number(pace->bytes_per_s > 0, pace->bytes_per_s),
-                     "text", text);
+                     admin_json_number(pace->group != 0, pace->group), "for_ms",
+                     (json_int_t)item->for_ms, "bytes_per_s",
+                     admin_json_number(pace->bytes_per_s > 0, pace->bytes_per_s), "idle_cpus",
+                     admin_json_number(item->idle_cpus > 0, item->idle_cpus), "text", text);
 }
 
-static json_t *node_json(const Torc__Wire__StatusReply *reply)
+static json_t *node_json(const struct admin_status *status, const struct admin_status_node *node)
 {
-    const struct monitor_pace pace = {.limit = (enum monitor_limit)reply->pacing->limit,
-                                      .follower = reply->pacing->follower,
-                                      .group = reply->pacing->group,
-                                      .bytes_per_s = reply->pacing->bytes_per_s};
-    return item_json(reply->node, NULL /* router */, &pace, reply->pacing->for_ms);
+    char remedy[ADMIN_LOOP_REMEDY_SIZE];
+    const Torc__Wire__Pacing *pacing = node->reply->pacing;
+    struct item item = {.node = node->reply->node,
+                        .pace = {.limit = (enum monitor_limit)pacing->limit,
+                                 .follower = pacing->follower,
+                                 .group = pacing->group,
+                                 .bytes_per_s = pacing->bytes_per_s},
+                        .for_ms = pacing->for_ms,
+                        .idle_cpus = pacing->idle_cpus};
+    item.remedy = item.idle_cpus > 0 ? admin_loop_node_remedy(status, node, remedy)
+                                     : monitor_limit_remedy(item.pace.limit);
+    return item_json(&item);
+}
+
+static json_t *router_json(const struct admin_routers *routers, const struct admin_router *router)
+{
+    char remedy[ADMIN_LOOP_REMEDY_SIZE];
+    struct item item = {.router = router->address,
+                        .pace = {.limit = MONITOR_LIMIT_ROUTER_LOOP},
+                        .for_ms = router->report->paced_ms,
+                        .idle_cpus = router->report->idle_cpus};
+    item.remedy = item.idle_cpus > 0 ? admin_loop_router_remedy(routers, router, remedy)
+                                     : monitor_limit_remedy(item.pace.limit);
+    return item_json(&item);
 }
 
 json_t *admin_pacing_json(const struct admin_status *status)
 {
-    const struct monitor_pace loop = {.limit = MONITOR_LIMIT_ROUTER_LOOP};
     json_t *list = json_array();
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         if (reply != NULL && reply->pacing != NULL)
-            json_array_append_new(list, node_json(reply));
+            json_array_append_new(list, node_json(status, &status->nodes[i]));
     }
     struct admin_routers routers;
     admin_routers_join(status, &routers);
@@ -56,8 +88,7 @@ json_t *admin_pacing_json(const struct admin_status *status)
         const struct admin_router *router = &routers.list[i];
         if (router->state == WIRE_ROUTER_SERVING && router->report != NULL &&
             router->report->paced_ms > 0)
-            json_array_append_new(
-                list, item_json(0 /* node */, router->address, &loop, router->report->paced_ms));
+            json_array_append_new(list, router_json(&routers, router));
     }
     admin_routers_free(&routers);
     return list;
@@ -90,7 +121,7 @@ json_t *admin_pacing_json_of_group(const struct admin_status *status, uint32_t g
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         if (reply != NULL && reply->pacing != NULL && concerns(status, i, group))
-            json_array_append_new(list, node_json(reply));
+            json_array_append_new(list, node_json(status, &status->nodes[i]));
     }
     return list;
 }

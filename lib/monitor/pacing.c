@@ -11,6 +11,7 @@ enum {
     /* If a machine has too few CPUs, its loops also wait for each other, and none is busy all the time. */
     STARVED_RAN_PERCENT = 10,
     STARVED_WAITED_PERCENT = 30,
+    IDLE_PERCENT = 75, /* So much idle time counts as a whole CPU. */
     /* One steady writer keeps any log busy, and further writers would share its syncs for free. The disk limits
      * the rate only if the syncs are also both long and large. */
     SYNC_MS_MIN = 10,
@@ -44,6 +45,11 @@ static const struct limit_row {
 static const struct limit_row *row_of(enum monitor_limit limit)
 {
     return &rows[(unsigned)limit < MONITOR_LIMIT_COUNT ? limit : MONITOR_LIMIT_NONE];
+}
+
+bool monitor_limit_is_loop(enum monitor_limit limit)
+{
+    return limit == MONITOR_LIMIT_LOOP || limit == MONITOR_LIMIT_ROUTER_LOOP;
 }
 
 const char *monitor_limit_name(enum monitor_limit limit)
@@ -95,6 +101,29 @@ static bool loop_is_saturated(const struct monitor_thread_times *before,
            (ran >= STARVED_RAN_PERCENT && waited >= STARVED_WAITED_PERCENT);
 }
 
+static uint32_t whole_cpus(uint64_t percent)
+{
+    return (uint32_t)((percent + 100 - IDLE_PERCENT) / 100);
+}
+
+static struct monitor_cpu_room room_judge(const struct monitor_pacing_facts *before,
+                                          const struct monitor_pacing_facts *now, uint64_t span_ms)
+{
+    const struct monitor_cpu_room none = {0};
+    uint64_t ticks = rise(before->cpus.ticks, now->cpus.ticks);
+    uint64_t idle_ticks = rise(before->cpus.idle_ticks, now->cpus.idle_ticks);
+    if (before->cpus.count != now->cpus.count || ticks == 0 || idle_ticks > ticks)
+        return none;
+    uint64_t idle_percent = idle_ticks * 100 * now->cpus.count / ticks;
+    uint64_t denied_percent = 100 * rise(now->cpus.usable, now->cpus.count);
+    /* All busy time of the machine may have come out of the quota, so only the rest of the quota is sure to be free. */
+    if (rise(before->loop.waited_ms, now->loop.waited_ms) * 100 < span_ms * STARVED_WAITED_PERCENT)
+        return (struct monitor_cpu_room){.idle_cpus =
+                                             whole_cpus(rise(denied_percent, idle_percent))};
+    /* Without a quota, a loop that waits for a CPU competes with other work, and further processes would too. */
+    return denied_percent > 0 ? (struct monitor_cpu_room){whole_cpus(idle_percent), true} : none;
+}
+
 /* A saturated loop or log counts even if the node holds no write back. The node then answers later, and so routers
  * read less from their clients. */
 static struct monitor_pace period_judge(const struct monitor_pacing *pacing,
@@ -139,6 +168,25 @@ static struct monitor_pace pace_of(const struct monitor_pacing *pacing, enum mon
     return pace;
 }
 
+/* Returns the most idle CPUs that at least half of the periods had, so that a short lull gives no advice. */
+static struct monitor_cpu_room lasting_room(const struct monitor_pacing *pacing)
+{
+    struct monitor_cpu_room most = {0};
+    for (size_t i = 0; i < MONITOR_PACING_PERIODS; i++) {
+        const struct monitor_cpu_room room = pacing->periods[i].room;
+        unsigned count = 0;
+        for (size_t j = 0; j < MONITOR_PACING_PERIODS; j++) {
+            const struct monitor_period *other = &pacing->periods[j];
+            count += monitor_limit_is_loop(other->pace.limit) &&
+                     other->room.idle_cpus >= room.idle_cpus &&
+                     other->room.at_cpu_quota == room.at_cpu_quota;
+        }
+        if (count >= MONITOR_PACING_PERIODS / 2 && room.idle_cpus > most.idle_cpus)
+            most = room;
+    }
+    return most;
+}
+
 static void periods_judge(struct monitor_pacing *pacing, uint64_t span_ms, uint64_t now_ms)
 {
     unsigned counts[MONITOR_LIMIT_COUNT] = {0}, limited = 0;
@@ -169,13 +217,25 @@ void monitor_pacing_note(struct monitor_pacing *pacing, const struct monitor_pac
     TORC_ASSERT(facts->held_by.limit < MONITOR_LIMIT_ROUTER_LOOP);
     uint64_t began_ms = pacing->before.now_ms, span_ms = facts->now_ms - began_ms;
     if (began_ms != 0 && span_ms > 0) {
-        const struct monitor_period period = {period_judge(pacing, facts, span_ms), began_ms};
+        const struct monitor_period period = {period_judge(pacing, facts, span_ms), began_ms,
+                                              room_judge(&pacing->before, facts, span_ms)};
         memmove(pacing->periods, pacing->periods + 1, sizeof(pacing->periods) - sizeof(period));
         pacing->periods[MONITOR_PACING_PERIODS - 1] = period;
         pacing->limited_ms[period.pace.limit] += span_ms;
         periods_judge(pacing, span_ms, facts->now_ms);
+        pacing->room = monitor_limit_is_loop(pacing->shown.limit) ? lasting_room(pacing)
+                                                                  : (struct monitor_cpu_room){0};
     }
     pacing->before = *facts;
+}
+
+bool monitor_pacing_needs_cpus(const struct monitor_pacing *pacing)
+{
+    for (size_t i = 0; i < MONITOR_PACING_PERIODS; i++) {
+        if (monitor_limit_is_loop(pacing->periods[i].pace.limit))
+            return true;
+    }
+    return false;
 }
 
 void monitor_pacing_metrics(const struct monitor_pacing *pacing, struct monitor_page *page)

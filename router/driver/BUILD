@@ -143,6 +143,7 @@ cc_library(
         ":clients",
         ":config",
         "//lib/base",
+        "//lib/monitor",
         "//lib/wire:routers",
         "//router",
         "//router/courier",

@@ -313,7 +313,7 @@ static void on_look(uv_timer_t *timer)
     const struct monitor_pacing_facts facts = {.now_ms = now_us() / 1000,
                                                .loop = monitor_thread_times()};
     monitor_pacing_log_look(&host->pacing_log, host->events.process.name, &facts);
-    router_reporter_set_paced(host->reporter, host->pacing_log.pacing.for_ms);
+    router_reporter_set_paced(host->reporter, &host->pacing_log.pacing);
     report(host);
 }
 

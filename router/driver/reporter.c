@@ -76,9 +76,12 @@ void router_reporter_set_config(struct router_reporter *reporter, struct base_by
     reporter->report.config = (ProtobufCBinaryData){.len = config.size, .data = reporter->config};
 }
 
-void router_reporter_set_paced(struct router_reporter *reporter, uint64_t paced_ms)
+void router_reporter_set_paced(struct router_reporter *reporter,
+                               const struct monitor_pacing *pacing)
 {
-    reporter->report.paced_ms = paced_ms;
+    reporter->report.paced_ms = pacing->for_ms;
+    reporter->report.idle_cpus = pacing->room.idle_cpus;
+    reporter->report.at_cpu_quota = pacing->room.at_cpu_quota;
 }
 
 static uint64_t received(const struct router_reporter *reporter)

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "lib/base/bytes.h"
+#include "lib/monitor/pacing.h"
 #include "router/driver/clients.h"
 #include "router/driver/config.h"
 
@@ -25,8 +26,9 @@ void router_reporter_free(struct router_reporter *reporter); /* NULL is a no-op.
 
 /* Sets RouterReport.config for all later reports. Copies at most ROUTER_REPORTER_CONFIG_SIZE_MAX bytes. */
 void router_reporter_set_config(struct router_reporter *reporter, struct base_bytes config);
-/* The same for RouterReport.paced_ms. */
-void router_reporter_set_paced(struct router_reporter *reporter, uint64_t paced_ms);
+/* The same for RouterReport.paced_ms, and the CPUs beside the loop. */
+void router_reporter_set_paced(struct router_reporter *reporter,
+                               const struct monitor_pacing *pacing);
 
 /* Call it every second, within a turn of the router. Returns the number of nodes that get the report. */
 size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, uint64_t now_ms);

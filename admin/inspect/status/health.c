@@ -841,17 +841,21 @@ static void idle_note(const struct admin_status *status, const Torc__Wire__Node 
 }
 
 /* A paced cluster serves every key, and may need `grow` or a restart most. So pacing is no problem, which would
- * keep these commands waiting. Each limit gets a line of its own. */
+ * keep these commands waiting. Each limit gets a line of its own, which shows the first note. So the notes of loops
+ * beside idle CPUs, which name a command, come first. */
 static void pacing_notes(const struct admin_status *status, struct admin_health *health)
 {
     json_t *list = admin_pacing_json(status);
     for (enum monitor_limit limit = 0; limit < MONITOR_LIMIT_COUNT; limit++) {
         const char *name = monitor_limit_name(limit);
-        for (size_t i = 0; i < json_array_size(list); i++) {
-            const json_t *item = json_array_get(list, i);
-            if (strcmp(json_string_value(json_object_get(item, "limit")), name) == 0)
-                admin_health_note_of_kind(health, name,
-                                          json_string_value(json_object_get(item, "text")));
+        for (int has_idle = 1; has_idle >= 0; has_idle--) {
+            for (size_t i = 0; i < json_array_size(list); i++) {
+                const json_t *item = json_array_get(list, i);
+                if (strcmp(json_string_value(json_object_get(item, "limit")), name) == 0 &&
+                    json_is_integer(json_object_get(item, "idle_cpus")) == has_idle)
+                    admin_health_note_of_kind(health, name,
+                                              json_string_value(json_object_get(item, "text")));
+            }
         }
     }
     json_decref(list);

@@ -54,7 +54,7 @@ bool admin_problem_has_advice(const struct admin_problem *problem);
 
 enum {
     ADMIN_NOTES_MAX = 256 + 8, /* One for each node, and some for the cluster. */
-    ADMIN_NOTE_SIZE = 480,
+    ADMIN_NOTE_SIZE = 560,
     ADMIN_KINDS_MAX = 64,
     ADMIN_KIND_NODES_MAX = 256,
     ADMIN_KIND_GROUPS_MAX = 6,

@@ -33,6 +33,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//lib/base:cpus",
         "//lib/base:log",
         "//lib/monitor",
     ],

@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/base/cpus.h"
 #include "lib/base/log.h"
 
 void monitor_pacing_log_fini(struct monitor_pacing_log *log)
@@ -13,12 +14,24 @@ void monitor_pacing_log_fini(struct monitor_pacing_log *log)
     base_conditions_fini(&log->told);
 }
 
+static struct monitor_cpu_times cpu_times(struct monitor_pacing_log *log)
+{
+    /* The search for the quota reads many files, on a loop that is saturated already. */
+    if (log->cpu_looks++ % MONITOR_PACING_PERIODS == 0)
+        log->usable_cpus = base_cpus_usable();
+    const struct base_cpus cpus = base_cpus_measure();
+    return (struct monitor_cpu_times){cpus.count, log->usable_cpus, cpus.ticks, cpus.idle_ticks};
+}
+
 void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
                              const struct monitor_pacing_facts *facts)
 {
     char why[MONITOR_PACE_TEXT_SIZE];
     const struct monitor_pace *pace = &log->pacing.shown;
-    monitor_pacing_note(&log->pacing, facts);
+    struct monitor_pacing_facts all = *facts;
+    if (monitor_pacing_needs_cpus(&log->pacing))
+        all.cpus = cpu_times(log);
+    monitor_pacing_note(&log->pacing, &all);
     base_conditions_note(&log->told, 0, log->pacing.for_ms > 0, log->pacing.for_ms, facts->now_ms);
     for (struct base_news news; base_conditions_news(&log->told, facts->now_ms, &news);) {
         if (news.has_ended)

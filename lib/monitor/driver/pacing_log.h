@@ -13,6 +13,7 @@
 struct monitor_pacing_log { /* Starts as all zero, but for `pacing.is_router`. */
     struct monitor_pacing pacing;
     struct base_conditions told;
+    uint32_t cpu_looks, usable_cpus;
     /* A node sets these before each look: the backlog of its compactions, and the backlog that alone causes pacing. */
     uint64_t compaction_bytes, compaction_bytes_max;
 };

@@ -347,6 +347,8 @@ static void fill_pacing(const struct monitor_pacing *from, Torc__Wire__Pacing *m
     memory->follower = from->shown.follower;
     memory->group = from->shown.group;
     memory->bytes_per_s = from->shown.bytes_per_s;
+    memory->idle_cpus = from->room.idle_cpus;
+    memory->at_cpu_quota = from->room.at_cpu_quota;
     reply->pacing = memory;
 }
 

@@ -106,6 +106,15 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "loops_test",
+    deps = [
+        "//admin/client",
+        "//tests/lib:simple_map",
+        "//tests/unit/admin:three_nodes",
+    ],
+)
+
+torc_unit_test(
     name = "pacing_test",
     deps = [
         "//admin/client",

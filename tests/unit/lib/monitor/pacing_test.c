@@ -26,6 +26,9 @@ static enum monitor_limit pass(unsigned seconds, struct monitor_pacing_facts sec
         totals.log_wait_ms += second.sync_ms + second.log_wait_ms;
         totals.sync_count += second.sync_count;
         totals.logged_bytes += second.logged_bytes;
+        totals.cpus = (struct monitor_cpu_times){second.cpus.count, second.cpus.usable,
+                                                 totals.cpus.ticks + second.cpus.ticks,
+                                                 totals.cpus.idle_ticks + second.cpus.idle_ticks};
         if (second.held_by.limit != MONITOR_LIMIT_NONE)
             totals.held_by = second.held_by;
         monitor_pacing_note(&pacing, &totals);
@@ -137,4 +140,45 @@ Test(pacing, a_router_has_only_its_loop)
     cr_assert_eq(pass(5, saturated), MONITOR_LIMIT_ROUTER_LOOP);
     expect_series("torc_pacing{limit=\"router_loop\"} 1\n", true);
     expect_series("{limit=\"disk\"}", false);
+}
+
+/* A second of a saturated loop on 32 CPUs. A tick is 1 % of a CPU. */
+static struct monitor_pacing_facts beside(uint64_t idle_ticks)
+{
+    return (struct monitor_pacing_facts){.loop.ran_ms = 950, .cpus = {32, 32, 3200, idle_ticks}};
+}
+
+Test(pacing, idle_cpus_count_once_they_have_lasted_beside_a_saturated_loop)
+{
+    struct monitor_pacing_facts resting = beside(3200);
+    resting.loop.ran_ms = 0;
+    pass(10, resting);
+    cr_assert(!monitor_pacing_needs_cpus(&pacing));
+    cr_assert_eq(pass(5, beside(70)), MONITOR_LIMIT_LOOP);
+    cr_assert(pacing.room.idle_cpus == 0 && monitor_pacing_needs_cpus(&pacing));
+    pass(4, beside(2800));
+    cr_assert_eq(pacing.room.idle_cpus, 0);
+    pass(1, beside(2680));
+    cr_assert(pacing.room.idle_cpus == 27 && !pacing.room.at_cpu_quota);
+    pass(6, resting);
+    cr_assert_eq(pacing.room.idle_cpus, 0);
+}
+
+Test(pacing, a_loop_that_waits_for_a_cpu_has_no_room_unless_a_quota_is_the_cause)
+{
+    struct monitor_pacing_facts second = beside(2800);
+    second.loop = (struct monitor_thread_times){500, 450};
+    cr_assert_eq(pass(10, second), MONITOR_LIMIT_LOOP);
+    cr_assert_eq(pacing.room.idle_cpus, 0);
+    second.cpus.usable = 2;
+    pass(10, second);
+    cr_assert(pacing.room.idle_cpus == 28 && pacing.room.at_cpu_quota);
+}
+
+Test(pacing, only_the_rest_of_a_quota_is_idle)
+{
+    struct monitor_pacing_facts second = beside(2800);
+    second.cpus.usable = 10;
+    pass(10, second);
+    cr_assert(pacing.room.idle_cpus == 6 && !pacing.room.at_cpu_quota);
 }

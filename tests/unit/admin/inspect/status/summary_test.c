@@ -193,3 +193,16 @@ Test(summary, each_limit_of_a_paced_cluster_has_one_line_and_the_cluster_is_heal
     SAYS("the cluster is healthy\n  note: node 1 is pacing writes, because its disk");
     SAYS("(and 10 more like it)\n  note: node 5 is pacing clients, because its loop");
 }
+
+Test(summary, a_loop_beside_idle_cpus_is_shown_before_other_loops_and_the_cluster_is_healthy)
+{
+    Torc__Wire__Pacing starved = TORC__WIRE__PACING__INIT, alone = TORC__WIRE__PACING__INIT;
+    starved.limit = alone.limit = MONITOR_LIMIT_LOOP;
+    alone.idle_cpus = 28;
+    cluster_make(12, 48, 3, 0 /* zones_down */);
+    for (size_t i = 0; i < 12; i++)
+        replies[i].pacing = i == 4 ? &alone : &starved;
+    (void)show(false);
+    SAYS("the cluster is healthy\n  note: node 5 is pacing clients, because its loop is saturated "
+         "beside 28 idle CPUs");
+}

@@ -1,0 +1,143 @@
+#include "admin/client/loops.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+
+/* A busy process has its loop, and about as much work in its other threads. */
+enum { BUSY_PROCESS_CPUS = 2, GROWTH_MAX = 4 };
+
+/* Further processes would share the quota of a container. */
+#define QUOTA_REMEDY                                                                               \
+    "raise the CPU quota of its container, or lift that of its unit with `systemctl set-property " \
+    "UNIT "                                                                                        \
+    "CPUQuota=`"
+
+static size_t lower(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Nodes and routers each get half of the idle CPUs, since more work for one kind is more for the other. */
+static size_t wanted_count(size_t present, uint32_t idle_cpus, size_t most)
+{
+    size_t added = idle_cpus / 2 / BUSY_PROCESS_CPUS;
+    return lower(present + (added > 0 ? added : 1), lower(GROWTH_MAX * present, most));
+}
+
+/* ---- Nodes ---- */
+
+static size_t led_shards(const Torc__Wire__StatusReply *reply)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < reply->n_replicas; i++)
+        count += reply->replicas[i]->group != 0 && reply->replicas[i]->serving;
+    return count;
+}
+
+static bool follows(const Torc__Wire__StatusReply *other, const Torc__Wire__StatusReply *leader)
+{
+    for (size_t i = 0; i < leader->n_replicas; i++) {
+        const Torc__Wire__ReplicaStatus *led = leader->replicas[i];
+        for (size_t j = 0; led->group != 0 && led->serving && j < other->n_replicas; j++) {
+            if (other->replicas[j]->group == led->group)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a follower that has time left could take one of the node's shards, and would then lead no more. */
+static bool leads_too_many(const struct admin_status *status, const Torc__Wire__StatusReply *reply)
+{
+    size_t led = led_shards(reply);
+    for (size_t i = 0; status->map->preferred_zone[0] == '\0' && i < status->count; i++) {
+        const Torc__Wire__StatusReply *other = status->nodes[i].reply;
+        if (other != NULL && other->pacing == NULL && !other->slow &&
+            led_shards(other) + 2 <= led && follows(other, reply))
+            return true;
+    }
+    return false;
+}
+
+static size_t members_on(const Torc__Wire__Map *map, const char *host)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < map->n_nodes; i++)
+        count += strcmp(map->nodes[i]->host, host) == 0;
+    return count;
+}
+
+const char *admin_loop_node_remedy(const struct admin_status *status,
+                                   const struct admin_status_node *node,
+                                   char text[ADMIN_LOOP_REMEDY_SIZE])
+{
+    const Torc__Wire__StatusReply *reply = node->reply;
+    const Torc__Wire__Map *map = status->map;
+    TORC_ASSERT(reply->pacing->idle_cpus > 0);
+    if (reply->pacing->at_cpu_quota)
+        return QUOTA_REMEDY;
+    if (map != NULL && leads_too_many(status, reply))
+        return "it leads more shards than its followers, so run `torc-admin leader balance`";
+    if (map == NULL || map->n_nodes >= CLUSTER_MAP_NODES_MAX ||
+        reply->n_host_ports >= ADMIN_SETUP_NODES_MAX)
+        return "look for hot keys with `torc-admin hot`, and run `torc-admin rebalance --by load`";
+    /* With fewer shards, some nodes lead none, and further nodes would lead none either. */
+    if (map->n_groups <= map->n_nodes) {
+        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
+                       "the cluster has fewer shards than nodes, so run `torc-admin shard add "
+                       "--count %zu` and `torc-admin rebalance`",
+                       map->n_nodes + 1 - map->n_groups);
+        return text;
+    }
+    size_t present = reply->n_host_ports, members = members_on(map, reply->host);
+    if (present == 0) /* torc-setup always writes host_ports. */
+        return "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
+               "run `torc-admin grow ADDRESS`";
+    size_t most = lower(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->n_nodes);
+    if (members > 0 && members < present)
+        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
+                       "its machine has nodes that have not joined, so run `torc-admin grow %s`",
+                       node->address);
+    else
+        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
+                       "unless `torc-admin hot` shows a hot key, run `torc-setup --nodes %zu "
+                       "<INVITE` on its machine, and then `torc-admin grow %s`",
+                       wanted_count(present, reply->pacing->idle_cpus, most), node->address);
+    return text;
+}
+
+/* ---- Routers ---- */
+
+const char *admin_loop_router_remedy(const struct admin_routers *routers,
+                                     const struct admin_router *router,
+                                     char text[ADMIN_LOOP_REMEDY_SIZE])
+{
+    const Torc__Wire__RouterReport *report = router->report;
+    TORC_ASSERT(report->idle_cpus > 0);
+    if (report->at_cpu_quota)
+        return QUOTA_REMEDY;
+    size_t present = 0;
+    for (const struct admin_router *other = routers->list; other < routers->list + routers->count;
+         other++) {
+        if (other->state != WIRE_ROUTER_SERVING || other->report == NULL ||
+            strcmp(other->address, router->address) != 0 ||
+            strcmp(other->report->host, report->host) != 0)
+            continue;
+        if (other->report->paced_ms == 0 &&
+            other->report->commands_per_s <= report->commands_per_s / 2)
+            return "another router on its port has little to do, so let the clients reconnect, or "
+                   "open more connections";
+        present++;
+    }
+    /* torc-setup always lets its routers share their port. */
+    if (!report->shares_port || present >= ADMIN_SETUP_ROUTERS_MAX)
+        return "start another `torc-router` on its machine, and spread the connections over the "
+               "routers";
+    (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
+                   "run `torc-setup --routers %zu <INVITE` on its machine, and let the clients "
+                   "reconnect, with several connections for each router",
+                   wanted_count(present, report->idle_cpus, ADMIN_SETUP_ROUTERS_MAX));
+    return text;
+}

@@ -113,8 +113,12 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
     TORC_ASSERT(cluster_order_is_under_way(facts->order));
     order_plan_clear(plan);
     if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
-        return ORDER_REFUSE(plan, TORC_CONDITION, "a cluster has at most %d nodes",
-                            CLUSTER_MAP_NODES_MAX);
+        return ORDER_REFUSE(plan, TORC_CONDITION,
+                            "a cluster has at most %d nodes, and this one has room for %u more, "
+                            "not for %u. Set the new machines up with a lower `torc-setup --nodes "
+                            "N`, or first take single nodes out with `torc-admin shrink NODE`",
+                            CLUSTER_MAP_NODES_MAX, CLUSTER_MAP_NODES_MAX - facts->map->node_count,
+                            facts->newcomer_count);
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
         if (cluster_map_had_node(facts->map, facts->newcomers[i].id))
             return ORDER_REFUSE(plan, TORC_CONDITION, "node %u was added or removed meanwhile",

@@ -37,3 +37,14 @@ unsigned admin_host_port(const struct net_cluster_file *file, const char *host)
     }
     return 0;
 }
+
+unsigned admin_host_count(const struct net_cluster_file *file)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < file->seed_count; i++) {
+        char host[NET_ADDRESS_HOST_SIZE];
+        unsigned port = admin_host_of(file->seeds[i], host);
+        count += admin_host_port(file, host) == port;
+    }
+    return count;
+}

@@ -17,5 +17,7 @@ bool admin_host_address(const char *host, unsigned port, char ret_address[NET_CL
 unsigned admin_host_of(const char *address, char ret_host[NET_ADDRESS_HOST_SIZE]);
 /* Returns the port of the first seed on this host, or 0. */
 unsigned admin_host_port(const struct net_cluster_file *file, const char *host);
+/* Counts the different hosts of the seeds. */
+unsigned admin_host_count(const struct net_cluster_file *file);
 
 #endif /* TORC_ADMIN_INSTALL_CLUSTER_HOSTS_H */

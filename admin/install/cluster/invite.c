@@ -9,6 +9,7 @@
 
 #define HEADING "== "
 #define MADE    "== made "
+#define AUTO    " auto "
 
 enum { LINE_SIZE = 32 /* Holds the last two lines. */, INVITE_SIZE_MAX = 256 << 10 };
 
@@ -62,7 +63,10 @@ void admin_invite_write(const struct admin_invite *invite, struct base_builder *
             base_builder_text(out, "\n");
         }
     }
-    base_builder_format(out, MADE "%" PRIu64 "\n", invite->made_ms);
+    base_builder_format(out, MADE "%" PRIu64, invite->made_ms);
+    if (invite->auto_hosts != 0)
+        base_builder_format(out, AUTO "%u", invite->auto_hosts);
+    base_builder_text(out, "\n");
     struct base_bytes written = base_bytes_of(out->data + begin, out->size - begin);
     uint64_t checksum = 0;
     char buffer[LINE_SIZE];
@@ -105,7 +109,10 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
             file = next;
         } else if (take_prefix(&rest, MADE) && rest.size < LINE_SIZE) {
             snprintf(buffer, sizeof(buffer), "%.*s", (int)rest.size, (const char *)rest.data);
-            invite->made_ms = strtoull(buffer, NULL, 10);
+            char *end;
+            invite->made_ms = strtoull(buffer, &end, 10);
+            if (strncmp(end, AUTO, strlen(AUTO)) == 0)
+                invite->auto_hosts = (uint16_t)strtoul(end + strlen(AUTO), NULL, 10);
         } else if (line.size >= sizeof(file->bytes) - file->size) {
             return "one of its files has more than 16KiB";
         } else {
@@ -179,6 +186,14 @@ bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_in
     bool is_invite = admin_invite_parse(base_bytes_of(text, size), error, invite);
     explicit_bzero(text, size);
     return is_invite;
+}
+
+bool admin_invite_size_read(const char *word, bool *ret_is_auto)
+{
+    if (strcmp(word, "auto") != 0 && strcmp(word, "one") != 0)
+        return false;
+    *ret_is_auto = strcmp(word, "auto") == 0;
+    return true;
 }
 
 bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key)

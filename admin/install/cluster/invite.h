@@ -3,8 +3,10 @@
  *
  *   == cluster.yaml
  *   ...the lines of that file, and so on for the other files...
- *   == made 1767225600000
+ *   == made 1767225600000 auto 3
  *   == end 5f0c2e1d4b3a6978
+ *
+ * "auto 3" is optional (see `auto_hosts`). It follows the time, because version 0.20.0 ignores the rest of that line.
  *
  * The last line has a checksum of the lines before it, so that a paste that lost or changed a line is
  * noticed. It is no signature. The encoding, the ends of lines (lib/base/text.h), empty lines, and whatever stands
@@ -35,6 +37,8 @@ struct admin_invite {
     struct net_small_file files[ADMIN_INVITE_FILES];
     uint64_t made_ms;                /* Unix time. */
     struct net_cluster_file cluster; /* The content of the first file. */
+    /* Not 0: a first setup sizes its machine, for a cluster of so many hosts. */
+    uint16_t auto_hosts;
 };
 
 /* Appends the text for the files and the time. It leaves out empty files. */
@@ -46,6 +50,9 @@ bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
 
 /* Reads and parses an invite. Stops after its last line, so that a paste needs no Ctrl-D. */
 bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite);
+
+/* Reads the value of an option --size. False: it is neither "auto" nor "one". */
+bool admin_invite_size_read(const char *word, bool *ret_is_auto);
 
 /* Finds the public half of the invite's cluster key. False: the invite is for routers alone. */
 bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key);

@@ -37,6 +37,7 @@ struct profile {
     /* The certificate has these names, beside the hosts of the seeds. */
     char names[NAMES_MAX][NET_ADDRESS_HOST_SIZE];
     size_t name_count;
+    bool is_auto; /* The file `size` says that machines size themselves. */
     int lock_fd;
 
     /* The content of the next invite. A file that is marked as new is not yet on the disk. */
@@ -44,12 +45,12 @@ struct profile {
     struct change {
         bool is_new, keeps_old;
     } changes[ADMIN_INVITE_FILES];
-    bool has_new_names;
+    bool has_new_names, has_new_size;
     int64_t expiry_s; /* Known once the invites are written. */
 };
 
 struct request {
-    const char *hosts, *names;
+    const char *hosts, *names, *size;
     uint64_t port;
     uint64_t valid_ms; /* The lifetime of the certificate. 0: the default. */
     bool replaces, force, agreed;
@@ -62,6 +63,10 @@ struct request {
     {"--days", ADMIN_OPTION_DURATION_OR_DAYS, "DURATION",                                          \
      "how long the routers' certificate is valid (365d)",                                          \
      &(request).valid_ms, BASE_DAY_MS, AUTHORITY_DAYS * BASE_DAY_MS}
+#define SIZE_OPTION(size)                                                                          \
+    {"--size", ADMIN_OPTION_TEXT, "HOW",                                                           \
+     "what a first torc-setup starts. auto: as many nodes and routers as suit the machine, with "  \
+     "a port for each node; one: one of each (the last choice; at first one)", &(size), 0, 0}
 #define PROFILE_OPTION                                                                             \
     {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
      "the directory that `cluster new` made (TORC_PROFILE)", &admin_key_options.profile, 0, 0}
@@ -167,6 +172,38 @@ static struct admin_review_hosts hosts_of(const struct profile *profile)
     size_t count;
     const char *const *all = all_names(profile, &count);
     return (struct admin_review_hosts){all + LOCAL_NAMES, count - LOCAL_NAMES};
+}
+
+/* ---- The size of machines ---- */
+
+static int choose_size(struct profile *profile, const char *word)
+{
+    profile->has_new_size = word != NULL;
+    if (word != NULL && !admin_invite_size_read(word, &profile->is_auto))
+        return admin_refuse("--size is '%s'; it must be auto or one", word);
+    return 0;
+}
+
+static int read_size(struct profile *profile)
+{
+    static struct net_small_file file;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], word[16];
+    enum torc_status status =
+        net_small_file_read_text(path_of(profile, "size", path), error, &file);
+    if (status != TORC_OK)
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+    snprintf(word, sizeof(word), "%.*s", (int)file.size, (const char *)file.bytes);
+    word[strcspn(word, HOST_SEPARATORS)] = '\0';
+    if (!admin_invite_size_read(word, &profile->is_auto))
+        return admin_refuse("%s must have the word auto or one", path);
+    return 0;
+}
+
+/* Hosts for which the seeds have no room are among the names. Other names then count too, which only leaves room. */
+static uint16_t host_count(const struct profile *profile)
+{
+    bool is_full = profile->cluster.seed_count == NET_CLUSTER_SEEDS_MAX;
+    return (uint16_t)(admin_host_count(&profile->cluster) + (is_full ? profile->name_count : 0));
 }
 
 /* ---- New contents, in memory ---- */
@@ -287,6 +324,10 @@ static int add_files(struct profile *profile, struct admin_batch *batch, struct 
         base_builder_format(text, "%s\n", profile->names[i]);
     if (profile->has_new_names && add_text(profile, batch, "names", text) != 0)
         return 1;
+    const struct admin_batch_file size = {
+        .content = base_bytes_text(profile->is_auto ? "auto\n" : "one\n")};
+    if (profile->has_new_size && add_file(profile, batch, "size", size) != 0)
+        return 1;
     admin_invite_write(&profile->invite, text);
     if (add_text(profile, batch, "invite", text) != 0)
         return 1;
@@ -309,6 +350,7 @@ static int publish(struct profile *profile, bool agreed)
     if (previous != NULL && previous->made_ms >= profile->invite.made_ms)
         profile->invite.made_ms = previous->made_ms + 1;
     profile->invite.cluster = profile->cluster;
+    profile->invite.auto_hosts = profile->is_auto ? host_count(profile) : 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(&profile->invite, &text);
     int code = admin_invite_parse(base_builder_bytes(&text), error, &parsed)
@@ -429,6 +471,7 @@ int admin_cluster_new_main(int argc, char **argv)
          &request.hosts, 0, 0},
         {"--port", ADMIN_OPTION_NUMBER, "PORT", "the port of the first node on each host (7401)",
          &request.port, 1024, ADMIN_HOST_PORT_MAX},
+        SIZE_OPTION(request.size),
         CERTIFICATE_OPTIONS(request),
     };
     static const struct admin_usage usage = {
@@ -436,7 +479,7 @@ int admin_cluster_new_main(int argc, char **argv)
         "Makes the profile of a new cluster: a directory with its id, keys, certificate authority\n"
         "and password, and the invites that torc-setup reads. It asks no machine.\n"
         "docs/run/first-cluster.md has the next steps.\n",
-        "  torc-admin cluster new prod --hosts a,b,c\n"
+        "  torc-admin cluster new prod --hosts a,b,c --size auto\n"
         "  torc-admin cluster new prod --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --names db.example.org\n",
         1, 1};
     size_t count;
@@ -456,7 +499,7 @@ int admin_cluster_new_main(int argc, char **argv)
             "%s has the files of a cluster already, and stays as it is. Continue with "
             "torc-setup, or name a new directory",
             dir);
-    code = add_requested(&profile, &request);
+    code = choose_size(&profile, request.size) != 0 ? 2 : add_requested(&profile, &request);
     if (code == 0 && profile.cluster.seed_count == 0)
         code = admin_refuse("--hosts must name the machines, such as --hosts a,b,c");
     if (code == 0 && profile.name_count > 0 && request.names == NULL)
@@ -493,7 +536,7 @@ static int open_profile(struct profile *profile, const char *dir, bool locks)
     if (net_cluster_file_read(path_of(profile, "cluster.yaml", path), error, &profile->cluster) !=
         TORC_OK)
         return admin_refuse("%s", error);
-    return read_names(profile);
+    return read_size(profile) != 0 ? 2 : read_names(profile);
 }
 
 static void close_profile(struct profile *profile)
@@ -682,9 +725,11 @@ int admin_cluster_invite_main(int argc, char **argv)
 {
     static struct profile profile;
     bool agreed = false;
-    const struct admin_option options[] = {PROFILE_OPTION, ADMIN_YES_OPTION(agreed)};
+    const char *size = NULL;
+    const struct admin_option options[] = {PROFILE_OPTION, SIZE_OPTION(size),
+                                           ADMIN_YES_OPTION(agreed)};
     static const struct admin_usage usage = {
-        "torc-admin cluster invite --profile DIR [--yes]",
+        "torc-admin cluster invite --profile DIR [--size HOW] [--yes]",
         "Writes DIR/invite and DIR/invite-router again. Run it when you have changed "
         "cluster.yaml,\n"
         "cluster.key, router.key, tls.crt or tls.key in DIR.\n\n"
@@ -697,6 +742,8 @@ int admin_cluster_invite_main(int argc, char **argv)
     if (code >= 0)
         return code;
     code = open_profile(&profile, admin_keys_profile(), true /* locks */);
+    if (code == 0)
+        code = choose_size(&profile, size);
     if (code == 0)
         code = renew_invites(&profile, agreed);
     close_profile(&profile);

@@ -27,6 +27,7 @@ cc_library(
         "//admin/install/process",
         "//lib/base",
         "//lib/base:cgroup",
+        "//lib/base:cpus",
         "//lib/base:settings",
         "//lib/net:address",
         "//lib/net:key",

@@ -13,6 +13,7 @@
 #include "admin/install/setup/host.h"
 #include "admin/install/setup/keys.h"
 #include "admin/install/setup/run.h"
+#include "admin/install/setup/size.h"
 #include "admin/install/setup/trial.h"
 #include "lib/net/tcp.h"
 
@@ -537,12 +538,16 @@ int admin_setup_install(const struct admin_setup_machine *machine,
     admin_setup_path(path, "%s/options", machine->notes);
     if (admin_setup_keys_check_invite(machine, writer, invite) != 0 ||
         admin_setup_wishes_read(path, &install.earlier) != 0 ||
+        admin_setup_size(machine, writer, invite, &install.earlier, wishes) != 0 ||
         admin_setup_wishes_complete(wishes, &install.earlier, invite) != 0 ||
         check_host(&install) != 0 || check_listen(&install) != 0)
         return 2;
     int code = plan(&install);
     if (code == 0 && wishes->host != NULL)
         printf("this machine is the host %s\n", wishes->host);
+    if (code == 0 &&
+        (wishes->nodes != install.earlier.nodes || wishes->routers != install.earlier.routers))
+        admin_setup_size_print(wishes, stdout);
     if (code == 0)
         code = carry_out(&install);
     for (struct step *step = install.steps; step < install.steps + install.count; step++) {

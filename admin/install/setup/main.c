@@ -85,6 +85,7 @@ static const struct admin_usage setup_usage = {
     "  restart  check their settings, then stop and start one after the other\n\n"
     "Exit status: 0, it worked; 1, something did not work; 2, it refused, and changed nothing.\n",
     "  ssh a sudo torc-setup --nodes 4 --routers 2 <prod/invite\n"
+    "  sudo torc-setup --size auto --data /disk1 --data /disk2 --dry-run <prod/invite\n"
     "  torc-setup --dir ~/torc prod/invite\n",
     0, 1};
 
@@ -94,12 +95,20 @@ static int setup_main(int argc, char **argv)
     struct admin_setup_wishes wishes;
     struct admin_setup_writer writer = {.notes = machine.notes};
     const char *dir = NULL;
-    struct admin_option options[ADMIN_SETUP_OPTIONS + 4] = {
+    struct admin_option options[ADMIN_SETUP_OPTIONS + 6] = {
         [ADMIN_SETUP_OPTIONS] =
             {"--dir", ADMIN_OPTION_TEXT, "DIR",
              "keep all files in DIR, and run the processes as yourself, without "
              "systemd; it needs no root",
              &dir, 0, 0},
+        {"--size", ADMIN_OPTION_TEXT, "HOW",
+         "for a first setup. auto: as many nodes and routers as suit the CPUs, memory and disks; "
+         "one: one of each (auto if the invite says so; otherwise one, after a question on a "
+         "terminal)",
+         &wishes.size, 0, 0},
+        {"--cpus", ADMIN_OPTION_NUMBER, "N",
+         "as --size auto, for so many CPUs (those that the affinity and the cgroup allow)",
+         &wishes.cpus, 1, UINT16_MAX},
         {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only print what would be done", &writer.dry_run, 0,
          0},
         {"--force", ADMIN_OPTION_FLAG, NULL,

@@ -6,9 +6,10 @@
 #define TORC_ADMIN_INSTALL_SETUP_WISHES_H
 
 #include "admin/cli/options.h"
+#include "admin/client/loops.h"
 #include "admin/install/cluster/invite.h"
 
-enum { ADMIN_SETUP_NODES_MAX = 64, ADMIN_SETUP_ROUTERS_MAX = 16, ADMIN_SETUP_OPTIONS = 11 };
+enum { ADMIN_SETUP_OPTIONS = 11 };
 enum { ADMIN_SETUP_PROCESSES_MAX = ADMIN_SETUP_NODES_MAX + ADMIN_SETUP_ROUTERS_MAX };
 #define ADMIN_SETUP_UNSET UINT64_MAX
 
@@ -19,6 +20,9 @@ struct admin_setup_wishes {
     const char
         *metrics; /* "on" or "off". Once complete, NULL leaves it to the cluster's settings. */
     struct admin_texts data;
+    /* --size and --cpus (0: not given). They only choose the numbers above, so no run stores them. */
+    const char *size;
+    uint64_t cpus;
 };
 
 /* Unsets all wishes, and returns the options that set them. */

@@ -68,6 +68,7 @@ class Network:
             print("SKIPPED: it needs root, overlays, and a machine without torc's packages")
             sys.exit(0)
         self.user = f"setpriv --reuid {NOBODY} --regid {NOBODY} --clear-groups" if is_root and not overlays else ""
+        os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:3])  # `--size auto` then gives one node and router.
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         for path in (folder / "home", HOME, Path("/run/bin")):
             path.mkdir()

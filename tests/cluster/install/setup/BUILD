@@ -7,11 +7,12 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         script = "mistakes.py",
         args = [name],
         data = ["//admin:torc-setup"],
-        tags = ["long"] if name == "added_node" else [],
+        tags = ["long"] if name in ("added_node", "large_machines") else [],
     )
     for name in [
         "one_machine",
         "three_machines",
         "added_node",
+        "large_machines",
     ]
 ]

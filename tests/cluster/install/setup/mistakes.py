@@ -190,10 +190,47 @@ def added_node():
     wait_until(lambda: added in admin("grow", HOSTS["a"], "--dry-run", expect=None), "the first node tells of it")
 
 
+def is_spread(node_count):
+    status = json.loads(subprocess.run([ADMIN, "status", "--json", "--profile", "prod"], stdout=subprocess.PIPE).stdout)
+    hosts = {node["node"]: node["host"] for node in status["nodes"]}
+    shards = [[replica["node"] for replica in group["replicas"]] for group in status["groups"][1:]]
+    return len(shards) == len({node for nodes in shards for node in nodes}) == node_count and \
+        all(len({hosts[node] for node in nodes}) == len(nodes) == 3 for nodes in shards)
+
+
+def large_machines():
+    """Two nodes need a disk of 32 GiB."""
+    def size(name):
+        return invite(name, "--host", HOSTS[name], "--resp-port", RESP_PORT, "--memory", "2GiB", "--cpus", 32,
+                      "--data", f"disk-{name}")
+
+    run(ADMIN, "cluster", "new", "prod", "--port", PORT, "--hosts", ",".join(HOSTS.values()), "--size", "auto")
+    for name in "abc":
+        said = size(name)
+        assert "plan: 2 nodes and 2 routers" in said and f"ports {PORT}-{PORT + 1}" in said
+    assert "6 shards of 3 replicas" in admin("init", "--yes")
+    wait_until(lambda: is_spread(6), "all nodes have replicas, on different hosts")
+    before = files("a"), pids("a")
+    assert "formatted" not in size("a") + invite("a") and (files("a"), pids("a")) == before
+
+    # The commands that `status` names for a saturated loop.
+    assert "disk-a/torc-node-3" in invite("a", "--nodes", 3)
+    grow = "grow", f"tcp://{HOSTS['a']}:{PORT}"
+    wait_until(lambda: f"{HOSTS['a']}:{PORT + 2}" in admin(*grow, "--dry-run", expect=None), "node-1 tells of node-3")
+    admin(*grow, "--yes")
+    wait_until(lambda: is_spread(7), "the added node has replicas")
+
+    HOSTS["d"] = HOSTS["a"][:-1] + "4"
+    admin("cluster", "cert", "--hosts", HOSTS["d"])
+    size("d")
+    admin("grow", HOSTS["d"], "--yes")
+    wait_until(lambda: is_spread(9), "both nodes of the added machine have replicas")
+
+
 with tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]) as folder:
     os.chdir(folder)
     try:
-        {case.__name__: case for case in (one_machine, three_machines, added_node)}[sys.argv[1]]()
+        {case.__name__: case for case in (one_machine, three_machines, added_node, large_machines)}[sys.argv[1]]()
     finally:
         for machine in filter(os.path.exists, HOSTS):
             Path(machine, "cluster.key").unlink(missing_ok=True)  # Without it, the stop asks no node.

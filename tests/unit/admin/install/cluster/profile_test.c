@@ -141,3 +141,28 @@ Test(admin_profile, cluster_keys_refuses_what_it_would_not_do)
     cr_assert_eq(command(admin_cluster_keys_main, KEYS ",tcp://b:1"), 2);
     cr_assert(unlink("keys/cluster.key") == 0 && command(admin_cluster_keys_main, KEYS) == 2);
 }
+
+static unsigned auto_hosts_of(const char *path)
+{
+    static struct admin_invite found;
+    invite_load(path, &found);
+    return found.auto_hosts;
+}
+
+Test(admin_profile_size, later_invites_keep_the_choice_and_count_the_hosts)
+{
+    profile_begin();
+    cr_assert_eq(auto_hosts_of("prod/invite"), 0);
+    cr_assert_eq(command(admin_cluster_invite_main, "--size big"), 2);
+    cr_assert_eq(command(admin_cluster_invite_main, "--size auto"), 0);
+    cr_assert_eq(auto_hosts_of("prod/invite-router"), 3);
+    cr_assert_eq(command(admin_cluster_cert_main, "--hosts 127.0.0.4 --names db"), 0);
+    cr_assert_eq(auto_hosts_of("prod/invite"), 4);
+    cr_assert_eq(command(admin_cluster_invite_main, "--size one"), 0);
+    cr_assert_eq(auto_hosts_of("prod/invite"), 0);
+    char line[240] = "large --size auto --hosts ";
+    for (int i = 0; i < 40; i++)
+        admin_text_add(line, sizeof(line), "h%d,", i);
+    cr_assert_eq(command(admin_cluster_new_main, line), 0);
+    cr_assert_eq(auto_hosts_of("large/invite"), 40);
+}

@@ -166,3 +166,23 @@ Test(map, replicas_are_consecutive_where_the_rule_forbids_nothing)
         cluster_map_fini(&map);
     }
 }
+
+/* A node without a replica of a shard with keys would leave its CPUs idle. */
+Test(map, a_shard_for_each_node_gives_all_nodes_of_large_machines_work)
+{
+    static const char *const labels[] = {"aaaaaaaabbbbbbbbcccccccc", "aaaaaaaabc",
+                                         "aaaaaaaabbbbccd"};
+    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+        struct cluster_map map;
+        uint32_t count = (uint32_t)strlen(labels[i]), working = 0;
+        read_labelled(labels[i], NULL, count, CLUSTER_LEVEL_PLACES, &map);
+        for (uint32_t r = 3; r < 3 * map.group_count; r++) {
+            const struct cluster_map_replica *replicas = map.groups[r / 3].replicas;
+            cr_assert_neq(labels[i][replicas[r % 3].node - 1],
+                          labels[i][replicas[(r + 1) % 3].node - 1]);
+            working |= 1U << (replicas[r % 3].node - 1);
+        }
+        cr_assert_eq(working, (1U << count) - 1, "%s", labels[i]);
+        cluster_map_fini(&map);
+    }
+}

@@ -23,7 +23,9 @@ load("//tests:defs.bzl", "torc_unit_test")
         "keys_test",
         "lines_test",
         "machine_test",
+        "planner_test",
         "run_test",
+        "size_test",
         "trial_test",
         "wishes_test",
     ]

@@ -20,6 +20,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 import capacity  # noqa: E402
 import cgroups  # noqa: E402
+import cores  # noqa: E402
 import faults  # noqa: E402
 import figures  # noqa: E402
 import outputs  # noqa: E402
@@ -55,6 +56,7 @@ class Mode(NamedTuple):
 MODES = {
     "instructions": Mode("instructions", "rounds renew"),
     "capacity": Mode("capacity", "quick only rounds seconds value quota"),
+    "cores": Mode("torc", "quick rounds seconds value quota"),
     "bulk": Mode("torc", "quick keys rounds against"),
     "overload": Mode("torc", "quick only seconds against"),
     "faults": Mode("faults", "quick only seconds"),
@@ -176,7 +178,10 @@ def make_parser() -> Parser:
     parser.add_argument("--cold", action="store_true", help=cold)
     scaling = "only measure the rates of 3 to 12 nodes with a CPU quota each, and a rebalance; takes 126 ports"
     parser.add_argument("--capacity", action="store_true", help=scaling)
+    hosts = "only compare three hosts that have four nodes and routers each with three that have one"
+    parser.add_argument("--cores", action="store_true", help=hosts)
     quota = f"--capacity: the share of one CPU that each node gets ({capacity.QUOTA_PERCENT})"
+    quota += f"; --cores: each node and router ({cores.QUOTA_PERCENT})"
     parser.add_argument("--quota", type=positive, metavar="PERCENT", help=quota)
     tail = "only compare the slowest SETs with those of etcd and Kvrocks at one rate, and show their causes"
     parser.add_argument("--tail", action="store_true", help=tail)
@@ -240,8 +245,12 @@ def read_capacity_options(parser: Parser, options: argparse.Namespace) -> None:
         capacity.chosen(options.only)
     except ValueError as error:
         parser.error(str(error))
-    options.quota = options.quota or capacity.QUOTA_PERCENT
-    options.seconds = options.seconds or (1 if options.quick else capacity.SECONDS)
+    read_quota_options(parser, options, capacity.QUOTA_PERCENT, capacity.SECONDS)
+
+
+def read_quota_options(parser: Parser, options: argparse.Namespace, percent: int, seconds: int) -> None:
+    options.quota = options.quota or percent
+    options.seconds = options.seconds or (1 if options.quick else seconds)
     if not cgroups.PERCENT_MIN <= options.quota <= cgroups.PERCENT_MAX:
         parser.error(f"--quota is {options.quota}; it must be from {cgroups.PERCENT_MIN} to {cgroups.PERCENT_MAX}")
 
@@ -277,8 +286,10 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     options = parser.parse_args(arguments)
     if options.capacity:
         read_capacity_options(parser, options)
+    elif options.cores:
+        read_quota_options(parser, options, cores.QUOTA_PERCENT, cores.SECONDS)
     elif options.quota:
-        parser.error("--quota goes with --capacity")
+        parser.error("--quota goes with --capacity or --cores")
     elif options.overload:
         read_overload_options(parser, options)
     elif options.faults:

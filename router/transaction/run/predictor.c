@@ -38,6 +38,8 @@ enum {
     KEPT_US = 10000000,
     KEYS_MAX = 32, /* Only so many declared keys are compared. */
     DIGITS_MAX = 18,
+    SERIES_COUNT = 64,
+    PREFIX_SIZE_MAX = 128,
     VALUE_SIZE_MAX = 32 << 10,
     PAUSE_US = 60000000,
 };
@@ -57,8 +59,22 @@ struct router_suffixes {
     } list[SUFFIXES_MAX];
 };
 
+/* The numbered keys that a script reads when it has a certain first key, such as the jobs of one queue. */
+struct router_series {
+    uint64_t hash; /* Of the script and that key. */
+    int64_t next;  /* The number after the last one that a batch has used. */
+    /* The last batch has continued where the one before it had ended. Batches do not if other routers take
+     * numbers too. */
+    bool is_steady;
+    uint8_t database;
+    uint8_t depth; /* An enum router_depth. */
+    uint8_t prefix_size;
+    uint8_t prefix[PREFIX_SIZE_MAX];
+};
+
 struct router_predictor {
     struct router_suffixes suffixes[SUFFIXED_SCRIPTS]; /* By the hash of a script. */
+    struct router_series series[SERIES_COUNT];         /* By their hashes. */
 };
 
 struct router_predictor *router_predictor_new(const struct base_allocator *allocator)
@@ -73,6 +89,13 @@ void router_predictor_free(const struct base_allocator *allocator,
 }
 
 /* ---- Patterns ---- */
+
+/* A predicted key may be on a shard that does not answer. The transactions of a failed batch end up alone, and
+ * must then need no other keys than their own. */
+static bool uses_patterns(const struct router_batch *batch)
+{
+    return batch->count > 1;
+}
 
 static bool is_digit(uint8_t byte)
 {
@@ -163,13 +186,9 @@ static void suffixes_learn(struct router_batch *batch, const struct router_row *
     }
 }
 
-void router_predictor_want(struct router_batch *batch, const struct router_statement *statement)
+static void suffixes_want(struct router_batch *batch, struct router_suffixes *known,
+                          const struct router_statement *statement)
 {
-    if (batch->count < ROUTER_CROWDED_COUNT)
-        return;
-    struct router_suffixes *known = suffixes_of(batch, statement);
-    if (known->is_paused)
-        return;
     struct router_key_words keys =
         router_command_keys(statement->command, statement->args, statement->arg_count);
     struct base_builder name = base_builder_empty(batch->router->allocator);
@@ -206,34 +225,127 @@ static bool numbered_read(struct base_bytes key, struct numbered *ret_numbered)
            base_number_read(base_bytes_of(name.data + at, name.size - at), &ret_numbered->number);
 }
 
+static void name_write(struct base_builder *name, struct base_bytes prefix, int64_t number)
+{
+    char digits[sizeof("-9223372036854775808")];
+    name->size = 0;
+    base_builder_append(name, prefix);
+    base_builder_append(name, base_bytes_of(digits, base_number_write(number, digits)));
+}
+
+static uint64_t series_hash(const struct router_suffixes *known,
+                            const struct router_statement *statement)
+{
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    uint64_t seed = known->script_hash + statement->database;
+    return keys.count > 0 ? base_hash_seeded(statement->args[keys.first], seed) : seed;
+}
+
+/* The place may hold a series with another hash. */
+static struct router_series *series_place(const struct router_batch *batch, uint64_t hash)
+{
+    return &router_transactions_of(batch->router)->predictor->series[hash % SERIES_COUNT];
+}
+
+static void series_learn(struct router_batch *batch, uint64_t hash, const struct numbered *first,
+                         enum router_depth depth)
+{
+    struct router_series *series = series_place(batch, hash);
+    if (first->prefix.size > PREFIX_SIZE_MAX)
+        return;
+    bool continues = series->hash == hash && series->next == first->number;
+    *series = (struct router_series){.hash = hash,
+                                     .next = first->number,
+                                     .is_steady = continues,
+                                     .database = first->database,
+                                     .depth = (uint8_t)depth,
+                                     .prefix_size = (uint8_t)first->prefix.size};
+    memcpy(series->prefix, first->prefix.data, first->prefix.size);
+    batch->prediction.series = series;
+    batch->prediction.first_number = first->number;
+}
+
+/* Wants the next number of the statement's series. A batch follows only one series. */
+static void series_want(struct router_batch *batch, struct router_suffixes *known,
+                        const struct router_statement *statement)
+{
+    struct router_prediction *prediction = &batch->prediction;
+    uint64_t hash = series_hash(known, statement);
+    struct router_series *series = series_place(batch, hash);
+    if (series->hash != hash || !series->is_steady ||
+        (prediction->series != NULL && prediction->series != series))
+        return;
+    prediction->series = series;
+    prediction->first_number = series->next;
+    struct base_builder name = base_builder_empty(batch->router->allocator);
+    name_write(&name, base_bytes_of(series->prefix, series->prefix_size),
+               series->next + prediction->number_count++);
+    row_want(batch, known, series->database, &name, series->depth);
+    base_builder_fini(&name);
+}
+
+/* Finds the last number that the run has used. The search begins one number beyond the batch's count, since a
+ * lone script may have taken the first number unnoticed. */
+static void series_advance(struct router_batch *batch)
+{
+    struct router_series *series = batch->prediction.series;
+    struct base_builder name = base_builder_empty(batch->router->allocator);
+    int64_t first = batch->prediction.first_number, last = first + (int64_t)batch->count;
+    for (; last >= first; last--) {
+        name_write(&name, base_bytes_of(series->prefix, series->prefix_size), last);
+        const struct router_row *row =
+            router_workspace_find(&batch->space, router_key_in(batch->router, series->database,
+                                                               base_builder_bytes(&name)));
+        if (row != NULL && row->observed)
+            break;
+    }
+    base_builder_fini(&name);
+    series->next = last + 1;
+    /* A batch that reserves its keys marks them all as observed, used or not. */
+    series->is_steady &= last >= first && batch->reserve_ms == 0;
+}
+
 /* Wants a further number for each later transaction, if the row follows the one of the last stop. */
 static bool numbers_want(struct router_batch *batch, const struct router_row *row)
 {
     struct numbered last, now;
-    struct router_suffixes *known =
-        suffixes_of(batch, &batch->current->statements.list[batch->statement]);
+    const struct router_statement *statement = &batch->current->statements.list[batch->statement];
+    struct router_suffixes *known = suffixes_of(batch, statement);
     if (known->is_paused || batch->prediction.stopped_at == NULL ||
         !numbered_read(batch->prediction.stopped_at->key, &last) ||
         !numbered_read(row->key, &now) || now.number != last.number + 1 ||
         !base_bytes_equal(now.prefix, last.prefix))
         return false;
+    series_learn(batch, series_hash(known, statement), &last, row->wanted);
     struct base_builder name = base_builder_empty(batch->router->allocator);
     for (const struct router_transaction *at = batch->current->next_in_batch; at != NULL;
          at = at->next_in_batch) {
-        name.size = 0;
-        base_builder_append(&name, now.prefix);
-        base_builder_format(&name, "%lld", (long long)++now.number);
+        name_write(&name, now.prefix, ++now.number);
         row_want(batch, known, now.database, &name, row->wanted);
     }
     base_builder_fini(&name);
     return true;
 }
 
+/* ---- Patterns: both kinds ---- */
+
+void router_predictor_want(struct router_batch *batch, const struct router_statement *statement)
+{
+    if (!uses_patterns(batch))
+        return;
+    struct router_suffixes *known = suffixes_of(batch, statement);
+    if (known->is_paused)
+        return;
+    suffixes_want(batch, known, statement);
+    series_want(batch, known, statement);
+}
+
 /* True: the keys of the next scripts are wanted too now. */
 static bool patterns_follow(struct router_batch *batch)
 {
     const struct router_row *row = batch->space.wanted;
-    if (row == NULL || row->wanted == ROUTER_DEPTH_PAGES || batch->count < ROUTER_CROWDED_COUNT)
+    if (row == NULL || row->wanted == ROUTER_DEPTH_PAGES || !uses_patterns(batch))
         return false;
     suffixes_learn(batch, row);
     /* A script that counts by itself would otherwise stop at each number, instead of guessing. */
@@ -421,8 +533,11 @@ static void keys_remember(const struct router_workspace *space, struct base_buil
 
 bool router_predictor_ends_run(struct router_batch *batch, enum router_progress progress)
 {
-    if (batch->prediction.guess_count == 0)
+    if (batch->prediction.guess_count == 0) {
+        if (progress == ROUTER_DONE && batch->prediction.series != NULL)
+            series_advance(batch);
         return false;
+    }
     bool is_endless = progress == ROUTER_YIELDS &&
                       (++batch->prediction.guessing_yields > YIELDS_MAX ||
                        (batch->prediction.guess_count > GUESSES_MAX &&

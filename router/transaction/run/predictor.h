@@ -3,11 +3,12 @@
  * for each. A script stops for a round trip at each key that it has not declared, so a script that visits a thousand
  * keys would pass its deadline.
  *
- * A *pattern* names keys at no other cost than their reads. The scripts of queues follow two, for which crowded
- * batches look:
+ * A *pattern* names keys at no other cost than their reads. The scripts of queues follow two, for which batches
+ * of several transactions look:
  *
  *   - A script declares the key of a job, and reads `KEYS[12] .. ":lock"`. The router remembers such suffixes.
- *   - One script after the other reads the key of the next job, which ends in the next number.
+ *   - One script after the other reads the key of the next job, which ends in the next number. If each batch
+ *     continues where the last one has ended, the router reads these keys together with the declared ones.
  *
  * A wrong pattern changes no result, because the commit checks only the keys that a command has used. A pattern that
  * brings a large value ends the patterns of its script for a minute.
@@ -36,7 +37,7 @@ void router_predictor_free(const struct base_allocator *allocator,
 
 /* Takes up the commands that have lacked pages in earlier runs. */
 void router_predictor_begin(struct router_batch *batch);
-/* Wants the keys that the script of a statement will probably make of its declared ones. */
+/* Wants the keys that the script of a statement will probably read without declaring them. */
 void router_predictor_want(struct router_batch *batch, const struct router_statement *statement);
 /* Wants the pages of the commands that router_predictor_begin has taken up. DONE: the run may go on. */
 enum router_progress router_predictor_before_run(struct router_batch *batch);

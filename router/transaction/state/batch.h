@@ -53,6 +53,10 @@ struct router_prediction {
     /* The row for which a script has last stopped, and that script's transaction. */
     const struct router_row *stopped_at;
     const struct router_transaction *stopped_in;
+    /* The series of numbered keys that the batch reads ahead, or NULL. Then the batch's first number, and how
+     * many numbers it has wanted before its run. */
+    struct router_series *series;
+    int64_t first_number, number_count;
     /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
      * often that one was tried. */
     struct router_statements foreseen;

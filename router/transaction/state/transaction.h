@@ -15,7 +15,7 @@ enum {
     ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
     ROUTER_BATCH_COUNT_MAX = 256,
     /* The scripts of a queue each read the keys of their own job, and the next batch waits for this one. So a
-     * batch of so many transactions spends reads and runs to save rounds (predictor.h). */
+     * batch of so many transactions spends whole runs to save rounds (predictor.h). */
     ROUTER_CROWDED_COUNT = 8,
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_USED_BITS = 8192,

@@ -122,19 +122,44 @@ static void jobs_set_up(void)
 
 /* Runs a batch of scripts. Each declares `sum` and the key of another job, and adds the value of `key` to the sum.
  * Returns the number of reads. A second run would read the declared keys again. */
-static unsigned batch_run(const char *key)
+static unsigned scripts_run(int count, const char *key)
 {
     char line[256];
-    for (int i = SCRIPTS; i > 0; i--) {
+    for (int i = count; i > 0; i--) {
         snprintf(line, sizeof(line),
                  "EVAL \"return redis.call('INCRBY', KEYS[1], redis.call('GET', %s) or 0)\" 2 sum "
                  "job%d|",
                  key, i);
-        with_shard_send((size_t)i % 3, line);
+        with_shard_send((size_t)(count - i) % 3, line);
     }
     with_shard_wait(0);
     cr_assert_eq(with_shard.writes, 1);
     return with_shard.reads;
+}
+
+static unsigned batch_run(const char *key)
+{
+    return scripts_run(SCRIPTS, key);
+}
+
+/* The rounds of a batch that reads only declared keys. */
+static unsigned rounds_least(void)
+{
+    (void)batch_run("KEYS[2]");
+    unsigned rounds = with_shard.rounds;
+    with_shard_expect(3, "DEL sum|", ":1|");
+    return rounds;
+}
+
+/* A slow shard limits the size of batches. With a round for each key, a queue would then slow down much further. */
+TEST(two_scripts_read_ahead_but_one_does_not)
+{
+    unsigned least = rounds_least();
+    (void)scripts_run(2, "KEYS[2] .. ':cost'");
+    (void)scripts_run(2, "KEYS[2] .. ':cost'");
+    cr_assert_eq(with_shard.rounds, least);
+    (void)scripts_run(1, "KEYS[2] .. ':cost'");
+    cr_assert_gt(with_shard.rounds, least);
 }
 
 TEST(the_second_batch_knows_the_suffix)
@@ -151,6 +176,51 @@ TEST(rising_numbers_are_read_together)
                       "$-1|");
     cr_assert_eq(batch_run("'one' .. (redis.call('GET', 'sum') or 0)"), 1 + (2 * SCRIPTS));
     with_shard_expect(3, "GET sum|", "$2|12|");
+}
+
+static const char next_one[] = "'one' .. (redis.call('GET', 'sum') or 0)";
+
+/* Runs two batches, of which the second continues the numbers of the first. */
+static void series_begin(void)
+{
+    with_shard_expect(3, "EVAL \"for i = 0, 199 do redis.call('SET', 'one' .. i, 1) end\" 0|",
+                      "$-1|");
+    (void)batch_run(next_one);
+    (void)batch_run(next_one);
+}
+
+TEST(numbers_that_continue_need_no_round_of_their_own)
+{
+    unsigned least = rounds_least();
+    series_begin();
+    for (int count = 2; count <= SCRIPTS; count += 5) {
+        cr_assert_eq(scripts_run(count, next_one), 1 + (2 * (unsigned)count));
+        cr_assert_eq(with_shard.rounds, least);
+    }
+    (void)scripts_run(1, next_one);
+    (void)batch_run(next_one);
+    (void)batch_run(next_one);
+    cr_assert_eq(with_shard.rounds, least);
+    with_shard_expect(3, "GET sum|", "$2|70|");
+}
+
+/* The jumps of the sum stand for the numbers that another router takes. */
+TEST(numbers_that_jump_are_read_in_vain_only_once)
+{
+    series_begin();
+    with_shard_expect(3, "INCRBY sum 20|", ":44|");
+    cr_assert_eq(batch_run(next_one), 1 + (3 * SCRIPTS));
+    with_shard_expect(3, "INCRBY sum 20|", ":76|");
+    cr_assert_eq(batch_run(next_one), 1 + (2 * SCRIPTS));
+}
+
+/* The scripts find no further job, and all read the same absent key. */
+TEST(numbers_that_end_are_read_in_vain_only_once)
+{
+    series_begin();
+    with_shard_expect(3, "SET sum 500|", "+OK|");
+    cr_assert_eq(batch_run(next_one), 2 + (2 * SCRIPTS));
+    cr_assert_eq(batch_run(next_one), 2 + SCRIPTS);
 }
 
 /* The sum goes 1, 2, 4, 8, 16, 32, and then names an absent key. */

@@ -187,6 +187,7 @@
     X(SECOND_READ_TRUSTED, "a script takes a value of another version than it has checked")        \
     X(OVERDUE_KEY_SHARED, "a transaction locks a key that only another lock keeps from expiring")  \
     X(FILTER_MISSES_INDEX, "the rows of the expiry index do not enter the filter of new keys")     \
+    X(NEEDED_DELETE_DROPPED, "gathered writes leave out the delete of a stored row")               \
     X(FILTER_KEEPS_COVER, "the filter of new keys forgets its keys, but not their ranges")         \
     X(FETCH_MISSES_WRITE, "a row that comes from the disk replaces one that was written since")    \
     X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \

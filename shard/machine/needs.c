@@ -127,7 +127,6 @@ static void prepare_name(struct shard_needs *needs, struct base_bytes value)
         return;
     request = shard_request_stored(needs->machine, &request);
     shard_needs_request(needs, &request);
-    attempt_name(needs, SHARD_ATTEMPT_PREPARED, &entry.attempt);
 }
 
 static void change_name(struct shard_needs *needs, const struct shard_change *change)
@@ -169,7 +168,8 @@ static void prepared_name(struct shard_needs *needs, struct base_bytes state_key
 static void end_name(struct shard_needs *needs, const struct txn_attempt *attempt, bool commits)
 {
     struct attempt_key key;
-    attempt_name(needs, SHARD_ATTEMPT_ENDED, attempt);
+    if (txn_participant_hold(needs->machine->participant, attempt) == NULL)
+        return;
     if (txn_participant_precommitted(needs->machine->participant, attempt))
         attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, attempt);
     prepared_name(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key),
@@ -188,12 +188,6 @@ static void step_name(struct shard_needs *needs, const struct wire_op *op)
                   stage->state == SHARD_STAGE_COMMITTED);
 }
 
-static void commit_name(struct shard_needs *needs, const struct txn_attempt *attempt)
-{
-    end_name(needs, attempt, true /* commits */);
-    attempt_name(needs, SHARD_ATTEMPT_COMMITTED, attempt);
-}
-
 static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
 {
     struct txn_entry_end end;
@@ -205,13 +199,10 @@ static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
         end_name(needs, &end.attempt, end.end == TXN_COMMITTED);
     else if ((op->type == WIRE_OP_TXN_COMMIT || op->type == WIRE_OP_TXN_DECIDE) &&
              txn_entry_commit_read(op->value, &commit) == TORC_OK)
-        commit_name(needs, &commit.attempt);
-    else if (op->type == WIRE_OP_TXN_PRECOMMIT &&
-             shard_precommit_read(needs->machine, op->value, &commit))
-        attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, &commit.attempt);
+        end_name(needs, &commit.attempt, true /* commits */);
     else if (op->type == WIRE_OP_TXN_DO_COMMIT &&
              txn_entry_forget_read(op->value, &attempt) == TORC_OK)
-        commit_name(needs, &attempt);
+        end_name(needs, &attempt, true /* commits */);
     else if (op->type == WIRE_OP_TXN_FORGET &&
              txn_entry_forget_read(op->value, &attempt) == TORC_OK)
         attempt_name(needs, SHARD_ATTEMPT_COMMITTED, &attempt);

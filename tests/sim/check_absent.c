@@ -3,6 +3,9 @@
  * one hides a row, from clients and from the sums. shard/machine/state/empty_ranges.c tells the filter which
  * ranges it may cover.
  *
+ * It also checks each delete that shard/store/state/gather.h leaves out. A wrong one revives a row, and with a
+ * prepared row its locks.
+ *
  * The checker is a store_kv between the row cache and the filter. It passes every call on.
  */
 #include "shard/store/state/filter.h"
@@ -35,6 +38,16 @@ static enum torc_status checked(struct store_kv *kv, struct base_bytes key, enum
         sim_fail(checker->sim, "absent", "group %u: the filter of node %u hides a row of kind %c",
                  base_get_be32(key.data + 1), checker->host->id, key.data[0]);
     return status;
+}
+
+void check_absent_dropped(void *context, struct base_bytes key)
+{
+    struct checker *checker = context;
+    struct store_value row;
+    checker->sim->coverage->dropped_deletes++;
+    if (store_kv_get(checker->host->kv, NULL, key, &row) == TORC_OK)
+        sim_fail(checker->sim, "absent", "node %u drops the delete of a stored row of kind %c",
+                 checker->host->id, key.data[0]);
 }
 
 static enum torc_status get(struct store_kv *kv, const struct store_snapshot *snapshot,

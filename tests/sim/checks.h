@@ -249,6 +249,8 @@ void check_row_read(const struct sim *sim, const struct sim_host *host, struct b
  * closes the filter too. */
 struct store_kv *check_absent_new(struct sim *sim, const struct sim_host *host,
                                   struct store_kv *filter);
+/* For store_gather_watch. The context is the store from check_absent_new. */
+void check_absent_dropped(void *context, struct base_bytes key);
 
 /* check_sums.c */
 /* Compares the sums of a group on the host with its rows. */

@@ -89,6 +89,7 @@ enum sim_need {
     X(lost_tails_unknown, false)   /* ... no peer could know: the node stays away. */              \
     X(state_batches_lost, true)    /* Unflushed batches of the state that a crash dropped. */      \
     X(stalls, true)                /* Decided entries had to wait for a busy state. */             \
+    X(dropped_deletes, true)       /* A new row was deleted before it reached the store. */        \
     X(filtered_gets, true)         /* The filter of new keys answered a get. */                    \
     X(filter_overflows, true)                                                                      \
     X(old_copies_refused, true)                                                                    \

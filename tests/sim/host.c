@@ -323,6 +323,7 @@ void host_start(struct sim *sim, struct sim_host *host)
     host->filter = filter_new(sim, host);
     host->cache = store_cache_new(sim->allocator, host->filter, cache_size(sim), sim->options.seed);
     host->gather = store_gather_new(sim->allocator, host->cache, gather_size(sim));
+    store_gather_watch(host->gather, check_absent_dropped, host->filter);
     enum torc_status status = shard_node_new(&config, host->recovery, host->gather, &host->pool,
                                              check_work_allocator(sim), host_now_ms(sim, host),
                                              host_wall_ms(sim, host), &text, &host->node);

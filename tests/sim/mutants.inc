@@ -150,6 +150,7 @@
 
 /* The filter of new keys. */
 {"FILTER_MISSES_INDEX", "absent", 1},
+{"NEEDED_DELETE_DROPPED", "absent", 2},
 {"FILTER_KEEPS_COVER", "absent", 4},
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which

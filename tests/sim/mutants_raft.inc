@@ -164,6 +164,7 @@
 {"SNAPSHOT_ITERATION_SKIPS", SAME, 2},
 {"DELETED_KEY_FORGOTTEN", SAME, 7},
 {"FILTER_MISSES_INDEX", SAME, 1},
+{"NEEDED_DELETE_DROPPED", SAME, 2},
 {"FILTER_KEEPS_COVER", SAME, 4},
 
 /* Collections. The seeds are those of runs with --collections. */

@@ -6,12 +6,17 @@
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/state_int.h"
 
-static void batch_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+static inline void put_count(struct shard_run *run, struct base_bytes key, struct base_bytes value)
 {
     TORC_ASSERT(run->batch != NULL);
     uint64_t *hash = &run->machine->state.hash;
     *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
     run->machine->work += value.size;
+}
+
+static void batch_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+{
+    put_count(run, key, value);
     if (!TORC_MUTANT(INDEX_ROW_MISSING) || key.data[0] != 'e')
         store_batch_put(run->batch, key, value);
 }
@@ -134,6 +139,15 @@ void shard_run_delete(struct shard_run *run, struct base_bytes key)
     batch_delete(run, key);
     if (replaced.piece_size != 0)
         pieces_delete(run, key, &replaced);
+}
+
+void shard_run_put_new(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+{
+    TORC_ASSERT(key.data[0] == 'g');
+    if (shard_sums_cover(run->machine->sums, key))
+        shard_sums_change(run->machine->sums, run->batch, key, shard_sum_of_row(key, value));
+    put_count(run, key, value);
+    store_batch_put_new(run->batch, key, value);
 }
 
 uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,

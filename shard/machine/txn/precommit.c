@@ -46,8 +46,8 @@ enum torc_status shard_precommit_run(struct shard_run *run, const struct wire_op
     uint8_t *row = base_builder_resize(&machine->prepared, 1 + op->value.size);
     row[0] = SHARD_STATE_VERSION;
     memcpy(row + 1, op->value.data, op->value.size);
-    shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PRECOMMITTED, &entry.attempt, &key),
-                  base_bytes_of(row, 1 + op->value.size));
+    shard_run_put_new(run, attempt_key(machine, SHARD_ATTEMPT_PRECOMMITTED, &entry.attempt, &key),
+                      base_bytes_of(row, 1 + op->value.size));
     txn_participant_precommit(machine->participant, &entry.attempt, entry.groups);
     return TORC_OK;
 }

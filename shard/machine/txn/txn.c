@@ -11,6 +11,9 @@
  * PREPARE runs the group's part of the transaction without changing any row. It locks the keys, and
  * stores the changes and the answer in one row, the prepared row. COMMIT or END then makes these
  * changes or drops them, and releases the locks.
+ *
+ * An attempt never returns to an earlier state, and the participant has all its states in memory. So each row about
+ * an attempt is new when it is written.
  */
 
 bool shard_op_is_txn(enum wire_op_type type)
@@ -107,8 +110,8 @@ static void attempt_finish(struct shard_run *run, const struct txn_attempt *atte
     txn_participant_finish(participant, attempt, end);
     shard_index_unblock(run->machine, SHARD_BLOCKER_LOCK);
     if (txn_participant_state(participant, attempt) == end)
-        shard_run_put(run, attempt_key(run->machine, SHARD_ATTEMPT_ENDED, attempt, &key),
-                      base_bytes_of(value, sizeof(value)));
+        shard_run_put_new(run, attempt_key(run->machine, SHARD_ATTEMPT_ENDED, attempt, &key),
+                          base_bytes_of(value, sizeof(value)));
 }
 
 /* Raises the mark of a coordinator's group, and deletes what is stored about the attempts before
@@ -185,8 +188,8 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
                                 count);
         machine->swaps_prepared += shard_txn_is_of_swap(&wants[0]);
         struct attempt_key key;
-        shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, &entry->attempt, &key),
-                      shard_prepared_make(machine, &entry->age, since, &request, answer));
+        shard_run_put_new(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, &entry->attempt, &key),
+                          shard_prepared_make(machine, &entry->age, since, &request, answer));
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_DONE, base_bytes_of(NULL, 0));
     }
     shard_tentative_end(machine);
@@ -326,8 +329,8 @@ enum torc_status shard_txn_commit(struct shard_run *run, const struct txn_entry_
     memset(row, 0, UNFINISHED_HEAD_SIZE);
     row[0] = SHARD_STATE_VERSION;
     memcpy(row + UNFINISHED_HEAD_SIZE, entry->groups.data, entry->groups.size);
-    shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_COMMITTED, &entry->attempt, &key),
-                  base_bytes_of(row, size));
+    shard_run_put_new(run, attempt_key(machine, SHARD_ATTEMPT_COMMITTED, &entry->attempt, &key),
+                      base_bytes_of(row, size));
     shard_txn_unfinished_add(machine, &entry->attempt, entry->groups);
     if (entry->answer.size > 0)
         record_add(run, &entry->age, entry->vnode, entry->answer);

@@ -6,6 +6,7 @@
 #include "lib/base/builder.h"
 #include "lib/base/hash.h"
 #include "lib/base/hash_table.h"
+#include "lib/base/mutant.h"
 
 /* The newest write of one key. The batch's `bytes` have the keys and values. */
 struct batch_write {
@@ -14,6 +15,7 @@ struct batch_write {
     size_t key_at, value_at;
     size_t key_size, value_size;
     bool deleted;
+    bool is_new; /* The key had no row before the batch. Only its first write can promise that. */
 };
 
 /* Stands for a write while the batch is sorted. */
@@ -153,10 +155,10 @@ static void batch_compact_if_due(struct store_batch *batch)
 }
 
 /* The write of the key. Adds one if the batch does not have the key yet. */
-static struct batch_write *batch_write_of(struct store_batch *batch, struct base_bytes key)
+static struct batch_write *batch_write_of(struct store_batch *batch, struct base_bytes key,
+                                          uint64_t hash, bool is_new)
 {
     TORC_ASSERT(key.size > 0);
-    uint64_t hash = base_hash(key);
     struct batch_write *write = batch_write_find(batch, hash, key);
     if (write != NULL)
         return write;
@@ -164,7 +166,7 @@ static struct batch_write *batch_write_of(struct store_batch *batch, struct base
     batch->writes = base_array_reserve(batch->allocator, batch->writes, &batch->write_capacity,
                                        batch->write_count + 1, sizeof(*batch->writes));
     write = &batch->writes[batch->write_count++];
-    *write = (struct batch_write){.hash = hash, .key_size = key.size};
+    *write = (struct batch_write){.hash = hash, .key_size = key.size, .is_new = is_new};
     write->key_at = batch_append(batch, key);
     batch->live_size += key.size;
     return write;
@@ -183,11 +185,9 @@ static void batch_drop_value(struct store_batch *batch, struct batch_write *writ
     write->deleted = true;
 }
 
-void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value)
+static inline void batch_set_value(struct store_batch *batch, struct batch_write *write,
+                                   struct base_bytes value)
 {
-    TORC_ASSERT(!batch_owns(batch, key));
-    TORC_ASSERT(!batch_owns(batch, value));
-    struct batch_write *write = batch_write_of(batch, key);
     batch_drop_value(batch, write);
     /* Reuse the old value's memory if the new one fits. So a counter that every operation of an
      * entry writes takes its space only once. */
@@ -203,10 +203,76 @@ void store_batch_put(struct store_batch *batch, struct base_bytes key, struct ba
     write->deleted = false;
 }
 
+static inline void batch_put(struct store_batch *batch, struct base_bytes key,
+                             struct base_bytes value, bool is_new)
+{
+    TORC_ASSERT(!batch_owns(batch, key));
+    TORC_ASSERT(!batch_owns(batch, value));
+    batch_set_value(batch, batch_write_of(batch, key, base_hash(key), is_new), value);
+}
+
+void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value)
+{
+    batch_put(batch, key, value, false /* is_new */);
+}
+
+void store_batch_put_new(struct store_batch *batch, struct base_bytes key, struct base_bytes value)
+{
+    batch_put(batch, key, value, true /* is_new */);
+}
+
 void store_batch_delete(struct store_batch *batch, struct base_bytes key)
 {
     TORC_ASSERT(!batch_owns(batch, key));
-    batch_drop_value(batch, batch_write_of(batch, key));
+    batch_drop_value(batch, batch_write_of(batch, key, base_hash(key), false /* is_new */));
+}
+
+static struct base_bytes key_at(const struct store_batch *batch, size_t index)
+{
+    const struct batch_write *write = &batch->writes[index];
+    return base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
+}
+
+void store_batch_add_all(struct store_batch *batch, const struct store_batch *later)
+{
+    TORC_ASSERT(batch != later);
+    for (size_t i = 0; i < later->write_count; i++) {
+        const struct batch_write *from = &later->writes[i];
+        struct batch_write *to = batch_write_of(batch, key_at(later, i), from->hash, from->is_new);
+        if (from->deleted)
+            batch_drop_value(batch, to);
+        else
+            batch_set_value(batch, to,
+                            base_bytes_of(later->bytes.data + from->value_at, from->value_size));
+    }
+}
+
+static bool is_needless(const struct batch_write *write)
+{
+    return write->deleted && (write->is_new || TORC_MUTANT(NEEDED_DELETE_DROPPED));
+}
+
+void store_batch_drop_needless(struct store_batch *batch, store_key_visit *dropped, void *context)
+{
+    size_t kept = 0;
+    while (kept < batch->write_count && !is_needless(&batch->writes[kept]))
+        kept++;
+    if (kept == batch->write_count)
+        return;
+    for (size_t i = kept; i < batch->write_count; i++) {
+        if (!is_needless(&batch->writes[i])) {
+            batch->writes[kept++] = batch->writes[i];
+            continue;
+        }
+        batch->live_size -= batch->writes[i].key_size;
+        if (dropped != NULL)
+            dropped(context, key_at(batch, i));
+    }
+    batch->write_count = kept;
+    batch->sorted_count = 0;
+    base_hash_table_clear(&batch->table);
+    for (size_t i = 0; i < kept; i++)
+        base_hash_table_add(&batch->table, batch->writes[i].hash, base_hash_number(i));
 }
 
 size_t store_batch_count(const struct store_batch *batch)
@@ -251,12 +317,6 @@ void store_batch_expect(const struct store_batch *batch, struct base_bytes key)
 }
 
 /* ---- Sorting ---- */
-
-static struct base_bytes key_at(const struct store_batch *batch, size_t index)
-{
-    const struct batch_write *write = &batch->writes[index];
-    return base_bytes_of(batch->bytes.data + write->key_at, write->key_size);
-}
 
 static struct batch_order order_of(const struct store_batch *batch, size_t index)
 {

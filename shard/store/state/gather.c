@@ -18,8 +18,10 @@ struct gather {
     struct store_kv *below;
     struct gather_part *part; /* Writes that the store below does not have yet. */
     size_t size_max;
-    bool flush_wanted;  /* A flush was requested while the store below was busy. */
-    size_t handles_out; /* Values, snapshots and iterators that callers hold. */
+    bool flush_wanted;        /* A flush was requested while the store below was busy. */
+    size_t handles_out;       /* Values, snapshots and iterators that callers hold. */
+    store_key_visit *dropped; /* May be NULL. */
+    void *dropped_context;
 };
 
 /* A snapshot of the store below, and the collected writes that it did not take at that time. */
@@ -96,10 +98,8 @@ static struct store_batch *part_writable(struct gather *gather)
     struct gather_part *part = gather->part;
     if (part->holders == 1)
         return part->batch;
-    struct base_bytes key, value;
     gather->part = part_new(gather);
-    for (size_t cursor = 0; store_batch_next(part->batch, &cursor, &key, &value);)
-        batch_add(gather->part->batch, key, value);
+    store_batch_add_all(gather->part->batch, part->batch);
     part_release(part);
     return gather->part->batch;
 }
@@ -110,8 +110,11 @@ static enum torc_status write_below(struct gather *gather)
     struct gather_part *part = gather->part;
     if (store_batch_count(part->batch) == 0)
         return TORC_OK;
+    /* Snapshots that share the part see no change: their view of the store below lacks these keys too. */
+    store_batch_drop_needless(part->batch, gather->dropped, gather->dropped_context);
     store_batch_sort(part->batch);
-    enum torc_status status = store_kv_write(gather->below, part->batch);
+    enum torc_status status =
+        store_batch_count(part->batch) == 0 ? TORC_OK : store_kv_write(gather->below, part->batch);
     if (status != TORC_OK)
         return status;
     if (part->holders == 1) {
@@ -335,6 +338,12 @@ enum torc_status store_gather_drain(struct store_kv *kv)
     return write_below(gather_of(kv));
 }
 
+void store_gather_watch(struct store_kv *kv, store_key_visit *dropped, void *context)
+{
+    gather_of(kv)->dropped = dropped;
+    gather_of(kv)->dropped_context = context;
+}
+
 static void flush_if_wanted(struct gather *gather)
 {
     if (!gather->flush_wanted || write_below(gather) != TORC_OK)
@@ -363,10 +372,7 @@ static enum torc_status gather_write(struct store_kv *kv, const struct store_bat
         if (size > gather->size_max)
             return store_kv_write(gather->below, batch);
     }
-    struct store_batch *own = part_writable(gather);
-    struct base_bytes key, value;
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
-        batch_add(own, key, value);
+    store_batch_add_all(part_writable(gather), batch);
     return TORC_OK;
 }
 

@@ -7,6 +7,9 @@
  * key before. Keys that are written several times cost nothing extra, and small batches share the
  * fixed cost of one write. Reads look here first, then in the store below.
  *
+ * A row from store_batch_put_new that is deleted while it is still here never reaches the store below, and nor
+ * does its delete. Most rows about transactions live so briefly.
+ *
  * The guarantees of shard/store/state/kv.h hold. Batches reach the store below whole and in order, so a crash
  * leaves a prefix of them. Collected batches count as not flushed. If the store below returns
  * TORC_BUSY or TORC_FULL when collected batches must be written, the current write returns that
@@ -29,5 +32,9 @@ struct store_kv *store_gather_new(const struct base_allocator *allocator, struct
 
 /* Writes the collected batches to the store below now. Statuses of store_kv_write. */
 enum torc_status store_gather_drain(struct store_kv *kv) TORC_MUST_CHECK;
+
+/* For checkers: `dropped` gets the key of each delete that the store below is spared. That store must have no
+ * row with the key at the time of the call. */
+void store_gather_watch(struct store_kv *kv, store_key_visit *dropped, void *context);
 
 #endif /* TORC_SHARD_STORE_STATE_GATHER_H */

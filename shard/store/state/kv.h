@@ -42,6 +42,15 @@ void store_batch_trim(struct store_batch *batch, size_t keep_max);
  * value, which must not be in its own memory. */
 void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value);
 void store_batch_delete(struct store_batch *batch, struct base_bytes key);
+/* A put that promises that the key has no row now. If the row is deleted soon, gather.h then writes neither the
+ * row nor a tombstone. After a false promise, that delete would bring the older row back. */
+void store_batch_put_new(struct store_batch *batch, struct base_bytes key, struct base_bytes value);
+/* Adds the writes of a later batch, with its promises. */
+void store_batch_add_all(struct store_batch *batch, const struct store_batch *later);
+typedef void store_key_visit(void *context, struct base_bytes key);
+/* Removes the deletes of keys that by promise had no row before the batch, and shows each such key to `dropped`,
+ * which may be NULL. Values from the batch stay valid. */
+void store_batch_drop_needless(struct store_batch *batch, store_key_visit *dropped, void *context);
 size_t store_batch_count(const struct store_batch *batch); /* Number of different keys. */
 /* Bytes of keys and values. Replaced and deleted values count until the batch drops them, which it
  * does when they take more than 1 MiB and more than all else. */

@@ -174,3 +174,84 @@ Test(store, gather_keeps_no_copy_for_each_snapshot)
         counting_fini(&counting);
     }
 }
+
+/* ---- Deletes of new rows ---- */
+
+struct drops {
+    struct store_kv *below;
+    unsigned count;
+};
+
+static void check_drop(void *context, struct base_bytes key)
+{
+    struct drops *drops = context;
+    struct store_value value;
+    drops->count++;
+    cr_assert_eq(store_kv_get(drops->below, NULL, key, &value), TORC_NOT_FOUND);
+}
+
+/* Runs steps on one key: n puts it, as a new row if it has none; d deletes it; w writes the batch; D also drains;
+ * B also tries to drain into a busy store. Returns the number of dropped deletes. */
+static unsigned run_steps(const char *steps)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    const struct base_bytes key = base_bytes_text("key");
+    struct drops drops = {.below = store_sim_kv_new(allocator, 1)};
+    struct store_kv *kv = store_gather_new(allocator, drops.below, 1000);
+    struct store_batch *batch = store_batch_new(allocator);
+    bool exists = false;
+    store_gather_watch(kv, check_drop, &drops);
+    for (const char *step = steps; *step != '\0'; step++) {
+        if (*step == 'n')
+            (exists ? store_batch_put : store_batch_put_new)(batch, key, base_bytes_text("row"));
+        if (*step == 'd')
+            store_batch_delete(batch, key);
+        if (*step == 'n' || *step == 'd') {
+            exists = *step == 'n';
+            continue;
+        }
+        store_batch_put(batch, base_bytes_text("other"), base_bytes_text(step));
+        store_sim_kv_faults_set(drops.below, (struct store_sim_kv_faults){
+                                                 .write_busy_ppm = *step == 'B' ? 1000000 : 0});
+        bool is_right =
+            store_kv_write(kv, batch) == TORC_OK &&
+            (*step == 'w' || store_gather_drain(kv) == (*step == 'B' ? TORC_BUSY : TORC_OK));
+        if (!is_right || has(kv, "key", "row") != exists || !has(kv, "other", step))
+            cr_assert_fail("%s, at %s", steps, step);
+        store_batch_clear(batch);
+    }
+    store_batch_free(batch);
+    store_kv_close(kv);
+    store_kv_close(drops.below);
+    return drops.count;
+}
+
+Test(store, gather_drops_only_the_deletes_of_new_rows)
+{
+    cr_assert_eq(run_steps("ndD"), 1);
+    cr_assert_eq(run_steps("nwnBdD"), 1);
+    cr_assert_eq(run_steps("nDdD"), 0);
+    cr_assert_eq(run_steps("nDdwndD"), 0, "the first delete is still needed");
+    for (unsigned number = 0; number < 5 * 5 * 5 * 5 * 5; number++) {
+        char steps[] = "n.....D";
+        for (unsigned i = 1, rest = number; i <= 5; i++, rest /= 5)
+            steps[i] = "ndwDB"[rest % 5];
+        (void)run_steps(steps);
+    }
+}
+
+/* The memory of the dropped rows is free again, although nothing was written. */
+Test(store, gather_writes_nothing_of_a_short_lived_row)
+{
+    struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+    struct store_kv *kv = store_gather_new(base_allocator_system(), below, 1000);
+    struct store_batch *batch = store_batch_new(base_allocator_system());
+    store_batch_put_new(batch, base_bytes_text("key"), base_bytes_text("row"));
+    store_batch_delete(batch, base_bytes_text("key"));
+    cr_assert_eq(store_kv_write(kv, batch), TORC_OK);
+    cr_assert_eq(store_gather_drain(kv), TORC_OK);
+    cr_assert_eq(store_kv_unflushed_size(kv), 0);
+    store_batch_free(batch);
+    store_kv_close(kv);
+    store_kv_close(below);
+}

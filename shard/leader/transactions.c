@@ -461,6 +461,7 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
         .mark = txn_coordinator_mark(txns->coordinator),
         .age = action->age,
         .payload = action->bytes,
+        .is_first_copy = action->is_first_copy,
     };
     switch (action->type) {
     case TXN_SEND_PREPARE:

@@ -411,6 +411,17 @@ static void add_action(struct txn_coordinator *coordinator, const struct txn *tx
     action_add(coordinator, &action);
 }
 
+/* Sends a PREPARE or COMMIT, and sets the time of its repeat. */
+static void send_step(struct txn_coordinator *coordinator, const struct txn *txn, struct part *part,
+                      enum txn_action_type type, uint64_t now_ms)
+{
+    add_action(coordinator, txn, type, part->group,
+               type == TXN_SEND_PREPARE ? base_bytes_of(part->request, part->request_size)
+                                        : base_bytes_of(NULL, 0));
+    coordinator->actions[coordinator->action_count - 1].is_first_copy = part->send_at_ms == 0;
+    part->send_at_ms = now_ms + coordinator->config.resend_ms;
+}
+
 static void asks_answer(struct txn_coordinator *coordinator)
 {
     for (size_t i = 0; i < coordinator->ask_count; i++) {
@@ -481,9 +492,7 @@ static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, u
             continue;
         part->asked = true;
         part->asked_ms = now_ms;
-        part->send_at_ms = now_ms + coordinator->config.resend_ms;
-        add_action(coordinator, txn, TXN_SEND_PREPARE, part->group,
-                   base_bytes_of(part->request, part->request_size));
+        send_step(coordinator, txn, part, TXN_SEND_PREPARE, now_ms);
     }
 }
 
@@ -493,8 +502,7 @@ static void send_commit(struct txn_coordinator *coordinator, struct txn *txn, ui
         struct part *part = &txn->parts[i];
         if (part->settled || now_ms < part->send_at_ms)
             continue;
-        part->send_at_ms = now_ms + coordinator->config.resend_ms;
-        add_action(coordinator, txn, TXN_SEND_COMMIT, part->group, base_bytes_of(NULL, 0));
+        send_step(coordinator, txn, part, TXN_SEND_COMMIT, now_ms);
     }
 }
 

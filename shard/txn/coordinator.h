@@ -179,6 +179,8 @@ struct txn_action {
     struct txn_age age;
     uint64_t deadline_ms;
     struct txn_request request; /* Empty after the commit. */
+    /* This PREPARE or COMMIT is sent for the first time, and will be repeated unless it is answered. */
+    bool is_first_copy;
 };
 
 struct txn_ready {

@@ -40,6 +40,7 @@ struct txn_message {
     enum txn_vote vote;      /* For VOTE. */
     struct txn_moved moved;  /* For VOTE, if it is NO because a key has moved. */
     struct base_bytes payload;
+    bool is_first_copy; /* As in struct txn_action. Only the sender's node sees it. */
 };
 
 /* True for the messages that two-phase commit never sends: those above, and COMMIT and ACKNOWLEDGE

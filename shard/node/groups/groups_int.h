@@ -6,8 +6,6 @@
 
 #include "shard/node/groups/groups.h"
 
-enum { NODE_LEADERS_MAX = 64 };
-
 struct node_leader { /* The leader of a group that has no replica here. */
     uint32_t group, node;
     uint64_t heard_ms;
@@ -26,8 +24,8 @@ struct node_replica_groups { /* Each replica with consensus has one. */
 struct node_groups {
     struct node_core *node;
     uint64_t round_min; /* The highest round that a replica which has ended here promised. */
-    struct node_leader leaders[NODE_LEADERS_MAX];
-    uint32_t leader_count, leader_next;
+    struct node_leader *leaders; /* Ascending by group. All these groups are in the map. */
+    size_t leader_count, leaders_capacity;
     struct node_removed_answer *removed_answers; /* Delivered to leaders here in the next turn. */
     size_t removed_answer_count, removed_answers_capacity;
 };
@@ -41,6 +39,8 @@ struct shard_leader_message node_removed_answer_at(struct node_groups *groups, s
 void node_removed_answers_free(struct node_groups *groups);
 
 /* leaders.c */
+/* Forgets the leaders of groups that have left the map. */
+void node_leaders_prune(struct node_groups *groups);
 /* Sends a message from the leader of a group here to the leader of another group. Called as
  * `message` of shard_turn. */
 void node_leader_says(struct node_groups *groups, const struct shard_leader_message *message);

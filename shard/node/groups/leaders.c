@@ -1,32 +1,61 @@
 /*
  * Messages between the leaders of groups, about transactions and about vnodes that move. A message
- * goes to another node, or straight to a replica here.
+ * goes to another node, or straight to a replica here (docs/adr/0103-a-step-of-a-commit-is-sent-once.md).
  */
+#include <string.h>
+
 #include "lib/base/assert.h"
+#include "lib/base/search.h"
 #include "shard/node/groups/groups_int.h"
 
 enum {
     LEADERS_TRUSTED_MS = 1000,
     LEADERS_LARGE_SIZE = 64 << 10, /* A larger payload does not go to all replicas at first. */
     LEADERS_GUESS_MS = 50,         /* Less than any sender waits before it repeats a message. */
+    LEADERS_PULSE_MS = 1000,       /* Even nodes that share no group hear each other so often. */
 };
 
 /* ---- Who leads ---- */
 
+static size_t leader_place(const struct node_groups *groups, uint32_t group)
+{
+    return BASE_LOWER_BOUND(i, groups->leader_count, groups->leaders[i].group < group);
+}
+
+/* NULL: no node has spoken for the group. */
+static struct node_leader *find_leader(const struct node_groups *groups, uint32_t group)
+{
+    size_t at = leader_place(groups, group);
+    bool is_known = at < groups->leader_count && groups->leaders[at].group == group;
+    return is_known ? &groups->leaders[at] : NULL;
+}
+
 /* Notes which node spoke for a group as its leader. */
 static void note_leader(struct node_groups *groups, uint32_t group, uint32_t from)
 {
-    struct node_leader *leader = groups->leaders;
-    struct node_leader *end = leader + groups->leader_count;
-    while (leader < end && leader->group != group)
-        leader++;
-    if (leader == end) { /* A full table drops the oldest. */
-        leader = &groups->leaders[groups->leader_next];
-        groups->leader_next = (groups->leader_next + 1) % NODE_LEADERS_MAX;
-        if (groups->leader_count < NODE_LEADERS_MAX)
-            groups->leader_count++;
+    const struct node_core *node = groups->node;
+    struct node_leader *leader = find_leader(groups, group);
+    if (leader == NULL) {
+        if (cluster_map_find_group(&node->map, group) == NULL)
+            return;
+        size_t at = leader_place(groups, group);
+        groups->leaders =
+            base_array_reserve(node->allocator, groups->leaders, &groups->leaders_capacity,
+                               groups->leader_count + 1, sizeof(*leader));
+        leader = &groups->leaders[at];
+        memmove(leader + 1, leader, (groups->leader_count++ - at) * sizeof(*leader));
     }
-    *leader = (struct node_leader){.group = group, .node = from, .heard_ms = groups->node->now_ms};
+    *leader = (struct node_leader){.group = group, .node = from, .heard_ms = node->now_ms};
+}
+
+void node_leaders_prune(struct node_groups *groups)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < groups->leader_count; i++) {
+        if (cluster_map_find_group(&groups->node->map, groups->leaders[i].group) != NULL)
+            groups->leaders[kept++] = groups->leaders[i];
+    }
+    groups->leader_count = kept;
 }
 
 /* Returns the node that leads the group: the one that the replica here follows, or without a
@@ -36,12 +65,37 @@ static uint32_t leader_of(const struct node_groups *groups, const struct node_re
 {
     if (replica != NULL)
         return shard_service_leader_node(replica->service);
-    for (uint32_t i = 0; i < groups->leader_count; i++) {
-        const struct node_leader *leader = &groups->leaders[i];
-        if (leader->group == group && groups->node->now_ms - leader->heard_ms < LEADERS_TRUSTED_MS)
-            return leader->node;
-    }
-    return 0;
+    const struct node_leader *leader = find_leader(groups, group);
+    bool is_trusted =
+        leader != NULL && groups->node->now_ms - leader->heard_ms < LEADERS_TRUSTED_MS;
+    return is_trusted ? leader->node : 0;
+}
+
+/* Whether the peer's heartbeat is overdue. A node that shares a group with a dead peer notices that before the
+ * group elects, so a failover does not also wait for a repeat. */
+static bool seems_dead(const struct node_core *node, const struct node_peer *peer)
+{
+    return node->now_ms - peer->heard_ms > node->config.timing.election_timeout_ms / 2 +
+                                               (peer->shares_group ? 0 : LEADERS_PULSE_MS);
+}
+
+/* Returns the only node that gets a step for a group without a replica here. 0: there is no such node.
+ *
+ * The node that last spoke for the group passes the step on if it no longer leads, but it may have died. So unless
+ * it has just spoken, it gets only steps whose loss the coordinator's next repeat makes up for. */
+static uint32_t only_receiver(const struct node_groups *groups, const struct txn_message *step)
+{
+    struct node_core *node = groups->node;
+    const struct node_leader *leader = find_leader(groups, step->to);
+    const struct cluster_map_group *group = cluster_map_find_group(&node->map, step->to);
+    const struct node_peer *peer = leader == NULL ? NULL : node_find_peer(node, leader->node);
+    if (peer == NULL || group == NULL || cluster_map_replica_on(group, peer->id) == NULL ||
+        step->payload.size > LEADERS_LARGE_SIZE) /* guess_leader chooses for large steps. */
+        return 0;
+    bool has_just_spoken = node->now_ms - leader->heard_ms < LEADERS_GUESS_MS;
+    bool may_be_lost =
+        step->is_first_copy || step->type == TXN_SAYS_VOTE || step->type == TXN_SAYS_ACKNOWLEDGE;
+    return has_just_spoken || (may_be_lost && !seems_dead(node, peer)) ? peer->id : 0;
 }
 
 /* Returns the node that last spoke for the group, however long ago. That node may no longer lead, and then
@@ -51,19 +105,16 @@ static uint32_t guess_leader(struct node_groups *groups, uint32_t group, uint64_
                              struct base_bytes payload)
 {
     struct node_core *node = groups->node;
-    for (uint32_t i = 0; i < groups->leader_count; i++) {
-        struct node_leader *leader = &groups->leaders[i];
-        if (leader->group != group)
-            continue;
-        if (leader->guessed_ms == 0)
-            leader->guessed_ms = node->now_ms;
-        uint64_t start_ms =
-            base_delay_start(node->turn.delay, leader->guessed_ms, BASE_DELAY_ROUND_TRIP);
-        bool is_awaited = node->now_ms < start_ms + LEADERS_GUESS_MS ||
-                          node_is_delivering(node, leader->node, topic, payload);
-        return is_awaited ? leader->node : 0;
-    }
-    return 0;
+    struct node_leader *leader = find_leader(groups, group);
+    if (leader == NULL)
+        return 0;
+    if (leader->guessed_ms == 0)
+        leader->guessed_ms = node->now_ms;
+    uint64_t start_ms =
+        base_delay_start(node->turn.delay, leader->guessed_ms, BASE_DELAY_ROUND_TRIP);
+    bool is_awaited = node->now_ms < start_ms + LEADERS_GUESS_MS ||
+                      node_is_delivering(node, leader->node, topic, payload);
+    return is_awaited ? leader->node : 0;
 }
 
 /* Returns the replica of a data group if it runs here, else NULL. One that a recovery has stopped does
@@ -171,7 +222,11 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
         struct shard_codec_transaction encoded;
         shard_codec_transaction_init(&encoded, message->transaction);
         encoded.body.recovery = recovery;
-        send_to_leader(groups, message, replica == NULL ? 0 : leader, &encoded.body.base);
+        if (replica == NULL) {
+            leader = only_receiver(groups, message->transaction);
+            encoded.body.origin = leader == 0 ? 0 : node->config.id;
+        }
+        send_to_leader(groups, message, leader, &encoded.body.base);
     }
 }
 
@@ -187,22 +242,39 @@ static void note_received(struct node_core *node, struct node_replica *replica,
         node_wake_replica(replica);
 }
 
+/* Whether this node would take a step from the origin directly. A follower that passes steps on must not carry
+ * them around the fence of a recovery, or around the start-up handshake. */
+static bool admits_origin(struct node_core *node, uint32_t origin)
+{
+    const struct node_peer *peer = node_find_peer(node, origin);
+    return peer != NULL && !node_shuts_out(node, origin, &peer->storage) &&
+           node_may_exchange(node, peer, WIRE_TYPE_TRANSACTION);
+}
+
 void node_receive_transaction(struct node_groups *groups, const struct node_peer *peer,
                               const Torc__Wire__Transaction *body, struct base_bytes payload)
 {
     struct node_core *node = groups->node;
     struct txn_message message;
     struct node_replica *replica = find_running(node, body->to);
-    if (!listens(replica, body->recovery)) {
+    uint32_t origin = body->origin != 0 ? body->origin : peer->id;
+    if (!listens(replica, body->recovery) || (origin != peer->id && !admits_origin(node, origin))) {
         node->counters.refused_replica++;
         return;
     }
     enum torc_status status = shard_codec_transaction_read(body, payload, &message);
     if (status == TORC_OK)
         status = take_transaction(node, replica, &message);
-    if (status == TORC_OK)
-        note_leader(groups, message.from, peer->id);
     note_received(node, replica, status);
+    if (status != TORC_OK)
+        return;
+    note_leader(groups, message.from, origin);
+    /* Only the first receiver passes a step on, so no step travels in a circle. */
+    uint32_t leader = leader_of(groups, replica, message.to);
+    if (body->origin == peer->id && leader != node->config.id)
+        send_to_leader(groups,
+                       &(struct shard_leader_message){.to = message.to, .transaction = &message},
+                       leader, &body->base);
 }
 
 void node_receive_move(struct node_groups *groups, const struct node_peer *peer,

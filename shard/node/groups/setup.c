@@ -25,6 +25,8 @@ struct node_groups *node_groups_new(struct node_core *node)
 void node_groups_free(struct node_groups *groups)
 {
     node_removed_answers_free(groups);
+    base_array_free(groups->node->allocator, groups->leaders, &groups->leaders_capacity,
+                    sizeof(*groups->leaders));
     base_free(groups->node->allocator, groups, sizeof(*groups));
 }
 
@@ -36,6 +38,7 @@ void node_groups_map_changed(struct node_groups *groups)
         if (state != NULL)
             state->rests = false; /* The map may have work for its leader. */
     }
+    node_leaders_prune(groups);
 }
 
 void node_groups_forget(struct node_groups *groups, struct node_replica *replica)

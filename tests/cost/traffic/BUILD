@@ -9,6 +9,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//lib/base",
+        "//lib/monitor",
         "//ring",
         "//ring/cluster",
         "//ring/plan/nodes",
@@ -83,4 +84,34 @@ torc_unit_test(
     name = "cuts_test",
     tags = ["repetitions"],
     deps = [":measure_cuts"],
+)
+
+torc_unit_test(
+    name = "steps_test",
+    deps = [":cluster"],
+)
+
+cc_library(
+    name = "measure_kinds",
+    testonly = True,
+    srcs = ["kinds.c"],
+    hdrs = ["kinds.h"],
+    deps = [
+        ":cluster",
+        "//lib/base",
+    ],
+)
+
+# bazel run //tests/cost/traffic:kinds -- NODES
+cc_binary(
+    name = "kinds",
+    testonly = True,
+    srcs = ["kinds_main.c"],
+    deps = [":measure_kinds"],
+)
+
+torc_unit_test(
+    name = "kinds_test",
+    tags = ["repetitions"],
+    deps = [":measure_kinds"],
 )

@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
+#include "lib/monitor/page.h"
 #include "ring/plan/nodes/leaders.h"
 #include "ring/token.h"
 #include "shard/store/state/cache.h"
@@ -32,6 +33,7 @@ struct node_host {
     struct store_kv *cache, *filter, *fetcher, *disk; /* The stores below it, or NULL. */
     struct shard_log_batch *syncing; /* Durable in the next step. The log keeps nothing. */
     uint64_t batches, wake_at_ms;
+    bool is_dead;
 };
 
 struct router_host {
@@ -122,6 +124,8 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
             tool->receive(tool->context, &envelope);
         return;
     }
+    if (is_node(cluster, message->to) && cluster->nodes[message->to - 1].is_dead)
+        return;
     party_runs(cluster, is_node(cluster, message->to) ? TRAFFIC_NODES : TRAFFIC_ROUTERS);
     enum torc_status status = wire_envelope_read(bytes, &envelope);
     TORC_ASSERT(status == TORC_OK);
@@ -134,6 +138,8 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
         router_receive(cluster->routers[message->to - cluster->node_count - 1].router, &envelope);
     }
     party_runs(cluster, TRAFFIC_HARNESS);
+    TORC_ASSERT((int)envelope.type < TRAFFIC_TYPES);
+    cluster->counts.arrived[envelope.type]++;
 }
 
 static void queue_fini(struct queue *queue, const struct base_allocator *allocator)
@@ -210,7 +216,7 @@ static void node_turn(struct traffic_cluster *cluster, uint32_t id)
     struct node_host *host = &cluster->nodes[id - 1];
     struct shard_node_ready ready;
     node_end_sync(cluster, host);
-    if (host->wake_at_ms > cluster->now_ms)
+    if (host->is_dead || host->wake_at_ms > cluster->now_ms)
         return;
     party_runs(cluster, TRAFFIC_NODES);
     shard_node_turn(host->node, cluster->now_ms, cluster->now_ms + WALL_OFFSET_MS, &ready);
@@ -464,6 +470,45 @@ const struct cluster_map *traffic_cluster_map(const struct traffic_cluster *clus
 uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster)
 {
     return cluster->now_ms;
+}
+
+uint32_t traffic_cluster_leader(const struct traffic_cluster *cluster, uint32_t shard)
+{
+    for (uint32_t id = 1; id <= cluster->node_count; id++) {
+        if (!cluster->nodes[id - 1].is_dead && leads(cluster, id, shard))
+            return id;
+    }
+    return 0;
+}
+
+uint64_t traffic_cluster_commits(struct traffic_cluster *cluster)
+{
+    static const char series[] = "\ntorc_transactions_total{outcome=\"committed\"} ";
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        struct monitor_page page;
+        struct base_builder text = base_builder_empty(cluster->allocator);
+        monitor_page_init(&page, cluster->allocator);
+        shard_node_metrics(cluster->nodes[i].node, &page);
+        monitor_page_finish(&page, &text);
+        *base_builder_grow(&text, 1) = '\0';
+        const char *line = strstr((const char *)text.data, series);
+        TORC_ASSERT(line != NULL);
+        count += strtoull(line + strlen(series), NULL, 10);
+        base_builder_fini(&text);
+    }
+    return count;
+}
+
+void traffic_cluster_transfer(struct traffic_cluster *cluster, uint32_t shard, uint32_t to)
+{
+    ask_for_transfer(cluster, traffic_cluster_leader(cluster, shard), shard, to);
+}
+
+void traffic_cluster_kill(struct traffic_cluster *cluster, uint32_t node)
+{
+    TORC_ASSERT(is_node(cluster, node));
+    cluster->nodes[node - 1].is_dead = true;
 }
 
 void traffic_cluster_send(struct traffic_cluster *cluster, uint32_t client, struct base_bytes bytes)

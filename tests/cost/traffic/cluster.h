@@ -1,6 +1,6 @@
 /*
  * tests/cost/traffic/cluster -- the real cores of many nodes and routers in one process, on a virtual clock,
- * to count their messages. Unlike the simulator it has no faults and no checkers, so it can run 256 nodes.
+ * to count their messages. Unlike the simulator it has no random faults and no checkers, so it can run 256 nodes.
  *
  * The cluster has the first map of `torc-admin init`, default settings, and a router for every
  * three nodes. A message and a sync each take one millisecond, and work takes no time.
@@ -17,7 +17,7 @@
 #include "router/router.h"
 #include "shard/store/state/kv.h"
 
-enum { TRAFFIC_NODES_MIN = 3, TRAFFIC_NODES_PER_ROUTER = 3 };
+enum { TRAFFIC_NODES_MIN = 3, TRAFFIC_NODES_PER_ROUTER = 3, TRAFFIC_TYPES = 64 };
 
 struct traffic_cluster; /* Opaque. */
 
@@ -27,6 +27,7 @@ struct traffic_counts {
     uint64_t router_messages;           /* The messages that routers sent. */
     uint64_t tool_messages, tool_bytes; /* To a tool, and from it. */
     uint64_t syncs;                     /* Syncs of all nodes' logs. */
+    uint64_t arrived[TRAFFIC_TYPES];    /* Messages at nodes and routers, by enum wire_type. */
 };
 
 /* Receives the bytes that a router writes to one of its clients. */
@@ -63,6 +64,15 @@ uint32_t traffic_cluster_client_count(const struct traffic_cluster *cluster);
 uint32_t traffic_cluster_shard_of(const struct traffic_cluster *cluster, struct base_bytes key);
 const struct cluster_map *traffic_cluster_map(const struct traffic_cluster *cluster);
 uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster);
+/* Returns the node that leads the shard, or 0. */
+uint32_t traffic_cluster_leader(const struct traffic_cluster *cluster, uint32_t shard);
+/* Returns the number of two-phase commits so far. */
+uint64_t traffic_cluster_commits(struct traffic_cluster *cluster);
+
+/* Asks the shard's leader to hand the shard over to that node. */
+void traffic_cluster_transfer(struct traffic_cluster *cluster, uint32_t shard, uint32_t to);
+/* The node receives and sends nothing from now on. */
+void traffic_cluster_kill(struct traffic_cluster *cluster, uint32_t node);
 
 /* Hands a client's bytes to its router. Not allowed within the sink. */
 void traffic_cluster_send(struct traffic_cluster *cluster, uint32_t client,

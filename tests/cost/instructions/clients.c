@@ -10,7 +10,6 @@
 #include "tests/cost/instructions/count.h"
 
 enum {
-    NODE_COUNT = 3,
     CLIENT_COUNT = 64,
     /* Clients that began together would stay in step, and their batches would be larger than real ones. */
     STAGGER_MS = 6,
@@ -42,13 +41,14 @@ static void take_replies(void *context, uint32_t index, struct base_bytes bytes)
     client->received += bytes.size;
 }
 
-struct clients *clients_new(uint32_t shard_count)
+struct clients *clients_new(uint32_t node_count, uint32_t shard_count)
 {
     const struct base_allocator *allocator = base_allocator_system();
     struct clients *clients = base_alloc_zero(allocator, sizeof(*clients));
-    const struct traffic_setup setup = {.node_count = NODE_COUNT,
+    const struct traffic_setup setup = {.node_count = node_count,
                                         .shard_count = shard_count,
-                                        .clients_per_router = CLIENT_COUNT,
+                                        .clients_per_router =
+                                            CLIENT_COUNT / (node_count / TRAFFIC_NODES_PER_ROUTER),
                                         .spreads_leaders = true,
                                         .sink = {.write = take_replies, .context = clients},
                                         .disk_new = count_disk_new,

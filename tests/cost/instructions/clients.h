@@ -1,5 +1,5 @@
 /*
- * tests/cost/instructions/clients -- three nodes and a router (tests/cost/traffic/cluster.h), with 64 clients that each wait for
+ * tests/cost/instructions/clients -- nodes and their routers (tests/cost/traffic/cluster.h), with 64 clients that each wait for
  * the replies to one operation before they begin the next. A wrong reply ends the process.
  */
 #ifndef TORC_TESTS_COST_INSTRUCTIONS_CLIENTS_H
@@ -21,7 +21,7 @@ struct operation {
 /* Fills in the commands of the operation with that number, and the replies that they must get. */
 typedef void operation_make(struct operation *operation);
 
-struct clients *clients_new(uint32_t shard_count);
+struct clients *clients_new(uint32_t node_count, uint32_t shard_count);
 struct traffic_cluster *clients_cluster(const struct clients *clients);
 
 /* Runs `count` operations from the number `first` on, and a few steps more for the work that follows a reply. */

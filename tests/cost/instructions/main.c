@@ -25,7 +25,7 @@ enum {
     RECORDS_MS = 7000, /* Longer than shards keep the record of a request. */
 };
 
-static struct clients *clusters[2]; /* By has_many_shards. */
+static struct clients *clusters[WORKLOAD_CLUSTER_COUNT];
 
 /* valgrind shows all processors with AVX2 as the same model, so glibc and xxHash choose the same code on them. */
 static const char *processor_name(void)
@@ -41,23 +41,23 @@ static void run_all(uint32_t first, uint32_t count)
 {
     for (const struct workload *one = workloads; one < workloads + workload_count; one++) {
         if (!one->has_history)
-            clients_run(clusters[one->has_many_shards], one->make, first, count);
+            clients_run(clusters[one->cluster], one->make, first, count);
     }
 }
 
 /* Nodes do some work on each full second. A workload that meets such a second only in some builds would drift. */
 static void wait_for_begin(struct traffic_cluster *cluster)
 {
-    traffic_cluster_drain(cluster);
     while (traffic_cluster_now_ms(cluster) % SECOND_MS != BEGIN_MS)
         traffic_cluster_step(cluster);
+    traffic_cluster_drain(cluster); /* Nodes may have written rows during the wait. */
     (void)traffic_cluster_take_counts(cluster);
 }
 
 static void prepare(void)
 {
-    for (size_t i = 0; i < 2; i++) {
-        clusters[i] = workloads_cluster_new(i == 1 /* has_many_shards */);
+    for (enum workload_cluster i = 0; i < WORKLOAD_CLUSTER_COUNT; i++) {
+        clusters[i] = workloads_cluster_new(i);
         /* The warm-up then deletes the records of the fill. Otherwise they might expire within a workload. */
         for (int ms = 0; ms < RECORDS_MS; ms++)
             traffic_cluster_step(clients_cluster(clusters[i]));
@@ -66,7 +66,7 @@ static void prepare(void)
     count_prepare();
     /* Otherwise valgrind would translate the same code again in each child. */
     run_all(WARM_COUNT, TRANSLATED_COUNT);
-    for (size_t i = 0; i < 2; i++)
+    for (enum workload_cluster i = 0; i < WORKLOAD_CLUSTER_COUNT; i++)
         wait_for_begin(clients_cluster(clusters[i]));
 }
 
@@ -94,7 +94,7 @@ static void begin_history(struct clients *clients, const struct workload *worklo
 
 static void count_here(const struct workload *workload, enum traffic_party party)
 {
-    struct clients *clients = clusters[workload->has_many_shards];
+    struct clients *clients = clusters[workload->cluster];
     if (workload->has_history)
         begin_history(clients, workload);
     count_begin(party);

@@ -176,18 +176,24 @@ const struct workload workloads[] = {
     {.name = "script", .make = swap, .count = 256},
     {.name = "job", .make = add_job, .count = 256},
     {.name = "zadd-large", .make = zadd, .count = 128},
-    {.name = "set-24", .make = set, .count = 512, .has_many_shards = true},
-    {.name = "get-24", .make = get, .count = 1024, .has_many_shards = true},
+    {.name = "set-24", .make = set, .count = 512, .cluster = WORKLOAD_MANY_SHARDS},
+    {.name = "get-24", .make = get, .count = 1024, .cluster = WORKLOAD_MANY_SHARDS},
+    {.name = "set-12-nodes", .make = set, .count = 256, .cluster = WORKLOAD_MANY_NODES},
+    {.name = "multi-12-nodes", .make = multi, .count = 256, .cluster = WORKLOAD_MANY_NODES},
     {.name = "get-planted", .make = get_planted, .count = 1024, .is_planted = true},
 };
 const size_t workload_count = sizeof(workloads) / sizeof(workloads[0]);
 
-struct clients *workloads_cluster_new(bool has_many_shards)
+struct clients *workloads_cluster_new(enum workload_cluster cluster)
 {
-    struct clients *clients =
-        clients_new(has_many_shards ? WORKLOAD_MANY_SHARDS : WORKLOAD_FEW_SHARDS);
+    static const struct {
+        uint32_t nodes, shards;
+    } sizes[] = {[WORKLOAD_SMALL] = {3, 3},
+                 [WORKLOAD_MANY_SHARDS] = {3, 24},
+                 [WORKLOAD_MANY_NODES] = {12, 12}};
+    struct clients *clients = clients_new(sizes[cluster].nodes, sizes[cluster].shards);
     clients_run(clients, set, 0, KEY_COUNT);
-    if (has_many_shards)
+    if (cluster != WORKLOAD_SMALL)
         return clients;
     clients_run(clients, hashes_fill, 0, KEY_COUNT);
     clients_run(clients, script_load, 0, SCRIPT_COUNT);

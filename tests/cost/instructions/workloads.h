@@ -8,13 +8,18 @@
 
 #include "tests/cost/instructions/clients.h"
 
-enum { WORKLOAD_FEW_SHARDS = 3, WORKLOAD_MANY_SHARDS = 24 };
+enum workload_cluster {
+    WORKLOAD_SMALL,
+    WORKLOAD_MANY_SHARDS,
+    WORKLOAD_MANY_NODES, /* Only here do nodes lack replicas of some shards. */
+    WORKLOAD_CLUSTER_COUNT,
+};
 
 struct workload {
     const char *name;
     operation_make *make;
     uint32_t count; /* Operations that are counted. */
-    bool has_many_shards;
+    enum workload_cluster cluster;
     bool has_history; /* Shards keep their key journals. No recorder runs. */
     bool is_planted;  /* It runs only if it is named. */
 };
@@ -23,6 +28,6 @@ extern const struct workload workloads[];
 extern const size_t workload_count;
 
 /* Returns a cluster with the keys and scripts that its workloads expect. */
-struct clients *workloads_cluster_new(bool has_many_shards);
+struct clients *workloads_cluster_new(enum workload_cluster cluster);
 
 #endif /* TORC_TESTS_COST_INSTRUCTIONS_WORKLOADS_H */

@@ -28,8 +28,9 @@ PARTS = (*STORES, "rebalance", "traffic")
 WORDS = (*PARTS, *OPS)  # For --only, beside the sizes.
 SIZES, SIMULATED_SIZES, QUICK_SIMULATED_SIZES = (3, 6, 12), (3, 48, 256), (3, 48)
 QUOTA_PERCENT, SECONDS = 8, 2
-# A GET is so cheap that a small machine cannot feed twelve nodes with the usual quota. So GETs also run with this one.
-SMALL_QUOTA_PERCENT = cgroups.PERCENT_MIN
+# A pipelined GET costs the router about as much CPU time as the nodes. So the quotas of the largest cluster together
+# must stay well below the CPU that the one router can get, and GETs run with this share of the quota (ADR 105).
+GET_QUOTA_SHARE = 3 / 8
 SATURATED = 0.9  # A node, a process or the machine is a limit if it uses so much of the CPU time that it can have.
 AIM = 3.6  # The rate of the largest cluster, in rates of the smallest.
 NODES = "the nodes"
@@ -47,7 +48,8 @@ def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:
     parts = [part for part in PARTS if part in words] or list(STORES if words else PARTS)
     parts = [part for part in parts if part not in STORES or set(ops) & set(STORES[part].ops)]
     if not parts:
-        raise ValueError("--only leaves nothing to run: only torc has transactions over two shards")
+        raise ValueError("--only leaves nothing to run: only torc has transactions over two shards,"
+                         " and etcd has no plain SETs")
     return parts, ops, [int(size) for size in sizes if size in words] or list(SIZES)
 
 
@@ -55,10 +57,12 @@ def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:
 
 
 def limit_of(row: Found) -> str:
-    """Names what has limited the rate. A cluster is saturated when its busiest node is."""
-    for name, share in (NODES, "busiest"), ("the router", "router"), ("the load generator", "load"), \
-                       ("the machine's CPUs", "machine"):
-        if row[share] >= SATURATED:
+    """Names what has limited the rate. A cluster is saturated when its busiest node is. A router is saturated when it
+    always has work, even if other processes take its CPU for much of that time."""
+    shares = {NODES: row["busiest"], "the router": row["router"] + row["router_wait"],
+              "the load generator": row["load"], "the machine's CPUs": row["machine"]}
+    for name, share in shares.items():
+        if share >= SATURATED:
             return name
     return "waiting, not CPU"
 
@@ -75,6 +79,7 @@ def summed(turns: list[Found]) -> Found:
            # Each turn has its own busiest node: a leader may change between turns.
            "busiest": sum(max(one["nodes_cpu_s"]) for one in turns) / quota, "mean": statistics.mean(nodes) / quota,
            "router": sum(one["router_cpu_s"] for one in turns) / seconds,
+           "router_wait": sum(one["router_wait_s"] for one in turns) / seconds,
            "load": sum(one["load_cpu_s"] for one in turns) / seconds,
            "machine": statistics.mean(one["machine_busy"] for one in turns)}
     return {**row, "limit": limit_of(row)}
@@ -104,7 +109,7 @@ def phases_of(samples: list[Found]) -> list[Found]:
 
 def bars(rows: list[Found]) -> list[Found]:
     """A ratio counts only if the nodes were the limit of the smallest cluster. Otherwise it would be too high."""
-    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] != "multi"]
+    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] in ("set", "get")]
     saturated = {one["case"] for one in torc if one["nodes"] == SIZES[0] and one["limit"] == NODES}
     return judged([(f"{one['case']}: rate of {SIZES[-1]} nodes / of {SIZES[0]}", ">=", AIM,
                     one["times"] if one["case"] in saturated else None) for one in torc if one["nodes"] == SIZES[-1]])
@@ -161,6 +166,10 @@ def traffic_table(rows: list[Found]) -> str:
                               for kind in kinds)] for one in rows])
 
 
+def quota_text(settings: Found) -> str:
+    return f"{settings['quota_percent']} % of a CPU for each node ({settings['get_quota_percent']} % for GET)"
+
+
 def verdict(rows: list[Found]) -> str:
     others = [f"  {one['store']}, {one['case']}, {one['nodes']} nodes: {one['limit']}"
               for one in rows if one["limit"] != NODES]
@@ -179,11 +188,14 @@ class Case(NamedTuple):
     quota_percent: int
 
 
+def get_quota(quota_percent: int) -> int:
+    return max(cgroups.PERCENT_MIN, round(GET_QUOTA_SHARE * quota_percent))
+
+
 def cases_of(store: Store, ops: list[str], quota_percent: int) -> list[Case]:
     """GETs come first. After writes, nodes have work left that would count against the GETs."""
-    cases = [Case(OPS[op], op, quota_percent) for op in ("get", "set", "multi")]
-    if store is not LimitedEtcd and quota_percent > SMALL_QUOTA_PERCENT:
-        cases.insert(1, Case(f"GET at {SMALL_QUOTA_PERCENT} %", "get", SMALL_QUOTA_PERCENT))
+    cases = [Case(OPS["get"], "get", get_quota(quota_percent))]
+    cases += [Case(OPS[op], op, quota_percent) for op in OPS if op != "get"]
     return [case for case in cases if case.op in ops and case.op in store.ops]
 
 
@@ -194,8 +206,8 @@ def measure(store: Store, ops: list[str], sizes: list[int], options: argparse.Na
     turns, port = [], options.port
     with contextlib.ExitStack() as stack:
         for size in sizes:
-            say(f"{store.name} with {size} nodes starts and gets its keys")
             clusters.append(store(f"{folder}-{size}", port, size, options.value))
+            say(f"{clusters[-1].name} with {size} nodes starts and gets its keys")
             port += store.port_count(size)
             stack.callback(clusters[-1].stop)
             clusters[-1].start()
@@ -258,7 +270,7 @@ def run_capacity(options: argparse.Namespace, folder: str, machine: Found) -> bo
                                   bar_table(listed) if listed else "", verdict(rows) if rows else ""])))
     settings = {"value": options.value, "rounds": options.rounds, "seconds": options.seconds,
                 "quota_percent": options.quota, "quota_us": cgroups.QUOTA_US, "clients_per_node": CLIENTS_PER_NODE,
-                "pipeline": PIPELINE, "keys_per_node": KEYS_PER_NODE}
+                "pipeline": PIPELINE, "keys_per_node": KEYS_PER_NODE, "get_quota_percent": get_quota(options.quota)}
     report = {"machine": machine, "settings": settings, "bars": listed, "rows": rows, "turns": turns,
               "phases": phases, "samples": samples, "traffic": traffic}
     texts = {options.json: json.dumps(report, indent=1)}
@@ -266,6 +278,6 @@ def run_capacity(options: argparse.Namespace, folder: str, machine: Found) -> bo
         points = [scaling_plot.Point(one["store"], one["case"], one["nodes"], one["ops_s"], one["times"],
                                      one["limit"] == NODES) for one in rows]
         seconds = [scaling_plot.Second(one["phase"], one["at_s"], one["ops_s"]) for one in samples]
-        title = f"Operations per second, with {options.quota} % of a CPU for each node"
+        title = f"Operations per second, with {quota_text(settings)}"
         texts[options.json.removesuffix(".json") + ".svg"] = scaling_plot.picture(title, points, seconds)
     return outputs.write(texts) and not any(one["errors"] for one in rows + phases)

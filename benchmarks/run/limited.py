@@ -5,21 +5,26 @@ import ctypes
 import json
 import time
 from collections.abc import Iterable
+from pathlib import Path
 from typing import NamedTuple
 
+from cgroups import words_in
 from filled import Found, results, start
 from processes import Failure, machine_ticks, run, wait_until
-from servers import ADMIN, LOAD, Etcd, Redis, Torc
+from servers import ADMIN, LOAD, Etcd, Redis, Torc, redis_name
 from transactions import PAIR, owners_of
 
 CLIENTS_PER_NODE, PIPELINE, KEYS_PER_NODE, COPIES = 64, 16, 10000, 3
 # Under its quota etcd does so few operations that more requests under way would time out.
 ETCD_CLIENTS_PER_NODE, ETCD_KEYS = 2, 3000
-# Under its quota a node takes twelve times as long for everything. With the default timeouts its peers would mistake a
-# long turn for a failure, so the timeouts are ten times as long. The default `memory` depends on the number of nodes.
-NODE_SETTINGS = ["election_timeout_ms=3s", "retransmit_timeout_ms=2s", "memory=512MiB"]
+# Under its quota a node takes at least twelve times as long for everything. With the default timers, its peers would
+# mistake a long turn for a failure, and heartbeats would use much of the quota. So the timers of all stores are ten
+# times as long. The default `memory` depends on the number of nodes.
+NODE_SETTINGS = ["election_timeout_ms=3s", "heartbeat_interval_ms=500ms", "retransmit_timeout_ms=2s", "memory=512MiB"]
 ROUTER_SETTINGS = ["silence_timeout_ms=1500ms"]
-OPS = {"set": "SET", "get": "GET", "multi": "two-shard MULTI"}
+REDIS_SETTINGS = ["hz", "1", "cluster-node-timeout", "150000"]
+ETCD_FLAGS = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
+OPS = {"set": "SET", "get": "GET", "plain": "plain SET", "multi": "two-shard MULTI"}
 
 
 def exact_cpu_seconds(pids: Iterable[int]) -> float:
@@ -32,6 +37,16 @@ def exact_cpu_seconds(pids: Iterable[int]) -> float:
     return total
 
 
+def cpu_wait_seconds(pids: Iterable[int]) -> float:
+    """Returns for how long the main threads could have run, but had no CPU. 0 if the kernel does not count that."""
+    return sum(int(ns) for pid in pids for ns in words_in(Path(f"/proc/{pid}/schedstat"))[1:2]) / 1e9
+
+
+def resp_options(op: str) -> list[str]:
+    """A plain SET is sent as a MULTI is: its client waits for the reply."""
+    return ["--op", "set"] if op == "plain" else ["--op", op, "--pipeline", str(PIPELINE)]
+
+
 class Usage(NamedTuple):
     """Counters at one instant. `since` makes their differences."""
 
@@ -39,12 +54,13 @@ class Usage(NamedTuple):
     nodes: list[float]  # CPU seconds.
     router: float
     machine: tuple[int, int]  # Busy ticks, and all ticks.
+    router_wait: float = 0  # Seconds in which its loop had work, but no CPU.
 
     def since(self, before: "Usage") -> Found:
         busy, ticks = (now - then for now, then in zip(self.machine, before.machine, strict=True))
         return {"wall_s": self.seconds - before.seconds, "router_cpu_s": self.router - before.router,
                 "nodes_cpu_s": [now - then for now, then in zip(self.nodes, before.nodes, strict=True)],
-                "machine_busy": busy / max(1, ticks)}
+                "router_wait_s": self.router_wait - before.router_wait, "machine_busy": busy / max(1, ticks)}
 
 
 class Limited(abc.ABC):
@@ -84,7 +100,7 @@ class Limited(abc.ABC):
 
     def usage(self) -> Usage:
         return Usage(time.monotonic(), [exact_cpu_seconds(pids) for pids in self.nodes],
-                     exact_cpu_seconds(self.routers), machine_ticks())
+                     exact_cpu_seconds(self.routers), machine_ticks(), cpu_wait_seconds(self.routers))
 
     def turn(self, op: str, seconds: int, seed: int) -> Found:
         """The rate includes the time in which the last requests drain, so the CPU time is that of all operations."""
@@ -138,7 +154,7 @@ class LimitedTorc(Limited):
         command = [LOAD, "--ports", str(self.torc.port), "--clients", str(self.clients)]
         if op == "multi":
             return [[*command, "--commands", PAIR, "--owners", owners_of(self.torc)]]
-        return [[*command, "--backend", "resp", "--op", op, "--pipeline", str(PIPELINE)]]
+        return [[*command, "--backend", "resp", *resp_options(op)]]
 
     def counts(self) -> dict[str, int]:
         shards = json.loads(self.admin("status", "--json"))["groups"][1:]
@@ -165,10 +181,11 @@ def redis_nodes(cluster_nodes: str) -> list[list[int]]:
 class LimitedRedis(Limited):
     """As many masters as nodes, with two replicas each. All sync every write, and a client waits for one replica."""
 
-    name = "Redis Cluster"
+    ops = ("set", "get", "plain")
 
     def __init__(self, folder: str, port: int, size: int, value: int) -> None:
         super().__init__(size, KEYS_PER_NODE * size, value)
+        self.name = f"{redis_name()} Cluster"
         self.redis = Redis(folder, port, masters=size, replicas=COPIES - 1)
         self.command: list[str] = []
 
@@ -185,14 +202,17 @@ class LimitedRedis(Limited):
         placed, pids = self.placed(), dict(zip(self.redis.ports(), self.redis.pids(), strict=True))
         self.nodes = [[pids[port] for port in ports] for ports in placed]
         self.command = [LOAD, "--backend", "redis-cluster", "--ports", ",".join(str(ports[0]) for ports in placed),
-                        "--clients", str(CLIENTS_PER_NODE * self.size), "--pipeline", str(PIPELINE)]
-        run([*self.command, "--op", "fill", *self.data])
+                        "--clients", str(CLIENTS_PER_NODE * self.size)]
+        run([*self.command, *resp_options("fill"), *self.data])
+        for i in range(self.redis.size):  # Only now, since the timers also set the pace at which a cluster forms.
+            if (reply := self.redis.ask(i, "config", "set", *REDIS_SETTINGS).strip()) != "OK":
+                raise Failure(f"{self.name} has answered CONFIG SET with {reply!r}")
 
     def stop(self) -> None:
         self.redis.stop()
 
     def loads(self, op: str) -> list[list[str]]:
-        return [[*self.command, "--op", op, *(["--wait"] if op == "set" else [])]]
+        return [[*self.command, *resp_options(op), *([] if op == "get" else ["--wait"])]]
 
 
 class LimitedEtcd(Limited):
@@ -203,6 +223,7 @@ class LimitedEtcd(Limited):
     def __init__(self, folder: str, port: int, size: int, value: int) -> None:
         super().__init__(size, ETCD_KEYS, value)
         self.etcd = Etcd(folder, port, size=size)
+        self.etcd.flags = ETCD_FLAGS
 
     @staticmethod
     def port_count(size: int) -> int:

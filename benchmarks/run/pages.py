@@ -104,11 +104,11 @@ def capacity_summary(report: Found) -> str:
     times = [f"{one['times']:.1f} for {one['case']}" for one in torc if one["nodes"] == largest]
     others = [f"{one['case']} on {one['nodes']} nodes ({one['limit']})" for one in torc
               if one["limit"] != capacity.NODES]
-    words = (f"With {report['settings']['quota_percent']} % of a CPU for each node, going from {smallest} to {largest}"
+    words = (f"With {capacity.quota_text(report['settings'])}, going from {smallest} to {largest}"
              f" nodes multiplies the rate by {', '.join(times[:-1])} and {times[-1]}."
              + (f" Something other than the nodes limited {' and '.join(others)}." if others else ""))
     return (f"{textwrap.fill(words, LINE_WIDTH)}\n\n"
-            f"![The rates of 3, 6 and 12 nodes beside Redis Cluster and etcd, and during a rebalance]({PICTURE})")
+            f"![The rates of 3, 6 and 12 nodes beside other stores, and during a rebalance]({PICTURE})")
 
 
 SUMMARIES: dict[str, Callable[[Found], str]] = {"comparison": comparison_summary, "capacity": capacity_summary}

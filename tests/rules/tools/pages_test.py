@@ -112,7 +112,8 @@ class PagesTest(unittest.TestCase):
         rows = [{"store": store, "case": case, "nodes": 12, "times": times, "limit": limit}
                 for store, case, times, limit in (("torc", "SET", 3.51, "the nodes"), ("torc", "GET", 2, "the router"),
                                                   ("etcd", "SET", 1, "the load generator"))]
-        summary = " ".join(pages.capacity_summary({"rows": rows, "settings": {"quota_percent": 8}}).split())
+        settings = {"quota_percent": 8, "get_quota_percent": 3}
+        summary = " ".join(pages.capacity_summary({"rows": rows, "settings": settings}).split())
         self.assertRegex(summary, r"by 3.5 for SET and 2.0 for GET\. .* limited GET on 12 nodes \(the router\)\. !")
 
     def test_the_real_pages_have_only_blocks_that_can_be_renewed(self):

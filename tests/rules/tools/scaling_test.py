@@ -20,7 +20,7 @@ from scaling_plot import Point, Second, picture  # noqa: E402
 def turn(nodes, ops_s, busiest=1.0, **more):
     """Returns a turn of 10 s, in which the other nodes have used half of a quota of 10 %."""
     return {"store": "torc", "case": "SET", "op": "set", "nodes": nodes, "quota_percent": 10,
-            "ops_s": ops_s, "operations": 10 * ops_s, "errors": 0,
+            "ops_s": ops_s, "operations": 10 * ops_s, "errors": 0, "router_wait_s": 0,
             "wall_s": 10, "nodes_cpu_s": [busiest] + [0.5] * (nodes - 1), "router_cpu_s": 2, "load_cpu_s": 1,
             "machine_busy": 0.5, "counts": {"replies": 100, "entries": 50, "syncs": 200, "leader_changes": 0}, **more}
 
@@ -38,6 +38,7 @@ class FiguresTest(unittest.TestCase):
 
     def test_a_row_says_what_else_was_the_limit(self):
         for more, limit in (({"router_cpu_s": 9.5}, "the router"), ({"load_cpu_s": 9.5}, "the load generator"),
+                            ({"router_cpu_s": 6, "router_wait_s": 3.9}, "the router"),
                             ({"machine_busy": 0.95}, "the machine's CPUs"), ({}, "waiting, not CPU")):
             rows = capacity.rows_of([turn(3, 100), turn(12, 200, busiest=0.85, **more)])
             self.assertIn(f"| **{limit}** |", capacity.rate_table(rows))
@@ -53,12 +54,16 @@ class FiguresTest(unittest.TestCase):
                          [("a", 90), ("b", 60)])
 
     def test_only_chooses_parts_operations_and_sizes(self):
-        self.assertEqual(capacity.chosen(None), (list(capacity.PARTS), ["set", "get", "multi"], [3, 6, 12]))
+        self.assertEqual(capacity.chosen(None), (list(capacity.PARTS), ["set", "get", "plain", "multi"], [3, 6, 12]))
         self.assertEqual(capacity.chosen("12,get,3"), (["torc", "redis", "etcd"], ["get"], [3, 12]))
         self.assertEqual(capacity.chosen("multi")[0], ["torc"])
         self.assertEqual(capacity.chosen("rebalance")[0], ["rebalance"])
         for text in "64", "torc,", "redis,multi":
             self.assertRaises(ValueError, capacity.chosen, text)
+
+    def test_every_store_has_one_case_of_gets_with_the_same_quota(self):
+        for store in capacity.STORES.values():
+            self.assertEqual(capacity.cases_of(store, ["set", "get"], 8), [("GET", "get", 3), ("SET", "set", 8)])
 
     def test_the_rates_are_skipped_with_the_reason_where_no_cgroup_can_be_made(self):
         with mock.patch.object(cgroups, "find_place", side_effect=cgroups.Unavailable("it is read-only")):

@@ -61,7 +61,7 @@ struct router_suffixes {
 
 /* The numbered keys that a script reads when it has a certain first key, such as the jobs of one queue. */
 struct router_series {
-    uint64_t hash; /* Of the script and that key. */
+    uint64_t hash; /* The hash of the script and that key. */
     int64_t next;  /* The number after the last one that a batch has used. */
     /* The last batch has continued where the one before it had ended. Batches do not if other routers take
      * numbers too. */

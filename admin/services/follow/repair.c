@@ -1,7 +1,6 @@
 /*
- * Compares the suspects (suspects.h) for `import --finish`, and fetches those that differ. Commands with an undefined
- * result make only lists and sorted sets, and no command copies elements from these into another type. So for other
- * types, only the type and the expiry can differ.
+ * Compares the suspects (suspects.h) for `import --finish`, and fetches those that differ. The application waits
+ * meanwhile, so the keys of a page share their round trips and their commit.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,20 +16,47 @@
 #include "admin/services/follow/sweep.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
 
-enum { PAGE_ELEMENTS = 500, FETCHES_MAX = 30, NO_KEY = -2 /* PEXPIRETIME says so. */ };
+enum {
+    PAGE_KEYS = 128,
+    ROUND_ELEMENTS = 2000, /* The keys of a round share this number. */
+    KEY_ELEMENTS = 500,
+    COMMIT_SIZE = 1 << 20, /* A commit takes no further key beyond this size. */
+    FAILURES_MAX = 30,
+    NO_KEY = -2, /* PEXPIRETIME says so. */
+};
+
+/* The first three values say what is compared next. */
+enum step { STEP_EXPIRY, STEP_TYPE, STEP_ELEMENTS, STEP_FETCH, STEP_DONE };
+enum which_keys { ALL_KEYS, KEYS_THAT_THE_SOURCE_LACKS };
+
+struct key {
+    struct base_builder name;
+    struct finish_primary *owner;
+    enum which_keys which;
+    enum step step;
+    bool is_list;
+    int64_t our_expiry, their_expiry;
+};
 
 struct repair {
     struct finish *finish;
-    uint8_t database;
     int code;
+    bool has_advised;
+    uint8_t database; /* All keys of the page are in this database. */
+    struct key page[PAGE_KEYS];
+    size_t count;
+};
 
-    /* The key that is compared. */
-    struct base_bytes name;
-    struct finish_primary *owner;
-    int64_t our_expiry, their_expiry;
+/* One read of each key that is at the same step. */
+struct round {
+    struct key *keys[PAGE_KEYS];
+    size_t count;
+    size_t elements; /* Each read asks for so many, from the index `first` to `last`. */
+    struct base_bytes first, last;
 };
 
 /* After a save the whole comparison is repeated. */
@@ -39,7 +65,7 @@ static bool must_end(const struct repair *repair)
     return repair->code != 0 || repair->finish->has_saved || admin_is_interrupted();
 }
 
-static bool fail(struct repair *repair, const char *reason)
+static bool fail(struct repair *repair, const struct key *key, const char *reason)
 {
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
     repair->code =
@@ -47,43 +73,35 @@ static bool fail(struct repair *repair, const char *reason)
             ? admin_fail(OPENED)
             : admin_fail("the key \"%s\" in database %u comes from a command with an undefined "
                          "result, and cannot be compared or fetched: %s. " CLOSED,
-                         admin_source_show(repair->name, shown), repair->database, reason);
+                         admin_source_show(base_builder_bytes(&key->name), shown), repair->database,
+                         reason);
     return false;
 }
 
-static bool theirs_get(struct repair *repair, const struct admin_follow_command *read,
-                       struct admin_source_reply *ret_reply)
+static struct round round_of(struct repair *repair, enum step step)
 {
-    struct finish_primary *owner = repair->owner;
-    if (admin_source_select(owner->link, repair->database, &owner->database) == TORC_OK &&
-        admin_source_call(owner->link, read->words, read->count, ret_reply) == TORC_OK)
-        return true;
-    (void)fail(repair, admin_source_link_error(owner->link));
-    return false;
+    struct round round = {.count = 0};
+    for (size_t i = 0; i < repair->count && !must_end(repair); i++) {
+        if (repair->page[i].step == step)
+            round.keys[round.count++] = &repair->page[i];
+    }
+    return round;
 }
 
-static struct admin_follow_command read_of(const struct repair *repair, const char *command)
+static bool database_select(struct repair *repair, const struct key *key)
 {
-    return (struct admin_follow_command){{base_bytes_text(command), repair->name}, 2};
+    struct finish_primary *owner = key->owner;
+    return admin_source_select(owner->link, repair->database, &owner->database) == TORC_OK ||
+           fail(repair, key, admin_source_link_error(owner->link));
 }
 
-/* Returns the cluster's reply, which the caller frees, or NULL after a failure. */
-static struct torc_reply *both_get(struct repair *repair, struct admin_follow_command read,
-                                   struct admin_source_reply *ret_theirs)
+static struct admin_follow_command command_of(const struct key *key, const char *command)
 {
-    struct admin_follow_site *site = &repair->finish->site;
-    struct torc_reply *ours = NULL;
-    struct admin_follow_command their_read = read;
-    if (repair->owner->first.is_before_7 && admin_source_text_is(read.words[0], "PEXPIRETIME"))
-        their_read = read_of(repair, "PTTL");
-    if (theirs_get(repair, &their_read, ret_theirs) &&
-        admin_follow_site_run(site, repair->database, read.words, read.count, &ours) !=
-            ADMIN_FOLLOW_DONE)
-        (void)fail(repair, site->trouble);
-    return ours;
+    return (struct admin_follow_command){{base_bytes_text(command), base_builder_bytes(&key->name)},
+                                         2};
 }
 
-/* ---- Comparing one key ---- */
+/* ---- Comparing ---- */
 
 /* Takes the items off `theirs` that stand for `ours`. RESP3 nests a member with its score, and RESP2 does not. Servers
  * print a score in different ways, so scores are compared as numbers. */
@@ -104,88 +122,162 @@ static bool items_match(const struct torc_value *ours, struct admin_source_reply
     return true;
 }
 
-static bool elements_match(struct repair *repair, bool is_list)
+static enum step expiries_judge(const struct finish *finish, struct key *key)
 {
-    char first[BASE_NUMBER_SIZE_MAX], last[BASE_NUMBER_SIZE_MAX];
-    bool match = true, has_more = true;
-    for (int64_t at = 0; match && has_more && !must_end(repair); at += PAGE_ELEMENTS) {
-        struct admin_source_reply theirs;
-        struct admin_follow_command read = read_of(repair, is_list ? "LRANGE" : "ZRANGE");
-        read.words[read.count++] = base_bytes_of(first, base_number_write(at, first));
-        read.words[read.count++] =
-            base_bytes_of(last, base_number_write(at + PAGE_ELEMENTS - 1, last));
-        if (!is_list)
-            read.words[read.count++] = base_bytes_text("WITHSCORES");
-        struct torc_reply *ours = both_get(repair, read, &theirs);
-        if (ours == NULL)
-            return false;
-        match = items_match(torc_reply_value(ours), &theirs) && theirs.number == 0;
-        has_more = torc_reply_value(ours)->count == PAGE_ELEMENTS;
-        torc_reply_free(ours);
-    }
-    return match;
+    const int64_t ours = key->our_expiry;
+    /* A paused source hides an expired key, but counts it, and sends no deletion. */
+    bool is_hidden = finish->paused_ms != 0 && ours > 0 && (uint64_t)ours <= admin_unix_ms();
+    if (key->their_expiry == NO_KEY)
+        return ours == NO_KEY || is_hidden ? STEP_DONE : STEP_FETCH;
+    if (key->which == KEYS_THAT_THE_SOURCE_LACKS)
+        return STEP_DONE;
+    /* A server without PEXPIRETIME tells no exact time, so the cluster's own time stands if there is one. */
+    if (key->owner->first.is_before_7 && key->their_expiry >= 0)
+        key->their_expiry =
+            ours > 0
+                ? ours
+                : (int64_t)base_earlier(admin_unix_ms() + (uint64_t)key->their_expiry, INT64_MAX);
+    /* The versions that note no suspects have also moved later expiries into the last second of the clock. */
+    bool has_moved = finish->site.position.lacks_suspects && key->their_expiry > ours &&
+                     ours / 1000 == (int64_t)(BASE_HLC_MS_MAX / 1000);
+    return ours == key->their_expiry || has_moved ? STEP_TYPE : STEP_FETCH;
 }
 
-static bool expiries_read(struct repair *repair)
+/* Undefined results are lists and sorted sets. A key of another type differs only after a command such as RENAMENX
+ * has met a suspect that exists on one side alone. Such a key is fetched unseen, unless only its prefix is suspect:
+ * a prefix may stand for the whole database. */
+static enum step type_judge(const struct repair *repair, struct key *key, struct base_bytes type)
 {
-    struct admin_source_reply theirs;
-    bool is_relative = repair->owner->first.is_before_7;
-    struct torc_reply *ours = both_get(repair, read_of(repair, "PEXPIRETIME"), &theirs);
-    if (ours == NULL)
+    key->is_list = admin_source_text_is(type, "list");
+    if (key->is_list || admin_source_text_is(type, "zset"))
+        return STEP_ELEMENTS;
+    return key->name.size < admin_suspects_prefix_size(&repair->finish->suspects) ? STEP_FETCH
+                                                                                  : STEP_DONE;
+}
+
+/* Returns the key's next step. */
+static enum step replies_judge(const struct repair *repair, const struct round *round,
+                               struct key *key, const struct torc_value *ours,
+                               struct admin_source_reply theirs)
+{
+    if (key->step == STEP_EXPIRY) {
+        key->our_expiry = ours->integer;
+        key->their_expiry = theirs.number;
+        return expiries_judge(repair->finish, key);
+    }
+    if (key->step == STEP_TYPE)
+        return base_bytes_equal(theirs.text, base_bytes_of(ours->bytes.data, ours->bytes.size))
+                   ? type_judge(repair, key, theirs.text)
+                   : STEP_FETCH;
+    if (!items_match(ours, &theirs) || theirs.number != 0)
+        return STEP_FETCH;
+    return ours->count == round->elements ? STEP_ELEMENTS : STEP_DONE;
+}
+
+static struct admin_follow_command read_of(const struct round *round, const struct key *key)
+{
+    if (key->step != STEP_ELEMENTS)
+        return command_of(key, key->step == STEP_EXPIRY ? "PEXPIRETIME" : "TYPE");
+    struct admin_follow_command read = command_of(key, key->is_list ? "LRANGE" : "ZRANGE");
+    read.words[read.count++] = round->first;
+    read.words[read.count++] = round->last;
+    if (!key->is_list)
+        read.words[read.count++] = base_bytes_text("WITHSCORES");
+    return read;
+}
+
+/* Also takes the replies behind an error, since the link may still have to end the pause. */
+static void theirs_compare(struct repair *repair, const struct round *round,
+                           struct finish_primary *owner, const struct torc_value *ours)
+{
+    for (size_t i = 0; i < round->count; i++) {
+        const struct key *key = round->keys[i];
+        if (key->owner != owner)
+            continue;
+        if (!database_select(repair, key))
+            return;
+        const struct admin_follow_command read =
+            key->step == STEP_EXPIRY && owner->first.is_before_7 ? command_of(key, "PTTL")
+                                                                 : read_of(round, key);
+        admin_source_send(owner->link, read.words, read.count);
+    }
+    for (size_t i = 0; i < round->count; i++) {
+        struct key *key = round->keys[i];
+        struct admin_source_reply theirs;
+        if (key->owner != owner)
+            continue;
+        enum torc_status status = admin_source_receive(owner->link, &theirs);
+        if (status == TORC_OK)
+            key->step = replies_judge(repair, round, key, &ours->items[i], theirs);
+        else if (repair->code == 0)
+            (void)fail(repair, key, admin_source_link_error(owner->link));
+        if (status != TORC_OK && status != TORC_DENIED && status != TORC_UNSUPPORTED &&
+            status != TORC_CONDITION)
+            return;
+    }
+}
+
+/* False: the cluster has not answered. Unless the repair has failed, a round with fewer elements may pass. */
+static bool round_run(struct repair *repair, const struct round *round)
+{
+    struct finish *finish = repair->finish;
+    struct admin_follow_command reads[PAGE_KEYS];
+    struct torc_reply *ours;
+    for (size_t i = 0; i < round->count; i++)
+        reads[i] = read_of(round, round->keys[i]);
+    enum admin_follow_outcome outcome =
+        admin_follow_site_run_all(&finish->site, repair->database, reads, round->count, &ours);
+    if (outcome == ADMIN_FOLLOW_REFUSED && round->elements > 1)
         return false;
-    repair->our_expiry = torc_reply_value(ours)->integer;
-    repair->their_expiry = theirs.number;
+    if (outcome != ADMIN_FOLLOW_DONE)
+        return fail(repair, round->keys[0], finish->site.trouble);
+    TORC_ASSERT(torc_reply_value(ours)->count == round->count);
+    for (size_t i = 0; i < finish->count && !must_end(repair); i++)
+        theirs_compare(repair, round, &finish->primaries[i], torc_reply_value(ours));
     torc_reply_free(ours);
-    /* A server without PEXPIRETIME tells no exact time, so the cluster's own time stands if there is one. */
-    if (is_relative && theirs.number >= 0)
-        repair->their_expiry =
-            repair->our_expiry > 0
-                ? repair->our_expiry
-                : (int64_t)base_earlier(admin_unix_ms() + (uint64_t)theirs.number, INT64_MAX);
     return true;
 }
 
-/* Needs the expiries. */
-static bool key_matches(struct repair *repair)
+static void page_compare(struct repair *repair)
 {
-    struct admin_source_reply theirs;
-    /* A paused source hides an expired key, but counts it, and sends no deletion. */
-    if (repair->their_expiry == NO_KEY)
-        return repair->our_expiry == NO_KEY ||
-               (repair->finish->paused_ms != 0 && repair->our_expiry > 0 &&
-                (uint64_t)repair->our_expiry <= admin_unix_ms());
-    if (repair->our_expiry != repair->their_expiry)
-        return false;
-    struct torc_reply *ours = both_get(repair, read_of(repair, "TYPE"), &theirs);
-    if (ours == NULL)
-        return false;
-    const struct torc_bytes type = torc_reply_value(ours)->bytes;
-    bool match = base_bytes_equal(theirs.text, base_bytes_of(type.data, type.size));
-    bool is_list = admin_source_text_is(theirs.text, "list");
-    torc_reply_free(ours);
-    return match && ((!is_list && !admin_source_text_is(theirs.text, "zset")) ||
-                     elements_match(repair, is_list));
+    char first[BASE_NUMBER_SIZE_MAX], last[BASE_NUMBER_SIZE_MAX];
+    struct round round;
+    for (enum step step = STEP_EXPIRY; step < STEP_ELEMENTS; step++) {
+        if ((round = round_of(repair, step)).count > 0)
+            (void)round_run(repair, &round);
+    }
+    for (size_t at = 0, most = KEY_ELEMENTS; (round = round_of(repair, STEP_ELEMENTS)).count > 0;) {
+        round.elements = ROUND_ELEMENTS / round.count < most ? ROUND_ELEMENTS / round.count : most;
+        round.first = base_bytes_of(first, base_number_write((int64_t)at, first));
+        round.last =
+            base_bytes_of(last, base_number_write((int64_t)(at + round.elements - 1), last));
+        if (round_run(repair, &round))
+            at += round.elements;
+        else
+            most = round.elements / 2;
+    }
 }
 
-/* ---- Fetching one key ---- */
+/* ---- Fetching ---- */
 
-/* Writes the commands that give the cluster the source's key. */
-static bool replacement_write(struct repair *repair, struct base_builder *out)
+/* Writes the command that gives the cluster the source's key. */
+static bool replacement_write(struct repair *repair, const struct key *key,
+                              struct base_builder *out)
 {
     char time[BASE_NUMBER_SIZE_MAX];
     struct admin_source_reply payload;
-    const struct admin_follow_command dump = read_of(repair, "DUMP"), del = read_of(repair, "DEL");
-    if (!theirs_get(repair, &dump, &payload))
+    const struct admin_follow_command dump = command_of(key, "DUMP"), del = command_of(key, "DEL");
+    if (!database_select(repair, key))
         return false;
+    if (admin_source_call(key->owner->link, dump.words, dump.count, &payload) != TORC_OK)
+        return fail(repair, key, admin_source_link_error(key->owner->link));
     const struct base_bytes restore[] = {
         base_bytes_text("RESTORE"),
-        repair->name,
-        base_bytes_of(time,
-                      base_number_write(repair->their_expiry > 0 ? repair->their_expiry : 0, time)),
+        base_builder_bytes(&key->name),
+        base_bytes_of(time, base_number_write(key->their_expiry > 0 ? key->their_expiry : 0, time)),
         payload.text,
         base_bytes_text("REPLACE"),
         base_bytes_text("ABSTTL")};
-    admin_effect_write_select(repair->database, out);
     if (payload.type == ADMIN_SOURCE_NULL)
         admin_effect_write(del.words, del.count, out);
     else
@@ -194,47 +286,85 @@ static bool replacement_write(struct repair *repair, struct base_builder *out)
 }
 
 /*
- * The follower still runs, so the order matters. The position is read before the key, and guards the commit: the key
- * cannot undo a later command of the stream. The source is found quiet after the key was read: the key has no effect of a
- * command that the follower has yet to apply.
+ * The follower still runs, so the order matters. The position is read before the keys, and guards the commit: no key
+ * can undo a later command of the stream. The source is found quiet after the keys were read: no key has an effect of a
+ * command that the follower has yet to apply. Cuts the round to the keys that fit into the commit.
  */
-static enum admin_follow_outcome fetch_try(struct repair *repair)
+static enum admin_follow_outcome fetch_try(struct repair *repair, struct round *round)
 {
     struct finish *finish = repair->finish;
     struct base_builder resp = base_builder_empty(base_allocator_system());
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     bool has_answered;
     repair->code = admin_finish_position_read(finish, &has_answered);
-    if (repair->code == 0 && has_answered && replacement_write(repair, &resp)) {
-        repair->code = admin_finish_quiet_check(finish);
-        if (!must_end(repair))
-            outcome =
-                admin_follow_site_commit(&finish->site, base_builder_bytes(&resp), NULL /* next */);
+    if (repair->code != 0 || !has_answered)
+        return outcome;
+    admin_effect_write_select(repair->database, &resp);
+    for (size_t i = 0; i < round->count && replacement_write(repair, round->keys[i], &resp); i++) {
+        if (resp.size >= COMMIT_SIZE)
+            round->count = i + 1;
     }
+    if (repair->code == 0)
+        repair->code = admin_finish_quiet_check(finish);
+    if (!must_end(repair))
+        outcome =
+            admin_follow_site_commit(&finish->site, base_builder_bytes(&resp), NULL /* next */);
     base_builder_fini(&resp);
     return outcome;
 }
 
-static void key_fetch(struct repair *repair)
+static void pause_advise(struct repair *repair)
 {
-    struct admin_follow_site *site = &repair->finish->site;
-    enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
-    for (int i = 0; i < FETCHES_MAX && outcome == ADMIN_FOLLOW_AGAIN && !must_end(repair); i++)
-        outcome = fetch_try(repair);
-    if (outcome == ADMIN_FOLLOW_DONE)
-        repair->finish->fetched++;
-    if (outcome == ADMIN_FOLLOW_DONE || must_end(repair))
-        return;
-    admin_text_add(site->trouble, sizeof(site->trouble), ". %s",
-                   outcome == ADMIN_FOLLOW_AGAIN
-                       ? "Run this command again; --pause-writers also holds expiries back"
-                       : "Delete or exclude the key, or run the follower with --restart");
-    (void)fail(repair, site->trouble);
+    if (!repair->has_advised && repair->finish->paused_ms == 0 && !must_end(repair))
+        fputs("Fetching is slow while keys keep expiring in the source. You may interrupt this "
+              "command and add --pause-writers 1h, which also holds expiries back.\n",
+              stderr);
+    repair->has_advised = true;
 }
 
-enum which_keys { ALL_KEYS, KEYS_THAT_THE_SOURCE_LACKS };
+/* Halving finds the key that is refused, and lets a commit pass between two batches of the follower. */
+static void page_fetch(struct repair *repair)
+{
+    struct admin_follow_site *site = &repair->finish->site;
+    struct round round;
+    for (size_t most = PAGE_KEYS, failures = 0; (round = round_of(repair, STEP_FETCH)).count > 0;) {
+        round.count = round.count < most ? round.count : most;
+        enum admin_follow_outcome outcome =
+            admin_is_dry_run ? ADMIN_FOLLOW_DONE : fetch_try(repair, &round);
+        bool is_done = outcome == ADMIN_FOLLOW_DONE;
+        most = is_done ? 2 * round.count : (round.count + 1) / 2;
+        failures = is_done ? 0 : failures + (round.count == 1);
+        if (outcome == ADMIN_FOLLOW_AGAIN && failures > 1)
+            pause_advise(repair);
+        for (size_t i = 0; is_done && i < round.count; i++) {
+            struct key *key = round.keys[i];
+            key->step = STEP_DONE;
+            repair->finish->fetched++;
+            if (admin_is_dry_run)
+                repair->finish->keys_planned +=
+                    (key->our_expiry == NO_KEY) - (key->their_expiry == NO_KEY);
+        }
+        if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
+            continue;
+        admin_text_add(site->trouble, sizeof(site->trouble), ". %s",
+                       outcome == ADMIN_FOLLOW_AGAIN
+                           ? "Run this command again; --pause-writers also holds expiries back"
+                           : "Delete or exclude the key, or run the follower with --restart");
+        (void)fail(repair, round.keys[0], site->trouble);
+    }
+}
 
-static void key_repair(struct repair *repair, struct base_bytes name, enum which_keys which)
+/* ---- Pages ---- */
+
+static void page_repair(struct repair *repair)
+{
+    page_compare(repair);
+    page_fetch(repair);
+    while (repair->count > 0)
+        base_builder_fini(&repair->page[--repair->count].name);
+}
+
+static void page_add(struct repair *repair, struct base_bytes name, enum which_keys which)
 {
     struct finish *finish = repair->finish;
     const size_t owner = admin_scope_owner(&finish->layout, name);
@@ -242,33 +372,28 @@ static void key_repair(struct repair *repair, struct base_bytes name, enum which
         !admin_suspects_have(&finish->suspects, repair->database, name) ||
         admin_exclusions_have_key(&finish->site.position.exclusions, repair->database, name))
         return;
-    repair->name = name;
-    repair->owner = &finish->primaries[owner];
-    if (!expiries_read(repair) ||
-        (which == KEYS_THAT_THE_SOURCE_LACKS && repair->their_expiry != NO_KEY) ||
-        key_matches(repair) || must_end(repair))
-        return;
-    if (admin_is_dry_run) {
-        finish->fetched++;
-        finish->keys_planned += (repair->our_expiry == NO_KEY) - (repair->their_expiry == NO_KEY);
-    } else {
-        key_fetch(repair);
-    }
+    struct key *key = &repair->page[repair->count++];
+    *key = (struct key){.name = base_builder_empty(base_allocator_system()),
+                        .owner = &finish->primaries[owner],
+                        .which = which};
+    base_builder_append(&key->name, name);
+    if (repair->count == PAGE_KEYS)
+        page_repair(repair);
 }
 
 /* ---- All suspects ---- */
 
 static enum torc_status their_key_repair(void *context, struct base_bytes name)
 {
-    key_repair(context, name, ALL_KEYS);
+    page_add(context, name, ALL_KEYS);
     return must_end(context) ? TORC_CLOSED : TORC_OK;
 }
 
 static enum admin_follow_outcome our_keys_repair(void *context, const struct torc_value *names)
 {
     for (size_t i = 0; i < names->count; i++)
-        key_repair(context, base_bytes_of(names->items[i].bytes.data, names->items[i].bytes.size),
-                   KEYS_THAT_THE_SOURCE_LACKS);
+        page_add(context, base_bytes_of(names->items[i].bytes.data, names->items[i].bytes.size),
+                 KEYS_THAT_THE_SOURCE_LACKS);
     return must_end(context) ? ADMIN_FOLLOW_STOPPED : ADMIN_FOLLOW_DONE;
 }
 
@@ -300,6 +425,7 @@ static void database_search(struct repair *repair)
             ADMIN_FOLLOW_DONE &&
         !must_end(repair))
         repair->code = admin_fail("%s. " CLOSED, finish->site.trouble);
+    page_repair(repair);
 }
 
 static bool may_have_run_undefined(struct finish_primary *primary)
@@ -339,10 +465,13 @@ int admin_finish_repair(struct finish *finish)
         database_search(&repair);
     }
     for (size_t at = 0; admin_suspects_next(&finish->suspects, &at, &suspect);) {
+        if (suspect.database != repair.database)
+            page_repair(&repair);
         repair.database = suspect.database;
         if (!is_searched[suspect.database])
-            key_repair(&repair, suspect.name, ALL_KEYS);
+            page_add(&repair, suspect.name, ALL_KEYS);
     }
+    page_repair(&repair);
     return repair.code == 0 && admin_is_interrupted() ? admin_fail("interrupted. " CLOSED)
                                                       : repair.code;
 }

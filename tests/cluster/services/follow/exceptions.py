@@ -86,4 +86,22 @@ def undefined_results(cluster, program):
         wait_until(lambda: torc("FLUSHALL") == "OK", "the cluster is empty")
 
 
-run(*for_each_server(exclusions, undefined_results))
+def derived_results(cluster, program):
+    """The cluster lacks the excluded weights, so its SORT stores another element."""
+    create(cluster)
+    source = source_start(cluster, program=program)
+    follower_start(cluster, "--exclude", "weight:*")
+    wait_caught_up(cluster)
+    do(source, [["MSET", "weight:a", 2, "weight:b", 1], ["RPUSH", "list", "a", "b"], ["SET", "text", 5000 * "x" + "1"],
+                ["SORT", "list", "BY", "weight:*", "LIMIT", 0, 1, "STORE", "first"], ["LREM", "first", 0, "b"],
+                ["RENAMENX", "text", "first"], ["SETNX", "text", 5000 * "x" + "2"],
+                # These lists differ only at their ends, and do not fit into one commit.
+                ["RPUSH", "list", *(f"{i:0300}" for i in range(1200))],
+                *(["SORT", "list", "BY", "weight:*", "STORE", name] for name in ("", *range(5))),
+                ["SORT", "list", "ALPHA", "STORE", "equal"], ["DEL", "weight:a", "weight:b"]])
+    told = finish(cluster)
+    assert_same(cluster, source, program)
+    assert told["fetched"] == 8, told
+
+
+run(*for_each_server(exclusions, undefined_results, derived_results))

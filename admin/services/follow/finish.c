@@ -113,6 +113,9 @@ static int follower_await(struct finish *finish, bool wants_quiet)
                 now_ms - moved_ms >= CLOSE_MS / 2 ? follower_trouble(finish->site.view) : NULL;
             if (trouble != NULL)
                 return admin_fail("the follower has stopped: %s. " CLOSED, trouble);
+            /* After a failover, the follower never reaches the first look. */
+            if ((code = admin_finish_streams_check(finish)) != 0)
+                return code;
             fprintf(stderr, "Waiting for the follower: %s to go.\n", admin_bytes(left, bytes));
             told_ms = now_ms;
         }
@@ -146,12 +149,18 @@ static const char *pause_send(struct finish *finish)
     return error;
 }
 
+/* Returns whether at least one primary takes writes again. */
 static bool unpause_send(struct finish *finish)
 {
     struct admin_source_reply reply;
-    bool has_ended = true;
-    for (size_t i = 0; i < finish->count; i++)
-        has_ended &= admin_finish_ask(&finish->primaries[i], &reply, "CLIENT UNPAUSE") == TORC_OK;
+    bool has_ended = false;
+    for (size_t i = 0; i < finish->count; i++) {
+        if (admin_finish_ask(&finish->primaries[i], &reply, "CLIENT UNPAUSE") == TORC_OK)
+            has_ended = true;
+        else if (finish->count > 1)
+            fprintf(stderr, "warning: %s may stay paused. CLIENT UNPAUSE ends that\n",
+                    finish->primaries[i].source.name);
+    }
     return has_ended;
 }
 

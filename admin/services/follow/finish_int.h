@@ -61,6 +61,8 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
                       struct finish_look *ret_look);
 /* Takes the first look at each primary. */
 int admin_finish_looks_begin(struct finish *finish);
+/* Looks again, and fails if a primary no longer sends the stream of the first look. */
+int admin_finish_streams_check(struct finish *finish);
 /* Looks again, and fails if a client has written since the first look. */
 int admin_finish_quiet_check(struct finish *finish);
 /* Whether only the primaries take writes, and still own their slots. Otherwise writes the reason. */

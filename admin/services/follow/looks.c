@@ -80,6 +80,19 @@ int admin_finish_looks_begin(struct finish *finish)
     return code;
 }
 
+int admin_finish_streams_check(struct finish *finish)
+{
+    int code = 0;
+    for (size_t i = 0; i < finish->count && code == 0; i++) {
+        struct finish_primary *primary = &finish->primaries[i];
+        code = admin_finish_look(finish, primary, &primary->last);
+        if (code == 0 && strcmp(primary->last.replication_id, primary->first.replication_id) != 0)
+            code = admin_fail("%s has begun another stream of writes. " FAILOVER_ADVICE ". " CLOSED,
+                              primary->source.name);
+    }
+    return code;
+}
+
 int admin_finish_quiet_check(struct finish *finish)
 {
     char number[ADMIN_NUMBER_SIZE];

@@ -64,6 +64,7 @@ torc_python_test(
         tags = ["long"],
     )
     for name in [
+        "coincidences",
         "exceptions",
         "primaries",
     ]

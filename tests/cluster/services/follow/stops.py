@@ -18,7 +18,9 @@ UNSENT = "redis.set_repl(redis.REPL_NONE) return redis.call(unpack(ARGV))"
 
 
 def error_of(cluster, *words, expect=1):
-    return admin_json(cluster, *words, expect=expect)["error"]
+    error = admin_json(cluster, *words, expect=expect)["error"]
+    print(error)  # A failed assertion would not show it.
+    return error
 
 
 def command_lines(cluster, torc):

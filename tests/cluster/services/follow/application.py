@@ -24,7 +24,10 @@ BOOK = """if redis.call('SADD', KEYS[1], ARGV[1]) == 1 then
 
 class Client(RedisCluster):
     def __deepcopy__(self, memo):
-        """redis-py 4.3.4 copies itself by mistake when it reconnects to a startup node, and fails on its own lock."""
+        """redis-py 4.3.4 copies itself by mistake when it reconnects to a startup node, and fails on its own lock.
+
+        Without this method the client stalls until its first startup node is back, also on a Redis Cluster.
+        """
         return self
 
 

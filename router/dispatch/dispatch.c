@@ -233,10 +233,13 @@ static bool run(struct router *router, struct router_connection *connection)
                             is_exec(command) ? "" : "ERR ", command->name);
     if (!fits || entry == ROUTER_TURNED_AWAY ||
         (connection->has_keys_examined &&
-         router_redirects(router, &router->cluster_port->fetches, connection, command)))
+         router_redirects(router, &router->cluster_port->fetches, connection, command))) {
+        if (connection->state == ROUTER_CONNECTION_CLOSING)
+            return true;
         reject(router, connection, command);
-    else if (!start(router, connection, command))
+    } else if (!start(router, connection, command)) {
         return false;
+    }
     if (connection->tracker.has_opted)
         tracker_advance(connection, command);
     count_command(router, connection);

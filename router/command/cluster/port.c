@@ -96,9 +96,12 @@ void router_cluster_port_take_news(struct router *router)
 {
     struct router_cluster_port *port = router->cluster_port;
     const struct router_layout *layout = router_layout_of(&port->layout, router->roster);
+    size_t count = router_roster_members(router->roster).count;
     port->has_news = true;
     if (port->noted_version != layout->version)
-        router_redirect_note_change(router, layout->joined_us > port->noted_join_us);
+        router_redirect_note_change(router, layout->joined_us > port->noted_join_us,
+                                    count < port->noted_count);
+    port->noted_count = count;
     port->noted_version = layout->version;
     port->noted_join_us = layout->joined_us;
 }
@@ -158,7 +161,7 @@ static enum router_begun begin_share(struct router *router, struct router_connec
                                      const struct router_share *share)
 {
     const struct router_roster *roster = router->roster;
-    if (share->block_count == ROUTER_BLOCK_COUNT)
+    if (share->block_count == ROUTER_BLOCK_COUNT || router_redirect_is_plain(connection))
         return router_walk_begin(router, connection, command);
     bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
     if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
@@ -196,6 +199,7 @@ static enum router_begun begin_exact(struct router *router, struct router_connec
     const struct router_layout *layout = router_layout_of(router->layout, router->roster);
     struct router_routing *routing = &connection->routing;
     if (layout->joined_us <= routing->known_us || layout->joined_us <= routing->warned_us ||
+        router_redirect_is_plain(connection) ||
         !router_members_list_by_slot(router_roster_members(router->roster)))
         return begin_share(router, connection, command, &layout->share);
     routing->warned_us = router_redirect_spread_us(router);

@@ -16,6 +16,7 @@ struct router_cluster_port {
     struct router_layout layout;
     /* The layout had these when the connections last heard of a change. */
     uint64_t noted_version, noted_join_us;
+    size_t noted_count;
     struct router_fetches fetches;
     char master_address[WIRE_ROUTER_TEXT_SIZE]; /* Sentinel clients were last told this one. */
     bool is_closed;                             /* The router is not ready. */

@@ -3,14 +3,16 @@
 #include <string.h>
 
 #include "lib/base/hash.h"
+#include "lib/base/word.h"
 #include "router/command/share.h"
 
 enum {
     SPREAD_US = 2000 * 1000,  /* Routers ask for the roster once per second. */
     FETCHED_US = 3000 * 1000, /* A host's fetch speaks for its other connections for so long. */
     /* Different slots of this router in a row. A plain client reaches the last with a chance of about 2^-27. */
-    LIKELY_SLOTS_WITH_FETCH = 2,
+    MAYBE_SLOTS = 2,
     LIKELY_SLOTS = 6,
+    LIKELY_SLOTS_OF_TWO = 10, /* Among two routers, every second key is an own one by chance. */
     PROVEN_SLOTS = 24,
     /* Among N routers, a client that misses one sends a wrong key once in N commands. */
     RUN_PER_MEMBER = 16,
@@ -38,12 +40,17 @@ static uint64_t host_hash(const struct router_connection *connection)
     return base_hash(base_bytes_of(connection->address, size));
 }
 
-static bool host_has_fetched(const struct router *router, const struct router_fetches *fetches,
-                             const struct router_connection *connection)
+static enum router_routes kind_by_host(const struct router *router,
+                                       const struct router_fetches *fetches,
+                                       const struct router_connection *connection)
 {
     uint64_t hash = host_hash(connection);
     size_t place = hash % ROUTER_FETCHES_MAX;
-    return fetches->hosts[place].hash == hash && router->now_us < fetches->hosts[place].until_us;
+    if (fetches->hosts[place].hash != hash ||
+        router->now_us >= fetches->hosts[place].maybe_until_us)
+        return ROUTER_ROUTES_UNKNOWN;
+    return router->now_us < fetches->hosts[place].likely_until_us ? ROUTER_ROUTES_LIKELY
+                                                                  : ROUTER_ROUTES_MAYBE;
 }
 
 void router_redirect_open(const struct router *router, const struct router_fetches *fetches,
@@ -51,26 +58,38 @@ void router_redirect_open(const struct router *router, const struct router_fetch
 {
     connection->has_keys_examined = true;
     connection->routing.known_us = router_redirect_spread_us(router);
-    if (host_has_fetched(router, fetches, connection))
-        connection->routing.kind = ROUTER_ROUTES_LIKELY;
+    connection->routing.kind = kind_by_host(router, fetches, connection);
 }
 
 void router_redirect_note_fetch(const struct router *router, struct router_fetches *fetches,
-                                struct router_connection *connection)
+                                struct router_connection *connection, struct base_bytes subcommand)
 {
     uint64_t hash = host_hash(connection);
-    fetches->hosts[hash % ROUTER_FETCHES_MAX].hash = hash;
-    fetches->hosts[hash % ROUTER_FETCHES_MAX].until_us = router->now_us + FETCHED_US;
-    connection->routing.known_us = router->now_us;
-    if (connection->routing.kind < ROUTER_ROUTES_LIKELY)
-        connection->routing.kind = ROUTER_ROUTES_LIKELY;
+    size_t place = hash % ROUTER_FETCHES_MAX;
+    struct router_routing *routing = &connection->routing;
+    if (fetches->hosts[place].hash != hash)
+        fetches->hosts[place].likely_until_us = 0;
+    fetches->hosts[place].hash = hash;
+    fetches->hosts[place].maybe_until_us = router->now_us + FETCHED_US;
+    /* redis-rb 4 learns nothing from a closed connection, so its next connections need MOVED. It fetches with these
+     * two commands on a new connection. */
+    if (routing->has_sent_slots && base_word_is(subcommand, "nodes") &&
+        router->now_us - connection->opened_us < FETCHED_US)
+        fetches->hosts[place].likely_until_us = router->now_us + FETCHED_US;
+    routing->has_sent_slots |= base_word_is(subcommand, "slots");
+    routing->known_us = router->now_us;
+    routing->strays.end = 0;
+    if (routing->kind < ROUTER_ROUTES_LIKELY)
+        routing->kind = ROUTER_ROUTES_LIKELY;
 }
 
-void router_redirect_note_change(struct router *router, bool is_join)
+void router_redirect_note_change(struct router *router, bool is_join, bool is_leave)
 {
     for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
         at->has_keys_examined = at->is_on_cluster_port;
         at->routing.look_count = 0;
+        if (is_join || is_leave) /* A cluster client sends strays while their router is down. */
+            at->routing.strays.end = 0;
         if (is_join) {
             memset(&at->routing.run, 0, sizeof(at->routing.run));
             memset(&at->routing.moved, 0, sizeof(at->routing.moved));
@@ -86,7 +105,8 @@ static void run_extend(const struct router *router, struct router_routing *routi
     routing->run.slot_count += (routing->run.slots & bit) == 0;
     routing->run.slots |= bit;
     routing->run.length++;
-    if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= LIKELY_SLOTS)
+    if ((routing->kind == ROUTER_ROUTES_UNKNOWN || routing->kind == ROUTER_ROUTES_MAYBE) &&
+        routing->run.slot_count >= (member_count == 2 ? LIKELY_SLOTS_OF_TWO : LIKELY_SLOTS))
         routing->kind = ROUTER_ROUTES_LIKELY;
     if (routing->run.slot_count < PROVEN_SLOTS)
         return;
@@ -95,7 +115,23 @@ static void run_extend(const struct router *router, struct router_routing *routi
         routing->known_us = router->now_us;
 }
 
-/* ---- MOVED ---- */
+static void stray_note(struct router_routing *routing, uint32_t slot)
+{
+    if (routing->strays.end == 0 || slot < routing->strays.first)
+        routing->strays.first = slot;
+    if (slot >= routing->strays.end)
+        routing->strays.end = slot + 1;
+}
+
+/* Until its first fetch, Predis guesses that each master has one range of the slots, of equal size. */
+bool router_redirect_is_plain(const struct router_connection *connection)
+{
+    const struct router_routing *routing = &connection->routing;
+    return routing->kind == ROUTER_ROUTES_NOT &&
+           routing->strays.end > routing->strays.first + ROUTER_SLOT_COUNT / 2;
+}
+
+/* ---- MOVED, or a closed connection ---- */
 
 /* False: the command has no key, or keys of several slots. */
 static bool slot_of(const struct router_command *command, const struct router_resp *resp,
@@ -129,6 +165,50 @@ static bool is_alone(const struct router *router, const struct router_connection
            router->throttle.input_size == router->throttle.command_size;
 }
 
+/* The client will repeat the commands that have no reply, or their whole pipeline. So none of them may have run. A close
+ * after a reply would not do: the pool of redis-py replaces an idle connection without telling its cluster client. */
+static bool close_if_idle(const struct router *router, struct router_connection *connection)
+{
+    if (is_tied(connection) || !router_roster_is_current(router->roster) ||
+        connection->first_call != NULL || connection->waiting_us != 0 ||
+        connection->backlog.size > 0 || connection->output.size > 0 ||
+        router_subscriber_count(&connection->subscriber) > 0)
+        return false;
+    connection->state = ROUTER_CONNECTION_CLOSING;
+    return true;
+}
+
+static bool close_at_pipeline(const struct router *router, struct router_fetches *fetches,
+                              struct router_connection *connection, uint32_t slot)
+{
+    uint64_t hash = host_hash(connection) + slot;
+    size_t place = hash % ROUTER_FETCHES_MAX;
+    if (!close_if_idle(router, connection))
+        return false;
+    if (fetches->closed[place].hash != hash ||
+        router->now_us - fetches->closed[place].at_us >= FETCHED_US)
+        fetches->closed[place].count = 0;
+    fetches->closed[place].hash = hash;
+    fetches->closed[place].at_us = router->now_us;
+    fetches->closed[place].count++;
+    return true;
+}
+
+/* The cluster client of redis-py repeats the commands of a failed pipeline one by one, and fetches the slots only if
+ * one of those fails too. A plain client repeats the whole pipeline. */
+static bool close_at_repeat(const struct router *router, struct router_fetches *fetches,
+                            struct router_connection *connection, uint32_t slot)
+{
+    uint64_t hash = host_hash(connection) + slot;
+    size_t place = hash % ROUTER_FETCHES_MAX;
+    if (fetches->closed[place].hash != hash || fetches->closed[place].count == 0 ||
+        router->now_us - fetches->closed[place].at_us >= FETCHED_US ||
+        !close_if_idle(router, connection))
+        return false;
+    fetches->closed[place].count--;
+    return true;
+}
+
 /* Notes the slot if it returns true. Later commands of that slot get MOVED too, or they would overtake this one. */
 static bool may_redirect(const struct router *router, struct router_connection *connection,
                          uint32_t slot, bool may_begin)
@@ -152,12 +232,12 @@ static bool may_redirect(const struct router *router, struct router_connection *
 
 /* All lists rank the routers of a slot in the same order (slots.c). So a chain of MOVED leads upwards in that order,
  * and ends, even while the lists differ. */
-bool router_redirects(struct router *router, const struct router_fetches *fetches,
+bool router_redirects(struct router *router, struct router_fetches *fetches,
                       struct router_connection *connection, const struct router_command *command)
 {
     const struct router_layout *layout = router_layout_of(router->layout, router->roster);
     struct router_routing *routing = &connection->routing;
-    bool may_miss = routing->kind >= ROUTER_ROUTES_LIKELY && routing->known_us < layout->joined_us;
+    bool may_miss = routing->kind >= ROUTER_ROUTES_MAYBE && routing->known_us < layout->joined_us;
     if (!may_miss && routing->look_count >= LOOKS_MAX) {
         connection->has_keys_examined = false;
         return false;
@@ -167,10 +247,8 @@ bool router_redirects(struct router *router, const struct router_fetches *fetche
     if (members.count == 0 || !slot_of(command, &connection->resp, &slot))
         return false;
     routing->look_count++;
-    if (routing->kind == ROUTER_ROUTES_UNKNOWN &&
-        routing->run.slot_count >= LIKELY_SLOTS_WITH_FETCH &&
-        host_has_fetched(router, fetches, connection))
-        routing->kind = ROUTER_ROUTES_LIKELY;
+    if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= MAYBE_SLOTS)
+        routing->kind = kind_by_host(router, fetches, connection);
     size_t index = layout->slots.owners[slot / ROUTER_BLOCK_SLOTS];
     if (index == layout->self) {
         if (members.count > 1)
@@ -184,10 +262,21 @@ bool router_redirects(struct router *router, const struct router_fetches *fetche
         /* A proven client does this when it cannot reach the owner. */
         if (routing->kind != ROUTER_ROUTES_PROVEN)
             routing->kind = ROUTER_ROUTES_NOT;
-        return false;
+        if (owner->listed_us <= routing->known_us)
+            stray_note(routing, slot);
+        return routing->look_count == 1 && is_alone(router, connection, command) &&
+               close_at_repeat(router, fetches, connection, slot);
     }
     bool may_begin = is_alone(router, connection, command) || router->is_leaving ||
                      router->now_us - owner->listed_us >= GRACE_US;
+    if (routing->kind == ROUTER_ROUTES_MAYBE) {
+        if (is_alone(router, connection, command))
+            return close_if_idle(router, connection);
+        if (!connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0)
+            return may_begin && close_at_pipeline(router, fetches, connection, slot);
+        /* redis-py learns nothing from a close in a transaction. A stopping router cuts off plain clients anyway. */
+        may_begin = router->is_leaving;
+    }
     if (!may_redirect(router, connection, slot, may_begin))
         return false;
     struct wire_router_address address = wire_router_address_of(owner->address);

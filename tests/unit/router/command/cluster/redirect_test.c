@@ -58,12 +58,58 @@ Test(router_redirect, a_client_is_sent_to_a_new_router_until_it_fetches_the_slot
     cr_assert_str_eq(listed_ask(0, line), "$-1\r\n");
 }
 
-/* Client 0 was there before the fetch, and client 2 comes long after it. */
-Test(router_redirect, a_fetch_speaks_for_the_next_connections_of_its_host)
+/* Another connection of the clients' host sends these subcommands of CLUSTER. */
+static void host_fetches(const char *first, const char *second)
+{
+    struct router_connection fetcher = *router_connection_at(routed.router, 0);
+    struct router_fetches *fetches = &routed.router->cluster_port->fetches;
+    fetcher.opened_us = routed.router->now_us;
+    router_redirect_note_fetch(routed.router, fetches, &fetcher, base_bytes_text(first));
+    router_redirect_note_fetch(routed.router, fetches, &fetcher, base_bytes_text(second));
+}
+
+/* A monitor may have fetched the slots, so client 1 may be unable to follow MOVED. */
+Test(router_redirect, a_doubtful_client_is_closed_before_its_command_runs)
+{
+    char line[32];
+    listed_begin("s");
+    host_fetches("SLOTS", "SLOTS");
+    listed_connect(1);
+    join("sa");
+    listed_pass(2);
+    cr_assert_not(moves(1, 'a', "MGET a b\r\nGET #"));
+    cr_assert_not(moves(1, 'a', "PING\r\nGET #"));
+    (void)snprintf(line, sizeof(line), "INCR k%u", number);
+    cr_assert_not_null(strstr(listed_ask(0, "INFO clients"), "connected_clients:3"));
+    cr_assert_str_eq(listed_ask(1, line), "");
+    cr_assert_not_null(strstr(listed_ask(0, "INFO clients"), "connected_clients:2"));
+    host_fetches("SLOTS", "SLOTS");
+    listed_connect(2);
+    cr_assert_str_eq(listed_ask(2, line), ":1\r\n");
+}
+
+Test(router_redirect, a_client_that_repeats_a_pipeline_in_parts_is_closed_once_more)
 {
     listed_begin("s");
-    struct router_connection fetcher = *router_connection_at(routed.router, 1);
-    router_redirect_note_fetch(routed.router, &routed.router->cluster_port->fetches, &fetcher);
+    host_fetches("SLOTS", "SLOTS");
+    listed_connect(1);
+    join("sa");
+    listed_pass(2);
+    cr_assert_not(moves(1, 'a', "MULTI\r\nGET #\r\nEXEC"));
+    char line[32];
+    (void)snprintf(line, sizeof(line), "GET k%u\r\nPING", number);
+    routed_send(1, line);
+    routed_run(20);
+    listed_connect(2);
+    cr_assert_not(moves_again(2, "GET #"));
+    cr_assert_not_null(strstr(listed_ask(0, "INFO clients"), "connected_clients:1"));
+}
+
+/* Client 0 was there before the fetch, and client 2 comes long after it. */
+Test(router_redirect, a_fetch_of_redis_rb_speaks_for_the_next_connections_of_its_host)
+{
+    listed_begin("s");
+    host_fetches("slots", "nodes");
     listed_connect(1);
     for (int i = 0; i < 60; i++)
         moves(0, 's', "GET #");
@@ -78,8 +124,8 @@ Test(router_redirect, the_first_keys_suggest_a_cluster_client)
 {
     listed_begin("sa");
     listed_connect(1);
-    for (uint32_t i = 0; i < 12; i++)
-        moves(i < 3, 's', "GET #");
+    for (uint32_t i = 0; i < 24; i++)
+        moves(i < 9, 's', "GET #");
     join("s-a");
     cr_assert(moves(0, 'a', "GET #") && !moves(1, 'a', "GET #"));
 }

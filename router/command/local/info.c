@@ -336,9 +336,10 @@ static void write_keyspace(const struct router *router, const struct router_layo
             keys = expires + router_layout_part(layout, sum.keys - sum.expires);
         }
         if (keys > 0)
-            base_builder_format(text, "db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", i,
-                                (unsigned long long)keys, (unsigned long long)expires,
-                                (unsigned long long)(expires == 0 ? 0 : sum.ttl_ms / sum.expires));
+            base_builder_format(
+                text, "db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", i, (unsigned long long)keys,
+                (unsigned long long)expires,
+                (unsigned long long)(expires == 0 ? 0 : sum.ttl_ms / (double)sum.expires));
     }
 }
 

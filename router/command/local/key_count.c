@@ -189,7 +189,8 @@ bool router_key_count_take(struct router_key_count *count, const struct router_m
         uint64_t share = keys == 0 ? 0 : expires * covered.keys / keys; /* Keys that expire. */
         struct router_key_sum sum = {.keys = covered.keys,
                                      .expires = share,
-                                     .ttl_ms = share * wire_expiring_ttl_ms(result->version)};
+                                     .ttl_ms =
+                                         (double)(share * wire_expiring_ttl_ms(result->version))};
         keys -= covered.keys;
         expires -= share;
         if (before.token != 0 && covered.from == before.token)
@@ -223,7 +224,7 @@ struct router_key_sum router_key_count_total(const struct router_key_count *coun
     if (known > 0 && known < count->vnode_count) {
         total.keys = extrapolate(found.keys, known, count->vnode_count);
         total.expires = extrapolate(found.expires, known, count->vnode_count);
-        total.ttl_ms = extrapolate(found.ttl_ms, known, count->vnode_count);
+        total.ttl_ms = found.ttl_ms * count->vnode_count / (double)known;
     }
     /* Keys with a common tag are in one vnode, which may have more keys than all others. */
     for (size_t i = 0; i < count->group_count; i++) {

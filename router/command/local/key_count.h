@@ -22,7 +22,7 @@ struct router_key_count; /* Opaque. */
 struct router_key_sum {
     uint64_t keys;
     uint64_t expires; /* Keys that expire. */
-    uint64_t ttl_ms;  /* The sum of their times to live. */
+    double ttl_ms;    /* The sum of their times to live. A million far ones overflow 64 bits. */
 };
 
 struct router_key_count *router_key_count_new(const struct base_allocator *allocator);

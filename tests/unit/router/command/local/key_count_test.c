@@ -16,6 +16,7 @@ struct world {
     struct router_key_count *key_count;
     uint64_t tokens[KEYS_MAX]; /* The tokens of all keys, sorted. */
     size_t count;
+    uint64_t ttl_ms;
     uint32_t step_vnodes_max; /* As after many deletions. 0: no limit. */
 };
 
@@ -51,6 +52,7 @@ static void world_init(struct world *world)
     world->map =
         (struct router_map){.feature_level = 1, .groups = world->groups, .group_count = GROUPS};
     cr_assert_eq(ring_new(allocator, 1, owners, VNODES, &world->map.ring), TORC_OK);
+    world->ttl_ms = 1000;
     world->key_count = router_key_count_new(allocator);
 }
 
@@ -69,7 +71,7 @@ static bool answer(struct world *world, uint32_t group, uint64_t end, uint64_t k
     base_put_le64(bytes, keys);
     struct wire_result result = {.kind = WIRE_RESULT_KEYS,
                                  .number = end,
-                                 .version = wire_expiring(expires, 1000),
+                                 .version = wire_expiring(expires, world->ttl_ms),
                                  .bytes = base_bytes_of(bytes, sizeof(bytes))};
     return router_key_count_take(world->key_count, &world->map, group, &result);
 }
@@ -116,8 +118,25 @@ Test(key_count, few_keys_are_counted_exactly)
         cr_assert_eq(keys_after(&world, 1), count);
         struct router_key_sum total = router_key_count_total(world.key_count);
         cr_assert_eq(total.expires, (count + 2) / 3);
-        cr_assert_eq(total.ttl_ms, total.expires * 1000);
+        cr_assert_eq((uint64_t)total.ttl_ms, total.expires * 1000);
     }
+    world_fini(&world);
+}
+
+Test(key_count, the_times_of_many_far_expiries_do_not_wrap)
+{
+    enum { STEPS = 40, KEYS = 60000 };
+    static struct world world;
+    world_init(&world);
+    world.ttl_ms = UINT64_C(1) << 43;
+    for (unsigned i = 0; i < STEPS; i++) {
+        struct wire_op op;
+        cr_assert(router_key_count_ask(world.key_count, &world.map, 1 /* group */, KEYS, &op));
+        answer(&world, 1 /* group */, op.a + KEYS, KEYS, KEYS);
+    }
+    struct router_key_sum total = router_key_count_total(world.key_count);
+    cr_assert_eq(total.expires, (uint64_t)STEPS * KEYS);
+    cr_assert_eq((uint64_t)(total.ttl_ms / (double)total.expires), world.ttl_ms);
     world_fini(&world);
 }
 

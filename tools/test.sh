@@ -250,7 +250,7 @@ count_checks() {
             cat "$said"
             fail_one checks "$script"
         else
-            passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) tests.*/\1/p' "$said")))
+            passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) test.*/\1/p' "$said")))
         fi
     done
     printf '%-10s %5d passed %5d failed %5d skipped   %s after the build\n' checks $((passed - passed_before)) \

@@ -88,12 +88,6 @@ bool admin_source_reply_next(struct admin_source_reply *array, struct admin_sour
     return true;
 }
 
-bool admin_source_reply_is_error(const struct admin_source_reply *reply, const char *prefix)
-{
-    struct base_bytes text = reply->text;
-    return reply->type == ADMIN_SOURCE_ERROR && admin_source_text_skip(&text, prefix);
-}
-
 /* ---- INFO ---- */
 
 bool admin_source_info_next(struct base_bytes *info, struct base_bytes *ret_name,

@@ -42,9 +42,6 @@ enum admin_source_parsed admin_source_reply_read(struct admin_source_scan *scan,
 /* Takes the first item off an array. False: none is left, or the reply is no array. */
 bool admin_source_reply_next(struct admin_source_reply *array, struct admin_source_reply *ret_item);
 
-/* Whether the reply is an error whose text begins with `prefix`. */
-bool admin_source_reply_is_error(const struct admin_source_reply *reply, const char *prefix);
-
 /* ---- INFO, whose lines are "name:value" ---- */
 
 /* Takes the first such line off the text. False: none is left. */

@@ -20,7 +20,8 @@ Test(reply, nested_arrays_arrive_byte_by_byte)
     cr_assert(admin_source_reply_next(&item, &inner) && inner.type == ADMIN_SOURCE_NULL);
     cr_assert(admin_source_reply_next(&reply, &item) && admin_source_text_is(item.text, "a\r\nb"));
     cr_assert(admin_source_reply_next(&reply, &item) && !admin_source_reply_next(&item, &inner));
-    cr_assert(admin_source_reply_next(&reply, &item) && admin_source_reply_is_error(&item, "ERR"));
+    cr_assert(admin_source_reply_next(&reply, &item) && item.type == ADMIN_SOURCE_ERROR);
+    cr_assert(admin_source_text_skip(&item.text, "ERR"));
     cr_assert_not(admin_source_reply_next(&reply, &item));
 }
 

@@ -57,6 +57,12 @@
         "The host and port at which those clients reach this very router. Empty: the host of "     \
         "resp.advertise or else of resp.cluster_listen, with the port of the latter.",             \
         .check = check_advertise)                                                                  \
+    ROUTER(int, cluster_redirects, "resp.cluster_redirects", ENUM, 0, 0, "auto",                   \
+        "Which connections of the cluster port get MOVED. auto: those that act as cluster "        \
+        "clients, after a router has joined. always: all, for any key of another router, as in "   \
+        "Redis Cluster. never: none, so clients must fetch the slots periodically.",               \
+        .names = redirect_modes,                                                                   \
+        BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, master_name, "sentinel.master_name", STRING, 0, 0, ROUTER_MASTER_NAME,          \
         "The name by which Sentinel clients ask for the master.",                                  \
         .check = check_master_name,                                                                \

@@ -109,6 +109,9 @@ void router_cluster_port_take_news(struct router *router)
 void router_cluster_port_resume(struct router *router)
 {
     struct router_cluster_port *port = router->cluster_port;
+    if (port->noted_mode != router->config.cluster_redirects)
+        router_redirect_note_change(router, false /* is_join */, false /* is_leave */);
+    port->noted_mode = router->config.cluster_redirects;
     if (!router->draining) /* It waits until all output is written. */
         router_sentinel_follow(router);
     bool is_due = port->has_waiters && (port->has_news || router->now_us >= port->retry_at_us);
@@ -154,6 +157,16 @@ static enum router_begun reply_no_keys(struct router *router, struct router_conn
     return ROUTER_BEGUN_REPLIED;
 }
 
+/* CLUSTERDOWN makes several clients fetch the slots and repeat the command. */
+static enum router_begun fail_for_old_list(struct router *router,
+                                           struct router_connection *connection)
+{
+    return router_fail_text(
+        router, connection,
+        "CLUSTERDOWN a router has joined, and the client may not know it. Fetch "
+        "the slots again, and repeat the command on all masters");
+}
+
 /* A reply with a share of the keys is right only if other routers give the rest. The client may know of a router's
  * death before this router does. So the command waits for lists that the voters have made after it arrived. */
 static enum router_begun begin_share(struct router *router, struct router_connection *connection,
@@ -163,6 +176,9 @@ static enum router_begun begin_share(struct router *router, struct router_connec
     const struct router_roster *roster = router->roster;
     if (share->block_count == ROUTER_BLOCK_COUNT || router_redirect_is_plain(connection))
         return router_walk_begin(router, connection, command);
+    if (router_members_list_by_slot(router_roster_members(roster)) &&
+        router_redirect_take_old_list(router, &router->cluster_port->fetches, connection))
+        return fail_for_old_list(router, connection);
     bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
     if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
         return share->block_count == 0
@@ -178,7 +194,7 @@ static enum router_begun begin_share(struct router *router, struct router_connec
                             "command on all masters, or use the ordinary port");
 }
 
-/* SCAN may give a key twice. So in any doubt it lists more keys, and does not fail. */
+/* SCAN may give a key twice. So it also lists the slots of the routers that are new to the connection. */
 static enum router_begun begin_scan(struct router *router, struct router_connection *connection,
                                     const struct router_command *command)
 {
@@ -191,8 +207,8 @@ static enum router_begun begin_scan(struct router *router, struct router_connect
     return router_walk_begin_share(router, connection, command, &share);
 }
 
-/* KEYS and DBSIZE must be exact, so they fail in doubt. CLUSTERDOWN makes several clients fetch the slots and repeat
- * the command. The router may not see that fetch, so it warns a connection only until all routers list the new one. */
+/* KEYS and DBSIZE must be exact, so they fail in doubt. The router may not see the client's next fetch,
+ * so it warns a connection only until all routers list the new one. */
 static enum router_begun begin_exact(struct router *router, struct router_connection *connection,
                                      const struct router_command *command)
 {
@@ -203,10 +219,7 @@ static enum router_begun begin_exact(struct router *router, struct router_connec
         !router_members_list_by_slot(router_roster_members(router->roster)))
         return begin_share(router, connection, command, &layout->share);
     routing->warned_us = router_redirect_spread_us(router);
-    return router_fail_text(
-        router, connection,
-        "CLUSTERDOWN a router has joined, and the client may not know it. Fetch "
-        "the slots again, and repeat the command on all masters");
+    return fail_for_old_list(router, connection);
 }
 
 bool router_cluster_port_intercepts(struct router *router, struct router_connection *connection,

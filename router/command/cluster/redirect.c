@@ -61,6 +61,16 @@ void router_redirect_open(const struct router *router, const struct router_fetch
     connection->routing.kind = kind_by_host(router, fetches, connection);
 }
 
+/* A restart changes a router's place in the list, but not its slots. So the order does not count. */
+static uint64_t list_hash(const struct router *router)
+{
+    struct router_members members = router_roster_members(router->roster);
+    uint64_t hash = 0;
+    for (size_t i = 0; i < members.count; i++)
+        hash ^= base_hash(base_bytes_text(members.list[i].address));
+    return hash;
+}
+
 void router_redirect_note_fetch(const struct router *router, struct router_fetches *fetches,
                                 struct router_connection *connection, struct base_bytes subcommand)
 {
@@ -71,9 +81,11 @@ void router_redirect_note_fetch(const struct router *router, struct router_fetch
         fetches->hosts[place].likely_until_us = 0;
     fetches->hosts[place].hash = hash;
     fetches->hosts[place].maybe_until_us = router->now_us + FETCHED_US;
+    fetches->hosts[place].list_hash = list_hash(router);
+    fetches->hosts[place].list_us = router->now_us;
     /* redis-rb 4 learns nothing from a closed connection, so its next connections need MOVED. It fetches with these
-     * two commands on a new connection. */
-    if (routing->has_sent_slots && base_word_is(subcommand, "nodes") &&
+     * two commands, in lower case, on a new connection. */
+    if (routing->has_sent_slots && base_bytes_equal(subcommand, base_bytes_text("nodes")) &&
         router->now_us - connection->opened_us < FETCHED_US)
         fetches->hosts[place].likely_until_us = router->now_us + FETCHED_US;
     routing->has_sent_slots |= base_word_is(subcommand, "slots");
@@ -81,6 +93,21 @@ void router_redirect_note_fetch(const struct router *router, struct router_fetch
     routing->strays.end = 0;
     if (routing->kind < ROUTER_ROUTES_LIKELY)
         routing->kind = ROUTER_ROUTES_LIKELY;
+}
+
+/* Each list names the router that gave it. So a client that asks all its masters also asks the one that can tell. */
+bool router_redirect_take_old_list(const struct router *router, struct router_fetches *fetches,
+                                   const struct router_connection *connection)
+{
+    uint64_t joined_us = router_layout_of(router->layout, router->roster)->joined_us;
+    uint64_t known_us = connection->routing.known_us, hash = host_hash(connection);
+    size_t place = hash % ROUTER_FETCHES_MAX;
+    bool is_only_presumed = joined_us <= known_us && known_us < connection->opened_us;
+    if (!is_only_presumed || fetches->hosts[place].hash != hash ||
+        fetches->hosts[place].list_us >= joined_us)
+        return false;
+    fetches->hosts[place].list_us = router->now_us;
+    return fetches->hosts[place].list_hash != list_hash(router);
 }
 
 void router_redirect_note_change(struct router *router, bool is_join, bool is_leave)
@@ -156,6 +183,12 @@ static bool is_tied(const struct router_connection *connection)
            connection->database != 0 || connection->replies_off || connection->replies_skipped > 0;
 }
 
+/* A transaction may have keys of several routers, so only its first command decides where it runs. */
+static bool has_queued(const struct router_connection *connection)
+{
+    return connection->multi.open && connection->multi.count > 0;
+}
+
 static bool is_alone(const struct router *router, const struct router_connection *connection,
                      const struct router_command *command)
 {
@@ -223,10 +256,20 @@ static bool may_redirect(const struct router *router, struct router_connection *
         return !routing->moved.is_ignored;
     }
     if (!may_begin || routing->moved.is_ignored || routing->moved.count == ROUTER_MOVED_SLOTS_MAX ||
-        (connection->multi.open && connection->multi.count > 0))
+        has_queued(connection))
         return false;
     routing->moved.slots[routing->moved.count++] = (uint16_t)slot;
     routing->moved.at_us = router->now_us;
+    return true;
+}
+
+static bool say_moved(struct router *router, uint32_t slot, const struct router_member *owner)
+{
+    struct wire_router_address address = wire_router_address_of(owner->address);
+    router->scratch.size = 0;
+    base_builder_format(&router->scratch, "MOVED %u %.*s:%u", (unsigned)slot,
+                        (int)address.host.size, (const char *)address.host.data,
+                        (unsigned)address.port);
     return true;
 }
 
@@ -237,8 +280,9 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
 {
     const struct router_layout *layout = router_layout_of(router->layout, router->roster);
     struct router_routing *routing = &connection->routing;
+    int mode = router->config.cluster_redirects;
     bool may_miss = routing->kind >= ROUTER_ROUTES_MAYBE && routing->known_us < layout->joined_us;
-    if (!may_miss && routing->look_count >= LOOKS_MAX) {
+    if (mode != ROUTER_REDIRECT_ALWAYS && !may_miss && routing->look_count >= LOOKS_MAX) {
         connection->has_keys_examined = false;
         return false;
     }
@@ -257,6 +301,9 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
     }
     const struct router_member *owner = &members.list[index];
     memset(&routing->run, 0, sizeof(routing->run));
+    if (mode == ROUTER_REDIRECT_ALWAYS)
+        return !is_tied(connection) && router_roster_is_current(router->roster) &&
+               !has_queued(connection) && say_moved(router, slot, owner);
     if (!may_miss || owner->listed_us <= routing->known_us ||
         owner->listed_us <= connection->opened_us) {
         /* A proven client does this when it cannot reach the owner. */
@@ -267,6 +314,8 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
         return routing->look_count == 1 && is_alone(router, connection, command) &&
                close_at_repeat(router, fetches, connection, slot);
     }
+    if (mode == ROUTER_REDIRECT_NEVER)
+        return false;
     bool may_begin = is_alone(router, connection, command) || router->is_leaving ||
                      router->now_us - owner->listed_us >= GRACE_US;
     if (routing->kind == ROUTER_ROUTES_MAYBE) {
@@ -277,12 +326,5 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
         /* redis-py learns nothing from a close in a transaction. A stopping router cuts off plain clients anyway. */
         may_begin = router->is_leaving;
     }
-    if (!may_redirect(router, connection, slot, may_begin))
-        return false;
-    struct wire_router_address address = wire_router_address_of(owner->address);
-    router->scratch.size = 0;
-    base_builder_format(&router->scratch, "MOVED %u %.*s:%u", (unsigned)slot,
-                        (int)address.host.size, (const char *)address.host.data,
-                        (unsigned)address.port);
-    return true;
+    return may_redirect(router, connection, slot, may_begin) && say_moved(router, slot, owner);
 }

@@ -11,13 +11,18 @@
 
 #include "router/command/command_int.h"
 
-enum { ROUTER_FETCHES_MAX = 256 };
+/* The setting resp.cluster_redirects. A plain client can send the very bytes that a cluster client sends, so only the
+ * operator can say for certain which kind uses the port. */
+enum router_redirect_mode { ROUTER_REDIRECT_AUTO, ROUTER_REDIRECT_ALWAYS, ROUTER_REDIRECT_NEVER };
+
+enum { ROUTER_FETCHES_MAX = 4096 };
 
 /* The hosts that have fetched the slots lately. A host replaces another one with the same place. */
 struct router_fetches {
     struct {
         uint64_t hash;
         uint64_t maybe_until_us, likely_until_us; /* For the kind of its new connections. */
+        uint64_t list_hash, list_us;              /* The routers that it last got, and when. */
     } hosts[ROUTER_FETCHES_MAX];
     struct {
         uint64_t hash, at_us; /* The hash is of the host and the first command's slot. */
@@ -34,12 +39,16 @@ void router_redirect_open(const struct router *router, const struct router_fetch
 /* Call it when the connection gets the slots. */
 void router_redirect_note_fetch(const struct router *router, struct router_fetches *fetches,
                                 struct router_connection *connection, struct base_bytes subcommand);
-/* Call it when the roster has changed, before the next command. */
+/* Call it when the roster or the mode has changed, before the next command. */
 void router_redirect_note_change(struct router *router, bool is_join, bool is_leave);
 /* Call it before a command of a connection with has_keys_examined begins or is queued.
  * True: it must not run. Either the connection is now CLOSING, or MOVED is in router->scratch. */
 bool router_redirects(struct router *router, struct router_fetches *fetches,
                       struct router_connection *connection, const struct router_command *command);
+/* Whether the client may lack a router, because the last list that its host got here did. True once for each such list:
+ * the client may well fetch the next one from another router. */
+bool router_redirect_take_old_list(const struct router *router, struct router_fetches *fetches,
+                                   const struct router_connection *connection);
 /* Whether the client evidently sends all its keys to this router, and so will not ask the others for their shares. */
 bool router_redirect_is_plain(const struct router_connection *connection);
 

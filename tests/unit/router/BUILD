@@ -221,9 +221,14 @@ cc_library(
 
 torc_unit_test(
     name = "settings/at_once_test",
+    srcs = [
+        "command/cluster/listed.h",
+        "settings/at_once_test.c",
+    ],
     deps = [
         ":routed",
         ":small_router",
+        "//router/command",
         "//router/connection",
         "//router/driver:stored",
         "//tests/lib:trio_map",

@@ -42,5 +42,6 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     for name in [
         "two_masters",
         "three_masters",
+        "few_keys",
     ]
 ]

@@ -89,7 +89,8 @@ def wait_whole(masters):
 
 
 class Client:
-    def __init__(self, name, masters):
+    def __init__(self, name, masters, key_count):
+        self.key_count = key_count
         self.name, self.written, self.is_waiting = name, 0, False
         self.failed, self.errors, self.pause = [], collections.Counter(), 0
         addresses = [f"{host}:{masters.cluster.port}" for host in masters.hosts]
@@ -119,7 +120,7 @@ class Client:
         row = 0
         while row < WRITES_IN_A_ROW and (row > 0 or time.monotonic() - began < seconds):
             self.written += 1
-            row = 0 if self.call(f"set key{self.written}", seconds) is None else row + 1
+            row = 0 if self.call(f"set key{self.written % self.key_count}", seconds) is None else row + 1
             self.pause = max(self.pause, time.monotonic() - succeeded)
             succeeded = time.monotonic() if row > 0 else succeeded
             time.sleep(0.02)
@@ -132,10 +133,10 @@ class Client:
         return all(set(self.call(f"tagged {tag}*") or []) == {key for key in KEYS if tag in key} for tag in TAGS)
 
 
-def restart_each(masters, names):
+def restart_each(masters, names, key_count):
     """Returns the checks that each client has failed."""
     wait_whole(masters)
-    clients = [Client(name, masters) for name in names]
+    clients = [Client(name, masters, key_count) for name in names]
 
     def check(when, *steps):
         with ThreadPoolExecutor(len(clients)) as pool:
@@ -180,13 +181,15 @@ def installed():
             yield name
 
 
-def compare(cluster, count):
+def compare(cluster, count, key_count=10**9, redirects="auto"):
     names = list(installed())
     if not names:
         return
-    on_torc = restart_each(Routers(cluster, count), names)
+    routers = Routers(cluster, count)
+    cluster.admin("config", "set", f"resp.cluster_redirects={redirects}", "--yes", expect=0)
+    on_torc = restart_each(routers, names, key_count)
     cluster.stop(*cluster.running)
-    on_redis = restart_each(Servers(cluster, count), names)
+    on_redis = restart_each(Servers(cluster, count), names, key_count)
     assert not on_torc, f"failed on torc: {on_torc}, and on Redis: {on_redis}"
 
 
@@ -198,4 +201,9 @@ def three_masters(cluster):
     compare(cluster, 3)
 
 
-processes.run(two_masters, three_masters, kind=Cluster)
+def few_keys(cluster):
+    """So few keys do not show a router that phpredis is a cluster client."""
+    compare(cluster, 2, key_count=8, redirects="always")
+
+
+processes.run(two_masters, three_masters, few_keys, kind=Cluster)

@@ -116,6 +116,31 @@ Test(router_share, a_client_that_may_miss_a_router_gets_more_keys_or_an_error)
     cr_assert_eq(scan(0), own_keys());
 }
 
+/* Returns the reply on a new connection, which the client opens well after the list has changed. */
+static const char *ask_anew(const char *letters, const char *line)
+{
+    routed_run(1);
+    listed_set(letters);
+    listed_pass(3);
+    listed_connect(1);
+    return listed_ask(1, line);
+}
+
+Test(router_share, a_new_connection_with_an_old_list_gets_an_error)
+{
+    static const char *const lines[] = {"SCAN 0", "KEYS *", "DBSIZE"};
+    fill("s");
+    for (size_t i = 0; i < 3; i++) {
+        listed_set("s");
+        listed_ask(0, "CLUSTER SLOTS");
+        cr_assert_not_null(strstr(ask_anew("sa", lines[i]), "-CLUSTERDOWN"), "%s", lines[i]);
+        cr_assert_eq(scan(1), own_keys());
+    }
+    listed_ask(0, "CLUSTER SLOTS");
+    cr_assert_eq(keys_in(ask_anew("s-a", "KEYS *")), own_keys(), "a restart leaves the list valid");
+    cr_assert_eq(keys_in(ask_anew("s", "KEYS *")), ALL);
+}
+
 Test(router_share, a_cursor_keeps_its_slots_on_another_connection)
 {
     fill("as");

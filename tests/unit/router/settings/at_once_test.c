@@ -5,6 +5,7 @@
 #include "router/connection/connection.h"
 #include "router/driver/stored.h"
 #include "tests/lib/trio_map.h"
+#include "tests/unit/router/command/cluster/listed.h"
 #include "tests/unit/router/routed.h"
 #include "tests/unit/router/small_router.h"
 
@@ -186,6 +187,18 @@ Test(at_once, sentinel_master_name)
     routed_run(ROUTED_TIMEOUT_MS);
     router_connection_use_cluster_port(routed.router, small_open(routed.router));
     expect_change("sentinel.master_name", "jobs", "SENTINEL GET-MASTER-ADDR-BY-NAME jobs", "7379");
+}
+
+Test(at_once, resp_cluster_redirects)
+{
+    char line[32];
+    unsigned number = 0;
+    listed_open("sa");
+    while (listed_owner(number) != 'a')
+        number++;
+    (void)snprintf(line, sizeof(line), "GET k%u", number);
+    expect_change("resp.cluster_redirects", "always", line, "-MOVED");
+    router_roster_free(listed_unused);
 }
 
 /* ---- Times ---- */

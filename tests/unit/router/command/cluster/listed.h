@@ -54,10 +54,9 @@ static inline void listed_connect(uint32_t client)
     router_connection_use_cluster_port(routed.router, client);
 }
 
-/* Client 0 is on the cluster port. */
-static inline void listed_begin(const char *letters)
+/* Gives the running router a cluster port, and puts client 0 on it. */
+static inline void listed_open(const char *letters)
 {
-    routed_begin_apart();
     routed.router->config.cluster_address = routed.router->config.master_address = "s:1";
     router_cluster_port_init(routed.router);
     listed_unused = router_roster_new(routed.router->allocator, "s:1", "s:1");
@@ -66,6 +65,12 @@ static inline void listed_begin(const char *letters)
     listed_set(letters);
     listed_pass(2);
     listed_connect(0);
+}
+
+static inline void listed_begin(const char *letters)
+{
+    routed_begin_apart();
+    listed_open(letters);
 }
 
 static inline void listed_end(void)

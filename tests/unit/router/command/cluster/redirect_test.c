@@ -197,3 +197,40 @@ Test(router_redirect, a_client_that_does_not_follow_is_served_in_the_end)
     listed_pass(1);
     cr_assert(!moves_again(0, "GET #") && !moves(0, 'a', "GET #"));
 }
+
+/* Client 0 has shown itself as a plain one, and the router has stopped looking at its keys. */
+Test(router_redirect, always_redirects_a_client_without_any_sign)
+{
+    listed_begin("sa");
+    cr_assert_not(moves(0, 'a', "GET #"));
+    for (int i = 0; i < 1001; i++)
+        routed_ask(0, "SET a b WRONG");
+    cr_assert_not(router_connection_at(routed.router, 0)->has_keys_examined);
+    routed.router->config.cluster_redirects = ROUTER_REDIRECT_ALWAYS;
+    routed_run(1);
+    for (int i = 0; i < 2 * ROUTER_MOVED_SLOTS_MAX; i++)
+        cr_assert(moves(0, 'a', "PING\r\nGET #") && !moves(0, 's', "GET #"));
+    cr_assert(moves(0, 'a', "MULTI\r\nGET #\r\nEXEC"));
+    cr_assert_not(moves(0, 'a', "MULTI\r\nMGET a b\r\nGET #\r\nEXEC"));
+    cr_assert_not(moves(1, 'a', "GET #"), "the ordinary port serves every key");
+}
+
+Test(router_redirect, never_serves_a_client_with_any_sign)
+{
+    listed_begin("s");
+    routed.router->config.cluster_redirects = ROUTER_REDIRECT_NEVER;
+    listed_ask(0, "CLUSTER SLOTS");
+    listed_connect(1);
+    join("sa");
+    cr_assert(!moves(0, 'a', "GET #") && !moves(1, 'a', "GET #"));
+    cr_assert_not_null(strstr(listed_ask(0, "INFO clients"), "connected_clients:3"));
+}
+
+Test(router_redirect, a_monitor_gets_no_other_client_of_its_host_redirected)
+{
+    listed_begin("s");
+    host_fetches("SLOTS", "NODES");
+    listed_connect(1);
+    join("sa");
+    cr_assert_not(moves(1, 'a', "GET #"));
+}

@@ -9,7 +9,7 @@
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
 
-enum { ROLE_LEADER = 3 };
+enum { ROLE_LEADER = 3, OUTDATED_MS = ADMIN_STATUS_TIMEOUT_MS / 2 };
 
 /* ---- Gathering ---- */
 
@@ -32,10 +32,10 @@ struct asking {
     struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
 };
 
-static void node_ask(struct admin_caller *caller, size_t index, void *context)
+/* Sets the node's reply, or the reason why there is none. Only the node `id` may answer; 0: any node. */
+static void reply_ask(struct admin_caller *caller, struct admin_status_node *node, uint32_t id,
+                      size_t index, struct wire_id *ret_cluster)
 {
-    struct asking *asking = context;
-    struct admin_status_node *node = &asking->nodes[index];
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope answer;
     if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0) {
@@ -48,20 +48,27 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
     }
     request.id = index + 1;
     struct admin_question question = {.address = node->address,
-                                      .node = asking->by_id ? node->id : 0,
+                                      .node = id,
                                       .type = WIRE_TYPE_STATUS_REQUEST,
                                       .body = &request.base,
                                       .answer_type = WIRE_TYPE_STATUS,
                                       .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status == TORC_OK) {
-        asking->clusters[index] = answer.cluster;
+        *ret_cluster = answer.cluster;
         node->proxy = answer.proxy;
         node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
     }
     if (node->reply == NULL)
         node->reason =
             status == TORC_OK ? "its answer cannot be read" : admin_caller_failure(caller, status);
+}
+
+static void node_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    struct asking *asking = context;
+    struct admin_status_node *node = &asking->nodes[index];
+    reply_ask(caller, node, asking->by_id ? node->id : 0, index, &asking->clusters[index]);
 }
 
 /* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
@@ -273,8 +280,38 @@ static void surplus_nodes_drop(struct admin_status *status)
     status->count = kept;
 }
 
+static bool lacks_a_leader(const struct admin_status *status)
+{
+    size_t node;
+    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
+        if (admin_status_leader(status, status->map->groups[i]->id, &node) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Replaces a node's answer by a newer one, if the same node gives one. */
+static void node_ask_again(struct admin_caller *caller, size_t index, void *context)
+{
+    struct admin_status *status = context;
+    struct admin_status_node *node = &status->nodes[index], again = *node;
+    struct wire_id cluster = {{0}};
+    if (node->reply == NULL)
+        return;
+    again.reply = NULL;
+    reply_ask(caller, &again, node->reply->node, index, &cluster);
+    if (again.reply == NULL)
+        return;
+    bool is_same = again.reply->node == node->reply->node &&
+                   memcmp(&cluster, &status->cluster, sizeof(cluster)) == 0;
+    torc__wire__status_reply__free_unpacked(is_same ? node->reply : again.reply, NULL);
+    if (is_same)
+        *node = again;
+}
+
 void admin_status_discover(const struct admin_target *target, struct admin_status *ret_status)
 {
+    uint64_t began_ms = admin_now_ms();
     admin_status_gather(target, ret_status);
     struct admin_caller *caller = admin_caller_new(&ret_status->cluster);
     births_ask(caller, ret_status, 0 /* first */);
@@ -299,6 +336,10 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
     admin_caller_free(caller);
     hidden_nodes_ask(ret_status);
     surplus_nodes_drop(ret_status);
+    /* The wait for a node that has just died is longer than the election of its successor. The other nodes
+     * have answered before that wait, so their answers would show an outage that is over. */
+    if (admin_now_ms() - began_ms >= OUTDATED_MS && lacks_a_leader(ret_status))
+        admin_ask_each(&ret_status->cluster, ret_status->count, node_ask_again, ret_status);
     for (size_t i = 0; i < ret_status->count; i++) {
         struct admin_status_node *node = &ret_status->nodes[i];
         const Torc__Wire__Node *known = map_node_at(ret_status->map, node->address);

@@ -146,6 +146,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         replicas[i].group = mock->map->groups[i]->id;
         replicas[i].role = 3;
         replicas[i].serving = replicas[i].group != 0 || !mock->options.no_placement_leader;
+        replicas[i].serving &= reply.uptime_ms / 1000 > mock->options.leaderless_statuses;
         replicas[i].writing_ms = reply.uptime_ms * mock->options.load.writing_percent / 100;
         replicas[i].generation = &generation;
         pointers[i] = &replicas[i];

@@ -38,8 +38,9 @@ struct mock_options {
     struct mock_rows old_rows; /* Rows of vnode 0 in shard 1. */
     struct mock_rows new_rows; /* Its rows in the other shards. */
     bool no_placement_leader;
-    bool short_scans;      /* A SCAN covers one vnode, as after many deletes. */
-    struct move_load load; /* The load of every leader. */
+    uint32_t leaderless_statuses; /* So many first answers show no leader of any group. */
+    bool short_scans;             /* A SCAN covers one vnode, as after many deletes. */
+    struct move_load load;        /* The load of every leader. */
     /* The bytes of each vnode, and its reads per minute. Without the first, the leader tells no usage. */
     const uint64_t *vnode_bytes, *vnode_reads;
 };

@@ -35,6 +35,7 @@ torc_unit_test(
     name = "status_test",
     deps = [
         "//admin/client",
+        "//tests/unit/admin:mock",
         "//tests/unit/admin:three_nodes",
     ],
 )

@@ -1,8 +1,12 @@
 #include "admin/client/status.h"
 
 #include <criterion/criterion.h>
+#include <netinet/in.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
+#include "tests/unit/admin/mock.h"
 #include "tests/unit/admin/three_nodes.h"
 
 /* If every group has a leader that serves, there is no flaw. */
@@ -105,4 +109,32 @@ Test(status, a_node_is_found_where_it_answers, .init = set_up)
     cr_assert_eq(admin_status_answering(&status, id), &status.nodes[2]);
     cr_assert_eq(admin_status_reply(&status, id), status.nodes[2].reply);
     cr_assert(admin_status_listed(&status, 99) == NULL && admin_status_reply(&status, 99) == NULL);
+}
+
+/* The groups elect leaders while the tool waits for a frozen node. */
+Test(status, an_election_during_the_wait_for_a_node_is_seen, .timeout = 60)
+{
+    static struct mock mock;
+    static struct admin_target target = {.count = 2};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof(address);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    cr_assert(fd >= 0 && bind(fd, (struct sockaddr *)&address, size) == 0 && listen(fd, 8) == 0);
+    cr_assert_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    snprintf(target.addresses[1], sizeof(target.addresses[1]), "tcp://127.0.0.1:%u",
+             ntohs(address.sin_port));
+    bool is_served = false;
+    for (int i = 0; i < 5 && !is_served;
+         i++) { /* On a busy machine the mock may answer too late. */
+        char flaw[1024];
+        mock_start(&mock, &(struct mock_options){.shards = 2, .leaderless_statuses = 1});
+        snprintf(target.addresses[0], sizeof(target.addresses[0]), "%.40s", mock.address);
+        admin_status_discover(&target, &status);
+        is_served = admin_status_flaw(&status, 2, flaw, sizeof(flaw)) == NULL;
+        cr_assert_null(status.nodes[1].reply);
+        admin_status_free(&status);
+        mock_stop(&mock);
+    }
+    cr_assert(is_served);
+    close(fd);
 }

@@ -32,6 +32,12 @@ static void send_denial(struct shard_node *node, uint64_t route,
     node_send(&node->core, 0, route, WIRE_TYPE_DENIED, &result.base, base_bytes_of(NULL, 0));
 }
 
+static bool awaits_access_record(const struct node_core *core)
+{
+    uint64_t version = core->access.record.version;
+    return version == 0 || version < core->map.access_version;
+}
+
 enum torc_status node_check_role(struct shard_node *node, const struct node_sender *sender,
                                  const struct wire_envelope *envelope)
 {
@@ -47,6 +53,10 @@ enum torc_status node_check_role(struct shard_node *node, const struct node_send
     const char *what = access_denial(sender->role, envelope, body);
     if (what == NULL)
         return TORC_OK;
+    /* A proxy has admitted a key that this node will probably know in a moment, and the caller repeats its
+     * message. A warning would send the operator to fix a good key. */
+    if (sender->role == ACCESS_ROLE_NONE && awaits_access_record(core))
+        return TORC_DENIED;
     node_audit_denial(core, sender->caller, what);
     const struct access_key *key =
         access_record_find_key(&core->access.record, sender->caller->key);

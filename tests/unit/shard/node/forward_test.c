@@ -122,6 +122,27 @@ Test(node_forward, the_record_of_the_target_decides_what_the_origin_may_do)
     cr_assert_eq(ask(&hello), 0);
 }
 
+/* A node that has just joined gets messages through proxies before it has fetched the access record. */
+Test(node_forward, an_unknown_key_is_reported_only_with_a_current_record)
+{
+    struct access_key key = {.key = {1}, .role = ACCESS_ROLE_READER, .name = "reader"};
+    const struct access_record record = {.version = 2, .keys = &key, .key_count = 1};
+    const struct access_caller reader = {ACCESS_PROOF_KEY, {1}, "10.0.0.7"};
+    struct shard_audit audit;
+    uint64_t before = trio_audits(trio, &audit);
+    trio_lose(trio, WIRE_TYPE_ACCESS_REQUEST);
+    shard_node_take_access(trio_node(trio, PROXY), &record);
+    trio_call_as(trio, &reader);
+    cr_assert_eq(ask(&hello), 0);
+    shard_node_take_access(trio_node(trio, TARGET), &(struct access_record){.version = 1});
+    core(TARGET)->map.access_version = 2;
+    cr_assert_eq(ask(&hello), 0);
+    cr_assert_eq(trio_audits(trio, &audit), before);
+    shard_node_take_access(trio_node(trio, TARGET), &(struct access_record){.version = 3});
+    cr_assert_eq(ask(&hello), 0);
+    cr_assert_eq(trio_audits(trio, &audit), before + 1);
+}
+
 Test(node_forward, a_viewer_gets_the_status_and_nothing_more)
 {
     struct access_key key = {.key = {1}, .role = ACCESS_ROLE_VIEWER, .name = "viewer"};

@@ -71,12 +71,13 @@ static void report(struct net_gate *gate, enum reason reason, const struct net_k
 {
     static const char *const texts[] = {
         [STRANGER] = "is neither in the cluster file nor in the access record: `torc-admin access "
-                     "add` admits a key",
+                     "add` admits a key. A new node gets the record only when it joins a cluster",
         [REVOKED] = "is no longer admitted, so its messages are dropped: stop that process, or "
                     "give it another key",
         [PLAIN] = "a process without a key has dialed: give it key_file and cluster_file",
-        [CUT] = "connections end during their handshake: that is probably a process without a key, "
-                "or else something checks this port",
+        [CUT] = "connections end during their handshake: callers time out or exit while they "
+                "connect, something checks this port, or a process without a key dials. If all "
+                "programs work, nothing needs to be done",
         [WRONG_CLUSTER] = "a process has dialed with the public half of another cluster key: give "
                           "it this cluster's cluster file",
         [NO_HANDLER] = "libzmq finds no handler to ask about keys, so nobody gets in: restart "
@@ -163,7 +164,8 @@ static bool read_one_event(struct net_gate *gate, uint64_t now_ms)
     enum net_handshake event;
     if (!net_handshakes_next(gate->events, &event))
         return false;
-    /* If a plain dialer is the first to notice the mismatch, this side sees only that it hangs up. */
+    /* If a plain dialer is the first to notice the mismatch, this side sees only that it hangs up. A dialer
+     * with a good key that gives up on a busy machine looks the same. */
     if (event == NET_HANDSHAKE_CUT) {
         if (now_ms < gate->cut_until_ms)
             report(gate, CUT, NULL, NULL, now_ms);

@@ -67,12 +67,17 @@ void net_key_settings_check(const struct base_settings *settings,
     explicit_bzero(&pair, sizeof(pair));
 }
 
+void net_key_settings_rename(const char *who)
+{
+    snprintf(process_name, sizeof(process_name), "%s", who);
+}
+
 bool net_key_settings_load(const struct net_key_settings *given, const char *who,
                            const struct net_keys **ret_keys)
 {
     static struct net_keys keys;
     char error[NET_KEY_ERROR_SIZE], quoted[2 * NET_KEY_ERROR_SIZE], text[NET_KEY_TEXT_SIZE];
-    snprintf(process_name, sizeof(process_name), "%s", who);
+    net_key_settings_rename(who);
     *ret_keys = NULL;
     if (given->key_file[0] == '\0')
         return true;

@@ -26,6 +26,9 @@ void net_key_settings_check(const struct base_settings *settings,
 bool net_key_settings_load(const struct net_key_settings *given, const char *who,
                            const struct net_keys **ret_keys);
 
+/* Replaces that `who`, for a node that has got its number since. */
+void net_key_settings_rename(const char *who);
+
 /* For net_callbacks.on_key_event. It logs as the `who` of net_key_settings_load. */
 void net_key_settings_log(void *context, enum net_key_event event, const char *text);
 

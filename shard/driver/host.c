@@ -756,7 +756,9 @@ static bool open_net(struct host *host)
                                       .on_refused = on_refused,
                                       .on_key_event = net_key_settings_log,
                                       .context = host};
-    char text[NET_TEXT_SIZE];
+    char text[NET_TEXT_SIZE], who[32];
+    snprintf(who, sizeof(who), "node=%llu", (unsigned long long)host->config->node);
+    net_key_settings_rename(who);
     enum torc_status status = net_open(&host->loop, &config, &callbacks, text, &host->net);
     if (status != TORC_OK)
         base_log(BASE_LOG_ERROR, "listen_failed",

@@ -105,4 +105,16 @@ def bad_settings_are_refused(cluster):
     assert key.read_text() == before
 
 
-run(strangers_are_told_why, a_key_never_dials_plain, bad_settings_are_refused)
+def a_new_node_logs_refusals_with_its_number(cluster):
+    cluster.make_keys(count=1)
+    cluster.give_keys()
+    (cluster.dir / "new").mkdir()
+    settings = {"dir": str(cluster.dir / "new"), "listen": cluster.at(1), "format_if_empty": True}
+    cluster.launch(1, SHARD, {**cluster.settings, **settings}, None)
+    cluster.wait_logged(1, "event=no_number")
+    cluster.tool("init", "--nodes", cluster.at(1), "--shards", 1, "--yes")
+    cluster.start_router([cluster.at(1)])  # The access record lacks the router's key.
+    cluster.wait_logged(1, "event=key_refused node=1 ")
+
+
+run(strangers_are_told_why, a_key_never_dials_plain, bad_settings_are_refused, a_new_node_logs_refusals_with_its_number)

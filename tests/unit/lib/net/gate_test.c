@@ -1,7 +1,9 @@
 /* CURVE between nets: who gets in, in which way, and what both sides learn of a refusal. */
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <zmq.h>
@@ -219,4 +221,23 @@ TEST_BODY(net_gate, a_plain_dialer_is_refused, endpoint_setup, endpoint_teardown
     ENDPOINT_RUN_UNTIL(strstr(server.key_text, "without a key") != NULL);
     cr_assert_eq(net_send(client.net, peer, base_bytes_text("x")), TORC_FULL);
     close_both();
+}
+
+/* The listener cannot tell why a caller hangs up, so its report must not blame a missing key alone. */
+TEST_BODY(net_gate, callers_that_hang_up_may_have_timed_out, endpoint_setup, endpoint_teardown)
+{
+    make_keys();
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    unsigned long port = strtoul(strrchr(net_address(server.net), ':') + 1, NULL, 10);
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons((uint16_t)port),
+                                        .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    for (int i = 0; i < 2; i++) {
+        int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        cr_assert_eq(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
+        close(fd);
+    }
+    ENDPOINT_RUN_UNTIL(server.key_text[0] != '\0');
+    cr_assert_not_null(strstr(server.key_text, "callers time out"), "%s", server.key_text);
+    endpoint_close(&server);
 }

@@ -624,7 +624,7 @@ static void on_signal(uv_signal_t *signal, int number)
     base_log(BASE_LOG_INFO, "stopping", "node=%llu signal=%d",
              (unsigned long long)host->config->node, number);
     host->draining = true;
-    shard_node_drain(host->node, now_ms());
+    shard_node_stop(host->node, now_ms());
     uv_timer_start(&host->drain, on_drain_timeout, HOST_DRAIN_MS, 0);
     host->turn_wanted = true;
     uv_timer_start(&host->wake, on_wake, 0, 0);

@@ -129,7 +129,7 @@ bool shard_node_is_drained(const struct shard_node *node)
             continue;
         struct consensus_info info;
         shard_group_info(replica->consensus, &info);
-        if (info.transferring)
+        if (info.transferring || node_stop_awaits(node->health, replica))
             return false;
     }
     return true;

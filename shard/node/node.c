@@ -316,8 +316,14 @@ void shard_node_drain(struct shard_node *node, uint64_t now_ms)
     for (size_t i = 0; i < node->core.replica_count; i++) {
         struct node_replica *replica = node->core.replicas[i];
         if (replica->state == NODE_REPLICA_RUNNING)
-            node_hand_over_to(&node->core, replica, 0 /* any voter */, "this node stops");
+            node_hand_over_to(&node->core, replica, 0 /* any voter */, NODE_STOP_WHY);
     }
+}
+
+void shard_node_stop(struct shard_node *node, uint64_t now_ms)
+{
+    shard_node_drain(node, now_ms);
+    node_stop_begin(node->health);
 }
 
 /* ---- The turn ---- */

@@ -151,10 +151,12 @@ void shard_node_key_refused(struct shard_node *node, const uint8_t key[ACCESS_KE
 /* Tells that the clock behind `now_ms` stood still for a while. Leases that this node holds end. */
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms);
 
-/* Hands over every leadership, before a planned stop. */
+/* Tries once to hand over every leadership. */
 void shard_node_drain(struct shard_node *node, uint64_t now_ms);
-/* Whether every hand-over has ended, with or without success. A group whose other voters are all
- * down does not delay a stop. */
+/* Begins a planned stop: drains the node, and repeats hand-overs that fail. */
+void shard_node_stop(struct shard_node *node, uint64_t now_ms);
+/* Whether every hand-over has ended. After shard_node_stop each group must also have another leader,
+ * unless its other members are all unreachable, or three election timeouts have passed. */
 bool shard_node_is_drained(const struct shard_node *node);
 
 /* The newest map that this node knows; version 0: none. The driver connects to its nodes. */

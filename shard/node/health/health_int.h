@@ -85,6 +85,7 @@ struct node_replica_health {
     uint64_t handover_at_ms; /* It tries no hand-over before then. */
     uint64_t
         stop_at_ms; /* It is damaged and leads, and stops if it still does then. Else BASE_NEVER. */
+    bool awaits_successor; /* The node stops, and has known no other leader since. */
     /* For balance.c. The rounds name leaderships of this replica; 0: none. */
     uint64_t led_round, pinned_round;
     uint64_t settled_ms; /* The leadership counts from then on. */
@@ -110,6 +111,7 @@ struct node_health {
     struct node_balance balance;
     uint64_t handover_at_ms;
     uint32_t handover_count;
+    uint64_t stop_until_ms; /* A node that stops waits for other leaders until then. */
 };
 
 static inline struct node_peer_health *node_peer_health(const struct node_health *health,
@@ -157,6 +159,9 @@ uint64_t node_pulse_turn(struct node_health *health);
 
 /* handover.c: needs no timer of its own, because the pulse wakes the node. */
 void node_handover_turn(struct node_health *health);
+
+/* stop.c: the timers of the replicas wake the node. */
+void node_stop_turn(struct node_health *health);
 
 /* balance.c: needs no timer either. */
 void node_balance_turn(struct node_health *health);

@@ -811,3 +811,94 @@ Test(node, draining_alone_does_not_wait)
     cr_assert(shard_node_is_drained(trio_node(trio, leader)));
     trio_free(trio);
 }
+
+/* Ends the node as the driver does after SIGTERM, and returns the time that took. */
+static uint64_t exit_when_drained(struct trio *trio, uint32_t id)
+{
+    uint64_t ms = 0;
+    for (; !shard_node_is_drained(trio_node(trio, id)); ms++) {
+        cr_assert_lt(ms, 1500);
+        trio_run(trio, 1);
+    }
+    trio_kill(trio, id);
+    return ms;
+}
+
+static void begin_stop(struct trio *trio, uint32_t id)
+{
+    shard_node_stop(trio_node(trio, id), trio_now_ms(trio));
+}
+
+static bool leads(struct trio *trio, uint32_t id)
+{
+    struct consensus_info info;
+    return shard_node_replica_info(trio_node(trio, id), 1, &info) && info.role == CONSENSUS_LEADER;
+}
+
+/* One follower is cut off just before the stop. If it is the target, the first hand-over fails. In both
+ * cases the other follower needs the vote of the node that stops. */
+Test(node, a_stop_waits_for_the_next_leader)
+{
+    for (uint32_t step = 0; step < 2; step++) {
+        struct trio *trio = serving(1);
+        uint32_t leader = trio_leader(trio, 1), away = (leader + step) % TRIO_NODES + 1;
+        trio_isolate(trio, away, true);
+        begin_stop(trio, leader);
+        exit_when_drained(trio, leader);
+        cr_expect(leads(trio, 1 + 2 + 3 - leader - away), "step %u", step);
+        trio_free(trio);
+    }
+}
+
+/* The signal meets a node that is just being elected. */
+Test(node, a_candidate_that_stops_hands_over_when_it_has_won)
+{
+    struct trio *trio = serving(1);
+    uint32_t leader = trio_leader(trio, 1), next = leader == 1 ? 2 : 1;
+    struct consensus_info info;
+    trio_disk_hold(trio, next, true);
+    trio_drain(trio, leader);
+    trio_run(trio, 20);
+    cr_assert(shard_node_replica_info(trio_node(trio, next), 1, &info));
+    cr_assert_eq(info.role, CONSENSUS_CANDIDATE);
+    begin_stop(trio, next);
+    trio_disk_hold(trio, next, false);
+    cr_assert_lt(exit_when_drained(trio, next), 100);
+    cr_assert(trio_run_until_serving(trio, 20));
+    cr_assert(shard_node_replica_info(trio_node(trio, trio_leader(trio, 1)), 1, &info));
+    cr_assert_not(info.transferring, "the first leader still waits for the node that has exited");
+    trio_free(trio);
+}
+
+Test(node, nodes_that_stop_together_hand_no_group_back)
+{
+    struct trio *trio = serving(3);
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        begin_stop(trio, id);
+    trio_run(trio, 50);
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        cr_assert_eq(exit_when_drained(trio, id), 0);
+    trio_free(trio);
+}
+
+/* The followers are dead, or they answer and cannot store a vote. */
+Test(node, a_stop_ends_without_a_successor)
+{
+    for (int are_dead = 0; are_dead < 2; are_dead++) {
+        struct trio *trio = serving(1);
+        uint32_t leader = trio_leader(trio, 1);
+        for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+            if (id != leader && are_dead)
+                trio_kill(trio, id);
+            else if (id != leader)
+                trio_disk_hold(trio, id, true);
+        }
+        begin_stop(trio, leader);
+        cr_assert_lt(exit_when_drained(trio, leader), are_dead ? 400 : 1300);
+        for (uint32_t id = 1; id <= TRIO_NODES && !are_dead; id++) {
+            if (id != leader)
+                trio_disk_hold(trio, id, false);
+        }
+        trio_free(trio);
+    }
+}

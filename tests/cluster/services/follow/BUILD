@@ -77,3 +77,8 @@ torc_python_test(
     script = "application.py",
     tags = ["long"],
 )
+
+exports_files(
+    ["redis_cluster.py"],
+    visibility = ["//tests/released/positions:__pkg__"],
+)

@@ -5,9 +5,13 @@
 
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
+#include "admin/cli/wait.h"
+#include "admin/client/call.h"
 #include "admin/client/look.h"
 #include "admin/client/names.h"
 #include "ring/cluster/codec.h"
+
+enum { STALL_MS = 10000, STALL_PAUSE_MS = 50 };
 
 enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply)
 {
@@ -33,7 +37,30 @@ static void take_status(struct admin_view *view)
     }
 }
 
-int admin_view_open(struct admin_view *view, const struct admin_target_options *where)
+/* Waiting brings no map from a node that has none, refuses the tool's key, or has a wrong name. */
+static bool may_be_stalled(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count && status->map == NULL; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL
+                ? node->reply->initialised
+                : !admin_failure_is_of_key(node->reason) && !admin_failure_is_of_name(node->reason))
+            return true;
+    }
+    return false;
+}
+
+static void stall_outlast(struct admin_view *view)
+{
+    struct admin_wait wait = admin_wait_for(STALL_MS, STALL_PAUSE_MS);
+    while (may_be_stalled(&view->status) && admin_wait_next(&wait)) {
+        admin_status_free(&view->status);
+        admin_status_discover(&view->target, &view->status);
+    }
+}
+
+static int view_open(struct admin_view *view, const struct admin_target_options *where,
+                     bool is_patient)
 {
     memset(view, 0, sizeof(*view));
     cluster_map_init(&view->map, base_allocator_system());
@@ -41,6 +68,8 @@ int admin_view_open(struct admin_view *view, const struct admin_target_options *
     if (code != 0)
         return code;
     admin_status_discover(&view->target, &view->status);
+    if (is_patient)
+        stall_outlast(view);
     if (view->status.map ==
         NULL) { /* This waits longer for silent nodes, and says what is wrong. */
         admin_status_free(&view->status);
@@ -54,6 +83,16 @@ int admin_view_open(struct admin_view *view, const struct admin_target_options *
     return view->map.version == 0;
 }
 
+int admin_view_open(struct admin_view *view, const struct admin_target_options *where)
+{
+    return view_open(view, where, false /* is_patient */);
+}
+
+int admin_view_open_patiently(struct admin_view *view, const struct admin_target_options *where)
+{
+    return view_open(view, where, true /* is_patient */);
+}
+
 void admin_view_refresh(struct admin_view *view)
 {
     admin_status_free(&view->status);
@@ -63,6 +102,15 @@ void admin_view_refresh(struct admin_view *view)
         memcpy(view->target.addresses[i], view->map.nodes[i].address, CLUSTER_ADDRESS_SIZE);
     }
     admin_status_discover(&view->target, &view->status);
+    take_status(view);
+}
+
+void admin_view_refresh_patiently(struct admin_view *view)
+{
+    admin_view_refresh(view);
+    if (view->status.map != NULL)
+        return;
+    stall_outlast(view);
     take_status(view);
 }
 

@@ -24,6 +24,10 @@ struct admin_view { /* It is large, and points into itself: keep it in static me
 int admin_view_open(struct admin_view *view, const struct admin_target_options *where);
 /* Asks the nodes of the map again. The map never gets older: if no node answers, it stays. */
 void admin_view_refresh(struct admin_view *view);
+/* These two ask again for 10 s while no node gives a map, since a busy host or a shared disk can stall all nodes at once.
+ * They are for steps whose failure costs the operator more than that time. */
+int admin_view_open_patiently(struct admin_view *view, const struct admin_target_options *where);
+void admin_view_refresh_patiently(struct admin_view *view);
 void admin_view_close(struct admin_view *view);
 /* Makes a view that borrows a status. Returns false if that has no valid map. In both cases free only the view's
  * map, and neither refresh nor close the view. */

@@ -31,7 +31,7 @@ static const struct cluster_map_group *group_behind(const struct admin_view *vie
 bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
-    admin_view_refresh(view);
+    admin_view_refresh_patiently(view);
     if (view->status.map == NULL) {
         snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                  "the nodes do not answer any more; `torc-admin status` may say more");

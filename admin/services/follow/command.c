@@ -149,7 +149,7 @@ static int run(struct command *command, char **words, size_t count, bool has_add
     }
     if (!command->finishes && !workspace_check(&import->space))
         return 2;
-    int code = admin_view_open(&command->view, &command->where);
+    int code = admin_view_open_patiently(&command->view, &command->where);
     if (code == 0)
         code = command->finishes ? admin_follow_finish(wish)
                : command->follows

@@ -36,7 +36,7 @@ enum {
 static const Torc__Wire__ToolReport *follower_report(struct admin_view *view)
 {
     const Torc__Wire__ToolReport *newest = NULL;
-    admin_view_refresh(view);
+    admin_view_refresh_patiently(view);
     for (size_t i = 0; i < view->status.count; i++) {
         const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {

@@ -36,6 +36,13 @@ torc_python_test(
 )
 
 torc_python_test(
+    name = "stall_test",
+    script = "stops.py",
+    args = ["with_a_stalled_node"],
+    tags = ["long"],
+)
+
+torc_python_test(
     name = "recovery_test",
     script = "stops.py",
     args = ["after_a_recovery"],

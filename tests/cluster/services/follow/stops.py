@@ -3,6 +3,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import threading
 import time
@@ -221,4 +222,21 @@ def after_a_recovery(cluster):
     assert_same(cluster, source)
 
 
-run(with_debians_redis, after_a_recovery)
+def with_a_stalled_node(cluster):
+    """The only node stalls when an import is about to close the cluster, and when a follower starts."""
+    def stall(seconds):
+        cluster.running[1].send_signal(signal.SIGSTOP)
+        threading.Timer(seconds, cluster.running[1].send_signal, [signal.SIGCONT]).start()
+
+    torc, source = create(cluster), source_start(cluster, "--repl-diskless-sync-delay", 2)
+    do(source, [["DEBUG", "POPULATE", 100]])
+    command = cluster.running["import"] = subprocess.Popen(
+        admin_words(cluster, "import", source_address(cluster), "--yes"))
+    wait_until(lambda: "sync_full:1" in source("INFO", "stats"), "the command waits for its snapshot")
+    stall(6)
+    assert command.wait() == 0 and torc("DBSIZE") == 100
+    stall(4)
+    assert "has 100 keys" in error_of(cluster, *follow_words(cluster))
+
+
+run(with_debians_redis, after_a_recovery, with_a_stalled_node)

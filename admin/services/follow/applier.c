@@ -58,14 +58,18 @@ static void command_name(struct admin_applier *applier, const struct admin_sourc
     }
 }
 
+static bool is_of_limit(const char *error)
+{
+    return strstr(error, "_size_max") != NULL || strstr(error, "too large") != NULL;
+}
+
 /* Whether a higher limit may let the command pass that has failed with this error. */
 static bool can_raise_limit(const struct admin_applier *applier, const char *error)
 {
     const struct wire_limits *limits = &applier->config.site->view->map.limits;
     if (strstr(error, "key_size_max") != NULL)
         return limits->key_size_max < CLUSTER_KEY_LIMIT_MAX;
-    return (strstr(error, "_size_max") != NULL || strstr(error, "too large") != NULL) &&
-           limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
+    return is_of_limit(error) && limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
            applier->largest_word <= CLUSTER_VALUE_LIMIT_MAX;
 }
 
@@ -161,7 +165,7 @@ struct gathered {
     struct admin_effect alone; /* Unless its kind is NONE, the batch is this command. */
     /* These describe the first command. */
     enum admin_scope_verdict verdict;
-    bool has_keys;
+    bool has_keys, names_suspect;
 };
 
 static void write_add(struct admin_applier *applier, const struct admin_source_command *command,
@@ -231,6 +235,9 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
         command_name(applier, command, stream->database);
         gathered->verdict = verdict;
         gathered->has_keys = key.data != NULL;
+        gathered->names_suspect =
+            is_write &&
+            admin_scope_names_suspect(command, (uint8_t)stream->database, &next->suspects);
     }
     gathered->weight += effect.key_count;
     stream->offset = command->end_offset;
@@ -316,6 +323,11 @@ enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
         outcome = alone_run(applier, &gathered.alone, next);
     if (outcome == ADMIN_FOLLOW_DONE)
         outcome = admin_follow_site_commit(site, base_builder_bytes(&applier->batch), next);
+    /* A suspect may have another content than in the source, so its command may fail here alone. All keys that the
+     * command writes are suspects in `next`, and `--finish` repairs them. It cannot fetch a key above a limit. */
+    if (outcome == ADMIN_FOLLOW_REFUSED && gathered.count == 1 && gathered.names_suspect &&
+        !is_of_limit(site->trouble))
+        outcome = admin_follow_site_commit(site, base_bytes_text(""), next);
     base_builder_clear(&applier->batch); /* So only one primary at a time holds a batch. */
     if (outcome != ADMIN_FOLLOW_DONE)
         return failure_judge(applier, &gathered, outcome);

@@ -3,13 +3,13 @@
  * meanwhile, so the keys of a page share their round trips and their commit.
  */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/agree.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/data/source/keys.h"
+#include "admin/services/follow/contents.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/finish_int.h"
 #include "admin/services/follow/scope.h"
@@ -24,13 +24,14 @@ enum {
     PAGE_KEYS = 128,
     ROUND_ELEMENTS = 2000, /* The keys of a round share this number. */
     KEY_ELEMENTS = 500,
-    COMMIT_SIZE = 1 << 20, /* A commit takes no further key beyond this size. */
+    ROUND_STRINGS_SIZE = 1 << 20, /* A round takes no further key beyond this size. */
+    COMMIT_SIZE = 1 << 20,        /* A commit takes no further key beyond this size. */
     FAILURES_MAX = 30,
     NO_KEY = -2, /* PEXPIRETIME says so. */
 };
 
-/* The first three values say what is compared next. */
-enum step { STEP_EXPIRY, STEP_TYPE, STEP_ELEMENTS, STEP_FETCH, STEP_DONE };
+/* The first two values say what is compared next. */
+enum step { STEP_EXPIRY, STEP_CONTENTS, STEP_FETCH, STEP_DONE };
 enum which_keys { ALL_KEYS, KEYS_THAT_THE_SOURCE_LACKS };
 
 struct key {
@@ -38,7 +39,7 @@ struct key {
     struct finish_primary *owner;
     enum which_keys which;
     enum step step;
-    bool is_list;
+    struct admin_contents contents;
     int64_t our_expiry, their_expiry;
 };
 
@@ -55,8 +56,7 @@ struct repair {
 struct round {
     struct key *keys[PAGE_KEYS];
     size_t count;
-    size_t elements; /* Each read asks for so many, from the index `first` to `last`. */
-    struct base_bytes first, last;
+    struct admin_follow_words reads[PAGE_KEYS];
 };
 
 /* After a save the whole comparison is repeated. */
@@ -71,7 +71,7 @@ static bool fail(struct repair *repair, const struct key *key, const char *reaso
     repair->code =
         admin_finish_is_open(repair->finish)
             ? admin_fail(OPENED)
-            : admin_fail("the key \"%s\" in database %u comes from a command with an undefined "
+            : admin_fail("the key \"%s\" in database %u may come from a command with an undefined "
                          "result, and cannot be compared or fetched: %s. " CLOSED,
                          admin_source_show(base_builder_bytes(&key->name), shown), repair->database,
                          reason);
@@ -103,25 +103,6 @@ static struct admin_follow_command command_of(const struct key *key, const char 
 
 /* ---- Comparing ---- */
 
-/* Takes the items off `theirs` that stand for `ours`. RESP3 nests a member with its score, and RESP2 does not. Servers
- * print a score in different ways, so scores are compared as numbers. */
-static bool items_match(const struct torc_value *ours, struct admin_source_reply *theirs)
-{
-    char text[ADMIN_SOURCE_SHOWN_SIZE];
-    struct admin_source_reply item;
-    if (ours->kind != TORC_VALUE_ARRAY)
-        return admin_source_reply_next(theirs, &item) &&
-               (ours->kind == TORC_VALUE_DOUBLE
-                    ? strtod(admin_source_show(item.text, text), NULL) == ours->real
-                    : base_bytes_equal(item.text,
-                                       base_bytes_of(ours->bytes.data, ours->bytes.size)));
-    for (size_t i = 0; i < ours->count; i++) {
-        if (!items_match(&ours->items[i], theirs))
-            return false;
-    }
-    return true;
-}
-
 static enum step expiries_judge(const struct finish *finish, struct key *key)
 {
     const int64_t ours = key->our_expiry;
@@ -140,50 +121,23 @@ static enum step expiries_judge(const struct finish *finish, struct key *key)
     /* The versions that note no suspects have also moved later expiries into the last second of the clock. */
     bool has_moved = finish->site.position.lacks_suspects && key->their_expiry > ours &&
                      ours / 1000 == (int64_t)(BASE_HLC_MS_MAX / 1000);
-    return ours == key->their_expiry || has_moved ? STEP_TYPE : STEP_FETCH;
+    return ours == key->their_expiry || has_moved ? STEP_CONTENTS : STEP_FETCH;
 }
 
-/* Undefined results are lists and sorted sets. A key of another type differs only after a command such as RENAMENX
- * has met a suspect that exists on one side alone. Such a key is fetched unseen, unless only its prefix is suspect:
- * a prefix may stand for the whole database. */
-static enum step type_judge(const struct repair *repair, struct key *key, struct base_bytes type)
+/* Returns the key's next step. `theirs` is NULL as for admin_contents_judge. */
+static enum step replies_judge(const struct repair *repair, struct key *key,
+                               const struct torc_value *ours,
+                               const struct admin_source_reply *theirs)
 {
-    key->is_list = admin_source_text_is(type, "list");
-    if (key->is_list || admin_source_text_is(type, "zset"))
-        return STEP_ELEMENTS;
-    return key->name.size < admin_suspects_prefix_size(&repair->finish->suspects) ? STEP_FETCH
-                                                                                  : STEP_DONE;
-}
-
-/* Returns the key's next step. */
-static enum step replies_judge(const struct repair *repair, const struct round *round,
-                               struct key *key, const struct torc_value *ours,
-                               struct admin_source_reply theirs)
-{
-    if (key->step == STEP_EXPIRY) {
-        key->our_expiry = ours->integer;
-        key->their_expiry = theirs.number;
-        return expiries_judge(repair->finish, key);
-    }
-    if (key->step == STEP_TYPE)
-        return base_bytes_equal(theirs.text, base_bytes_of(ours->bytes.data, ours->bytes.size))
-                   ? type_judge(repair, key, theirs.text)
-                   : STEP_FETCH;
-    if (!items_match(ours, &theirs) || theirs.number != 0)
-        return STEP_FETCH;
-    return ours->count == round->elements ? STEP_ELEMENTS : STEP_DONE;
-}
-
-static struct admin_follow_command read_of(const struct round *round, const struct key *key)
-{
-    if (key->step != STEP_ELEMENTS)
-        return command_of(key, key->step == STEP_EXPIRY ? "PEXPIRETIME" : "TYPE");
-    struct admin_follow_command read = command_of(key, key->is_list ? "LRANGE" : "ZRANGE");
-    read.words[read.count++] = round->first;
-    read.words[read.count++] = round->last;
-    if (!key->is_list)
-        read.words[read.count++] = base_bytes_text("WITHSCORES");
-    return read;
+    static const enum step steps[] = {[ADMIN_CONTENTS_OPEN] = STEP_CONTENTS,
+                                      [ADMIN_CONTENTS_EQUAL] = STEP_DONE,
+                                      [ADMIN_CONTENTS_DIFFERENT] = STEP_FETCH};
+    if (key->step == STEP_CONTENTS)
+        return steps[admin_contents_judge(&key->contents, ours, theirs)];
+    TORC_ASSERT(theirs != NULL);
+    key->our_expiry = ours->integer;
+    key->their_expiry = theirs->number;
+    return expiries_judge(repair->finish, key);
 }
 
 /* Also takes the replies behind an error, since the link may still have to end the pause. */
@@ -192,23 +146,29 @@ static void theirs_compare(struct repair *repair, const struct round *round,
 {
     for (size_t i = 0; i < round->count; i++) {
         const struct key *key = round->keys[i];
-        if (key->owner != owner)
+        if (key->owner != owner || !admin_contents_asks_source(&key->contents))
             continue;
         if (!database_select(repair, key))
             return;
-        const struct admin_follow_command read =
-            key->step == STEP_EXPIRY && owner->first.is_before_7 ? command_of(key, "PTTL")
-                                                                 : read_of(round, key);
-        admin_source_send(owner->link, read.words, read.count);
+        const struct admin_follow_command pttl = command_of(key, "PTTL");
+        if (key->step == STEP_EXPIRY && owner->first.is_before_7)
+            admin_source_send(owner->link, pttl.words, pttl.count);
+        else
+            admin_source_send(owner->link, round->reads[i].words, round->reads[i].count);
     }
     for (size_t i = 0; i < round->count; i++) {
         struct key *key = round->keys[i];
         struct admin_source_reply theirs;
         if (key->owner != owner)
             continue;
-        enum torc_status status = admin_source_receive(owner->link, &theirs);
-        if (status == TORC_OK)
-            key->step = replies_judge(repair, round, key, &ours->items[i], theirs);
+        enum torc_status status = admin_contents_asks_source(&key->contents)
+                                      ? admin_source_receive(owner->link, &theirs)
+                                      : TORC_UNSUPPORTED;
+        if (status == TORC_OK || (status == TORC_UNSUPPORTED && key->step == STEP_CONTENTS))
+            key->step =
+                replies_judge(repair, key, &ours->items[i], status == TORC_OK ? &theirs : NULL);
+        else if (status == TORC_CONDITION && key->step == STEP_CONTENTS)
+            key->step = STEP_FETCH; /* XINFO fails if its key has just expired. */
         else if (repair->code == 0)
             (void)fail(repair, key, admin_source_link_error(owner->link));
         if (status != TORC_OK && status != TORC_DENIED && status != TORC_UNSUPPORTED &&
@@ -217,17 +177,14 @@ static void theirs_compare(struct repair *repair, const struct round *round,
     }
 }
 
-/* False: the cluster has not answered. Unless the repair has failed, a round with fewer elements may pass. */
-static bool round_run(struct repair *repair, const struct round *round)
+/* False: the cluster has not answered. Unless the repair has failed, a smaller round may pass. */
+static bool round_run(struct repair *repair, const struct round *round, bool can_shrink)
 {
     struct finish *finish = repair->finish;
-    struct admin_follow_command reads[PAGE_KEYS];
     struct torc_reply *ours;
-    for (size_t i = 0; i < round->count; i++)
-        reads[i] = read_of(round, round->keys[i]);
-    enum admin_follow_outcome outcome =
-        admin_follow_site_run_all(&finish->site, repair->database, reads, round->count, &ours);
-    if (outcome == ADMIN_FOLLOW_REFUSED && round->elements > 1)
+    enum admin_follow_outcome outcome = admin_follow_site_run_all(
+        &finish->site, repair->database, round->reads, round->count, &ours);
+    if (outcome == ADMIN_FOLLOW_REFUSED && can_shrink)
         return false;
     if (outcome != ADMIN_FOLLOW_DONE)
         return fail(repair, round->keys[0], finish->site.trouble);
@@ -238,23 +195,33 @@ static bool round_run(struct repair *repair, const struct round *round)
     return true;
 }
 
-static void page_compare(struct repair *repair)
+static void expiries_compare(struct repair *repair)
 {
-    char first[BASE_NUMBER_SIZE_MAX], last[BASE_NUMBER_SIZE_MAX];
-    struct round round;
-    for (enum step step = STEP_EXPIRY; step < STEP_ELEMENTS; step++) {
-        if ((round = round_of(repair, step)).count > 0)
-            (void)round_run(repair, &round);
+    struct admin_follow_command reads[PAGE_KEYS];
+    struct round round = round_of(repair, STEP_EXPIRY);
+    for (size_t i = 0; i < round.count; i++) {
+        reads[i] = command_of(round.keys[i], "PEXPIRETIME");
+        round.reads[i] = (struct admin_follow_words){reads[i].words, reads[i].count};
     }
-    for (size_t at = 0, most = KEY_ELEMENTS; (round = round_of(repair, STEP_ELEMENTS)).count > 0;) {
-        round.elements = ROUND_ELEMENTS / round.count < most ? ROUND_ELEMENTS / round.count : most;
-        round.first = base_bytes_of(first, base_number_write((int64_t)at, first));
-        round.last =
-            base_bytes_of(last, base_number_write((int64_t)(at + round.elements - 1), last));
-        if (round_run(repair, &round))
-            at += round.elements;
-        else
-            most = round.elements / 2;
+    if (round.count > 0)
+        (void)round_run(repair, &round, false /* can_shrink */);
+}
+
+static void contents_compare(struct repair *repair)
+{
+    struct round round;
+    for (size_t most = ROUND_ELEMENTS; (round = round_of(repair, STEP_CONTENTS)).count > 0;) {
+        const size_t share = (most + round.count - 1) / round.count;
+        const size_t elements = share < KEY_ELEMENTS ? share : KEY_ELEMENTS;
+        size_t count = 0;
+        for (uint64_t size = 0; count < round.count && count < most && size < ROUND_STRINGS_SIZE;
+             count++) {
+            round.reads[count] = admin_contents_ask(&round.keys[count]->contents, elements);
+            size += round.keys[count]->contents.string_size;
+        }
+        round.count = count;
+        if (!round_run(repair, &round, most > 1 /* can_shrink */))
+            most /= 2;
     }
 }
 
@@ -358,10 +325,14 @@ static void page_fetch(struct repair *repair)
 
 static void page_repair(struct repair *repair)
 {
-    page_compare(repair);
+    expiries_compare(repair);
+    contents_compare(repair);
     page_fetch(repair);
-    while (repair->count > 0)
-        base_builder_fini(&repair->page[--repair->count].name);
+    while (repair->count > 0) {
+        struct key *key = &repair->page[--repair->count];
+        admin_contents_fini(&key->contents);
+        base_builder_fini(&key->name);
+    }
 }
 
 static void page_add(struct repair *repair, struct base_bytes name, enum which_keys which)
@@ -377,6 +348,7 @@ static void page_add(struct repair *repair, struct base_bytes name, enum which_k
                         .owner = &finish->primaries[owner],
                         .which = which};
     base_builder_append(&key->name, name);
+    admin_contents_init(&key->contents, base_allocator_system(), base_builder_bytes(&key->name));
     if (repair->count == PAGE_KEYS)
         page_repair(repair);
 }

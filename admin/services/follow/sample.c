@@ -339,7 +339,10 @@ static enum torc_status reads_match(struct sample *sample)
 {
     struct torc_reply *reply;
     enum torc_status status = TORC_OK;
-    if (admin_follow_site_run_all(sample->site, sample->database, sample->reads, sample->read_count,
+    struct admin_follow_words reads[READS_MAX];
+    for (size_t i = 0; i < sample->read_count; i++)
+        reads[i] = (struct admin_follow_words){sample->reads[i].words, sample->reads[i].count};
+    if (admin_follow_site_run_all(sample->site, sample->database, reads, sample->read_count,
                                   &reply) != ADMIN_FOLLOW_DONE)
         return TORC_OK;
     const struct torc_value *values = torc_reply_value(reply);

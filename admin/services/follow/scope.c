@@ -153,6 +153,19 @@ static bool is_undefined(const struct admin_source_command *command, const struc
     return false;
 }
 
+/* A command with a database above 255 fails, so the casts here and below lose nothing that is stored. */
+bool admin_scope_names_suspect(const struct admin_source_command *command, uint8_t database,
+                               const struct admin_suspects *suspects)
+{
+    const struct keys keys = keys_of(command, database);
+    for (size_t i = 0; i < keys.count; i++) {
+        if (admin_suspects_have(suspects, (uint8_t)keys.databases[i > 0],
+                                key_name(command, &keys, i)))
+            return true;
+    }
+    return false;
+}
+
 void admin_scope_note_suspects(const struct admin_source_command *command, uint8_t database,
                                struct admin_suspects *suspects)
 {
@@ -164,12 +177,9 @@ void admin_scope_note_suspects(const struct admin_source_command *command, uint8
             admin_suspects_remove(suspects, database, key_name(command, &keys, i));
         return;
     }
-    /* A command with several keys may carry a difference from one key to the others. A command with a database above
-     * 255 fails, so the casts lose nothing that is stored. */
-    bool may_differ = is_undefined(command, &keys);
-    for (size_t i = 0; i < keys.count && keys.count > 1 && !may_differ; i++)
-        may_differ = admin_suspects_have(suspects, (uint8_t)keys.databases[i > 0],
-                                         key_name(command, &keys, i));
+    /* A command with several keys may carry a difference from one key to the others. */
+    bool may_differ = is_undefined(command, &keys) ||
+                      (keys.count > 1 && admin_scope_names_suspect(command, database, suspects));
     for (size_t i = 0; i < keys.count && may_differ; i++) {
         if (strncmp(router_command_key_access(keys.row, command->words, command->count, i), "RO",
                     2) != 0)

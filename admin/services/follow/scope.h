@@ -32,6 +32,8 @@ enum admin_scope_verdict admin_scope_judge(const struct admin_scope *scope,
                                            const struct admin_source_command *command,
                                            struct base_bytes *ret_key);
 
+bool admin_scope_names_suspect(const struct admin_source_command *command, uint8_t database,
+                               const struct admin_suspects *suspects);
 /* Updates the set for a write that the cluster applies. */
 void admin_scope_note_suspects(const struct admin_source_command *command, uint8_t database,
                                struct admin_suspects *suspects);

@@ -213,7 +213,7 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
 
 enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *site,
                                                     uint32_t database,
-                                                    const struct admin_follow_command *commands,
+                                                    const struct admin_follow_words *commands,
                                                     size_t count, struct torc_reply **ret_reply)
 {
     const struct base_allocator *allocator = base_allocator_system();
@@ -221,15 +221,17 @@ enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *si
                                                  .database = database};
     TORC_ASSERT(site->torc != NULL && count > 0);
     struct torc_words *all = base_alloc(allocator, count * sizeof(*all));
-    struct torc_bytes(*words)[ADMIN_FOLLOW_WORDS_MAX] =
-        base_alloc(allocator, count * sizeof(*words));
+    size_t word_count = 0;
+    for (size_t i = 0; i < count; i++)
+        word_count += commands[i].count;
+    struct torc_bytes *words = base_alloc(allocator, word_count * sizeof(*words)), *next = words;
     for (size_t i = 0; i < count; i++) {
+        all[i] = (struct torc_words){next, commands[i].count};
         for (size_t w = 0; w < commands[i].count; w++)
-            words[i][w] = torc_bytes(commands[i].words[w].data, commands[i].words[w].size);
-        all[i] = (struct torc_words){words[i], commands[i].count};
+            *next++ = torc_bytes(commands[i].words[w].data, commands[i].words[w].size);
     }
     struct torc_reply *reply = torc_exec(site->torc, all, count, &options);
-    base_free(allocator, words, count * sizeof(*words));
+    base_free(allocator, words, word_count * sizeof(*words));
     base_free(allocator, all, count * sizeof(*all));
     enum admin_follow_outcome outcome = outcome_of(site, reply);
     if (outcome == ADMIN_FOLLOW_DONE)
@@ -258,7 +260,7 @@ bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_
     uint64_t count = 0;
     if (!admin_follow_site_find_functions(site, &has_functions))
         return false;
-    admin_view_refresh(site->view);
+    admin_view_refresh_patiently(site->view);
     for (uint32_t i = 1; i < view->map.group_count; i++) {
         const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[i]);
         const Torc__Wire__ReplicaStatus *status =

@@ -26,6 +26,12 @@ struct admin_follow_command {
     size_t count;
 };
 
+/* A command of any length, whose words are borrowed. */
+struct admin_follow_words {
+    const struct base_bytes *words;
+    size_t count;
+};
+
 /* All zero at first, except for the view, which is borrowed. */
 struct admin_follow_site {
     struct admin_view *view;
@@ -73,7 +79,7 @@ enum admin_follow_outcome admin_follow_site_run(struct admin_follow_site *site, 
 /* Runs commands as one transaction. After DONE, the caller frees the reply, which is an array. */
 enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *site,
                                                     uint32_t database,
-                                                    const struct admin_follow_command *commands,
+                                                    const struct admin_follow_words *commands,
                                                     size_t count,
                                                     struct torc_reply **ret_reply) TORC_MUST_CHECK;
 

@@ -10,16 +10,15 @@ enum { HEAD_SIZE = 2, ENTRY_SIZE_MAX = HEAD_SIZE + ADMIN_SUSPECTS_NAME_SIZE_MAX 
 _Static_assert((BASE_DATABASES_MAX * HEAD_SIZE) + ENTRY_SIZE_MAX <= ADMIN_SUSPECTS_SIZE_MAX,
                "cutting ends, since an empty prefix for each database fits");
 
-size_t admin_suspects_prefix_size(const struct admin_suspects *suspects)
+static size_t prefix_size(const struct admin_suspects *suspects)
 {
     return (size_t)(ADMIN_SUSPECTS_NAME_SIZE_MAX - suspects->cut);
 }
 
 static struct base_bytes name_cut(const struct admin_suspects *suspects, struct base_bytes name)
 {
-    return name.size < admin_suspects_prefix_size(suspects)
-               ? name
-               : base_bytes_of(name.data, admin_suspects_prefix_size(suspects));
+    return name.size < prefix_size(suspects) ? name
+                                             : base_bytes_of(name.data, prefix_size(suspects));
 }
 
 bool admin_suspects_next(const struct admin_suspects *suspects, size_t *at,
@@ -29,7 +28,7 @@ bool admin_suspects_next(const struct admin_suspects *suspects, size_t *at,
     if (*at + HEAD_SIZE > suspects->size || *at + HEAD_SIZE + entry[1] > suspects->size)
         return false;
     *ret_suspect = (struct admin_suspect){entry[0], base_bytes_of(entry + HEAD_SIZE, entry[1]),
-                                          entry[1] == admin_suspects_prefix_size(suspects)};
+                                          entry[1] == prefix_size(suspects)};
     *at += HEAD_SIZE + (size_t)entry[1];
     return true;
 }
@@ -96,8 +95,7 @@ void admin_suspects_add_all(struct admin_suspects *suspects)
 void admin_suspects_remove(struct admin_suspects *suspects, uint8_t database,
                            struct base_bytes name)
 {
-    const size_t end =
-        name.size < admin_suspects_prefix_size(suspects) ? find(suspects, database, name) : 0;
+    const size_t end = name.size < prefix_size(suspects) ? find(suspects, database, name) : 0;
     if (end == 0)
         return;
     memmove(suspects->entries + end - HEAD_SIZE - name.size, suspects->entries + end,
@@ -125,7 +123,7 @@ bool admin_suspects_read(uint8_t cut, struct base_bytes entries,
         memcpy(suspects.entries, entries.data, entries.size);
     for (size_t at = 0; at < entries.size;) {
         if (!admin_suspects_next(&suspects, &at, &suspect) ||
-            suspect.name.size > admin_suspects_prefix_size(&suspects))
+            suspect.name.size > prefix_size(&suspects))
             return false;
     }
     *ret_suspects = suspects;

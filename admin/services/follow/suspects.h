@@ -36,8 +36,6 @@ void admin_suspects_remove(struct admin_suspects *suspects, uint8_t database,
 void admin_suspects_swap(struct admin_suspects *suspects, const uint32_t databases[2]);
 bool admin_suspects_have(const struct admin_suspects *suspects, uint8_t database,
                          struct base_bytes name);
-/* The set keeps only shorter names whole. */
-size_t admin_suspects_prefix_size(const struct admin_suspects *suspects);
 
 /* Returns the entry at *at, and moves *at behind it. Begin with 0. False: no whole entry is left. */
 bool admin_suspects_next(const struct admin_suspects *suspects, size_t *at,

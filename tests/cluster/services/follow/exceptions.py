@@ -6,7 +6,7 @@ import random
 from tests.cluster.lib.following import (assert_same, finish, follower_end, follower_start, is_closed, source_address,
                                          source_start, wait_caught_up)
 from tests.cluster.lib.processes import run
-from tests.cluster.lib.redis_servers import LATER, admin_json, create, do
+from tests.cluster.lib.redis_servers import LATER, admin_json, create, do, fill
 from tests.cluster.lib.waiting import wait_until
 from tests.cluster.services.follow.redis_cluster import for_each_server
 
@@ -104,4 +104,59 @@ def derived_results(cluster, program):
     assert told["fetched"] == 8, told
 
 
-run(*for_each_server(exclusions, undefined_results, derived_results))
+def emptied_in_source(key):
+    """The cluster lacks the excluded weights, so it stores the element a, and keeps the key."""
+    return [["SORT", "pair", "BY", "weight:*", "LIMIT", 0, 1, "STORE", key], ["LREM", key, 0, "b"]]
+
+
+def weighted_start(cluster, program):
+    create(cluster)
+    source = source_start(cluster, program=program)
+    do(source, [["MSET", "weight:a", 2, "weight:b", 1], ["RPUSH", "pair", "a", "b"]])
+    follower_start(cluster, "--exclude", "weight:*")
+    wait_caught_up(cluster)
+    return source
+
+
+def all_types_under_a_prefix(cluster, program):
+    """Each key gets one of two values on each side. These have the same type and size, and differ in one detail."""
+    source, many = weighted_start(cluster, program), range(1, 1300)
+    stream = [*(["XADD", "new", i, "f", i] for i in many), ["XGROUP", "CREATE", "new", "g", 0],
+              ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "new", ">"]]
+    fields = [["HSET", "new", i, i] for i in many]
+    kinds = [([], lambda n: ["SETRANGE", "new", 2000000, n]),
+             ([["SADD", "new", *many]], lambda n: ["SREM", "new", n]),
+             (fields, lambda n: ["HSET", "new", 700, n]),
+             (stream, lambda n: ["XADD", "new", 2000, "f", n]),
+             (stream, lambda n: ["XACK", "new", "g", n]),
+             (stream, lambda n: ["XGROUP", "CREATE", "new", "h", n])]
+    if source("COMMAND", "INFO", "HPEXPIREAT") != [None]:
+        kinds.append((fields, lambda n: ["HPEXPIREAT", "new", LATER + n, "FIELDS", 1, 700]))
+    # So many names leave only the empty prefix, or prefixes of one byte.
+    do(source, (["SORT", "pair", "ALPHA", "STORE", chr(32 + i % 95) + chr(32 + i // 95)] for i in range(1200)))
+    for i, (common, detail) in enumerate(kinds):
+        do(source, [*common, detail(1201), ["COPY", "new", f"equal{i}"], ["RENAME", "new", f"key{i}"],
+                    *emptied_in_source("taken"), ["RENAMENX", f"key{i}", "taken"],
+                    *common, detail(1202), ["RENAMENX", "new", f"key{i}"], ["DEL", "new", "taken"]])
+    fill(source)
+    do(source, [["SELECT", 19], ["FLUSHDB"], ["SELECT", 0]])  # Redis does not replicate DEBUG POPULATE.
+    do(source, [["DEL", "weight:a", "weight:b"], ["DEL", "visitors"]])  # Servers encode a HyperLogLog differently.
+    wait_caught_up(cluster)
+    told = finish(cluster, "--sample", 1)
+    print(told)
+    assert_same(cluster, source, program, "7.0" if len(kinds) == 6 else "valkey" if "valkey" in program else "8.8")
+    assert told["fetched"] == len(kinds), told
+
+
+def failures_on_suspects(cluster, program):
+    source = weighted_start(cluster, program)
+    do(source, [*emptied_in_source("kept"), ["HSET", "kept", "f", 1],
+                ["SORT", "pair", "BY", "weight:*", "LIMIT", 0, 1, "STORE", "gone"], ["LREM", "gone", 0, "a"],
+                ["RENAME", "gone", "short"], ["RPUSH", "short", "c"], ["LSET", "short", 1, "d"], ["INCR", "once"],
+                ["DEL", "weight:a", "weight:b"]])
+    wait_caught_up(cluster)
+    assert finish(cluster)["fetched"] == 2
+    assert_same(cluster, source, program)
+
+
+run(*for_each_server(exclusions, undefined_results, derived_results, all_types_under_a_prefix, failures_on_suspects))

@@ -3,6 +3,7 @@ load("//tests:defs.bzl", "torc_unit_test")
 torc_unit_test(
     name = "follow_test",
     srcs = [
+        "contents_test.c",
         "effect_test.c",
         "lag_test.c",
         "position_test.c",

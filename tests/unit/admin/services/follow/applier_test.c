@@ -106,3 +106,22 @@ Test(applier, does_not_advise_raising_a_limit_at_its_maximum)
     const char *trouble = apply(WRONG);
     cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
 }
+
+/* An undefined result may be empty in the cluster alone. The same error on another key still stops the applier. */
+Test(applier, skips_a_command_that_fails_on_a_suspect)
+{
+    admin_suspects_add(&stored.suspects, 0, base_bytes_text("D"));
+    refusal = "ERR no such key";
+    const char *trouble =
+        apply("*3\r\n$6\r\nRENAME\r\n$1\r\nD\r\n$2\r\nto\r\n" INCR INCR WRONG INCR);
+    cr_assert_not_null(strstr(trouble, "DECR \"wrong\""));
+    cr_assert(increments == 2 && admin_suspects_have(&stored.suspects, 0, base_bytes_text("to")));
+}
+
+/* `--finish` could not fetch that key either, and the operator would learn of it only while the application waits. */
+Test(applier, stops_at_a_suspect_above_a_limit)
+{
+    admin_suspects_add_all(&stored.suspects);
+    refusal = "ERR value would be larger than the limit value_size_max";
+    cr_assert_not_null(strstr(apply(WRONG), "cannot be applied"));
+}

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/scope.h"
 #include "admin/services/follow/sweep.h"
@@ -11,6 +12,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
+#include "lib/base/word.h"
 #include "ring/cluster/settings.h"
 
 enum {
@@ -42,20 +44,38 @@ void admin_applier_fini(struct admin_applier *applier)
 
 /* ---- Commands that cannot be applied ---- */
 
-/* The second word is nearly always a key or a subcommand. Later words may be secrets. */
+/* Returns a size that the command's value reaches at least. */
+static uint64_t value_size_of(const struct admin_source_command *command)
+{
+    const struct base_bytes *words = command->words;
+    uint64_t size = 0, offset;
+    if (command->count == 4 && base_number_read_unsigned(words[2], &offset)) {
+        if (base_word_is(words[0], "setrange"))
+            return offset + words[3].size;
+        if (base_word_is(words[0], "setbit"))
+            return offset / 8 + 1;
+    }
+    for (size_t i = 0; i < command->count; i++)
+        size = words[i].size > size ? words[i].size : size;
+    return size;
+}
+
+/* The second word is nearly always a key or a subcommand, and the operator may have to exclude `known_key`. Other words
+ * may be secrets. */
 static void command_name(struct admin_applier *applier, const struct admin_source_command *command,
-                         uint32_t database)
+                         uint32_t database, struct base_bytes known_key)
 {
     char name[ADMIN_SOURCE_SHOWN_SIZE], key[ADMIN_SOURCE_SHOWN_SIZE];
     const struct base_bytes second = command->count > 1 ? command->words[1] : base_bytes_text("");
     snprintf(applier->last, sizeof(applier->last), "%.*s \"%.*s%s\" in database %" PRIu32,
              WORD_SHOWN_MAX, admin_source_show(command->words[0], name), WORD_SHOWN_MAX,
              admin_source_show(second, key), second.size > WORD_SHOWN_MAX ? "..." : "", database);
-    applier->largest_word = 0;
-    for (size_t i = 0; i < command->count; i++) {
-        if (command->words[i].size > applier->largest_word)
-            applier->largest_word = command->words[i].size;
-    }
+    if (known_key.data != NULL && !base_bytes_equal(known_key, second))
+        admin_text_add(applier->last, sizeof(applier->last), ", with the key \"%.*s%s\",",
+                       WORD_SHOWN_MAX, admin_source_show(known_key, key),
+                       known_key.size > WORD_SHOWN_MAX ? "..." : "");
+    applier->key_size = known_key.size;
+    applier->value_size = value_size_of(command);
 }
 
 static bool is_of_limit(const char *error)
@@ -68,9 +88,10 @@ static bool can_raise_limit(const struct admin_applier *applier, const char *err
 {
     const struct wire_limits *limits = &applier->config.site->view->map.limits;
     if (strstr(error, "key_size_max") != NULL)
-        return limits->key_size_max < CLUSTER_KEY_LIMIT_MAX;
+        return limits->key_size_max < CLUSTER_KEY_LIMIT_MAX &&
+               applier->key_size <= CLUSTER_KEY_LIMIT_MAX;
     return is_of_limit(error) && limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
-           applier->largest_word <= CLUSTER_VALUE_LIMIT_MAX;
+           applier->value_size <= CLUSTER_VALUE_LIMIT_MAX;
 }
 
 static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
@@ -232,7 +253,7 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
                                 gathered->weight + effect.key_count > applier->weight_max))
         return false;
     if (gathered->count++ == 0) {
-        command_name(applier, command, stream->database);
+        command_name(applier, command, stream->database, key);
         gathered->verdict = verdict;
         gathered->has_keys = key.data != NULL;
         gathered->names_suspect =

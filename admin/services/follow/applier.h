@@ -29,7 +29,7 @@ struct admin_applier {
     uint64_t refused_at;  /* The command at this offset has failed alone, */
     unsigned refusals;    /* so many times. */
     uint64_t write_count; /* Commands that this process has applied. */
-    size_t largest_word;  /* Bytes, in the first command of the batch. */
+    uint64_t key_size, value_size; /* The first command of the batch needs such limits. */
     char
         last[ADMIN_SOURCE_ERROR_SIZE / 2]; /* Names the first command of the batch, for messages. */
 };

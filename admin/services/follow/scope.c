@@ -123,6 +123,8 @@ enum admin_scope_verdict admin_scope_judge(const struct admin_scope *scope,
             excluded++;
         else if (admin_scope_owner(scope->layout, name) != scope->primary)
             return ADMIN_SCOPE_FOREIGN;
+        else if (excluded == i || name.size > ret_key->size)
+            *ret_key = name;
     }
     return excluded == 0           ? ADMIN_SCOPE_TAKEN
            : excluded < keys.count ? ADMIN_SCOPE_MIXED

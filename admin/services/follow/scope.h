@@ -27,7 +27,7 @@ enum admin_scope_verdict {
 /* Returns the index of the primary that owns the key, or ADMIN_SOURCE_NO_OWNER. */
 size_t admin_scope_owner(const struct admin_source_layout *layout, struct base_bytes name);
 
-/* The command must change data. Sets *ret_key to its first key, if the command has one. */
+/* The command must change data. If it has keys, *ret_key gets the longest one that is not excluded, or else the first. */
 enum admin_scope_verdict admin_scope_judge(const struct admin_scope *scope,
                                            const struct admin_source_command *command,
                                            struct base_bytes *ret_key);

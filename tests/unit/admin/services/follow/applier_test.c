@@ -95,7 +95,8 @@ Test(applier, leaves_excluded_keys_out_and_stops_at_a_mix)
 {
     cr_assert(admin_exclusions_add(&stored.exclusions, ADMIN_EXCLUDE_KEYS, "w*"));
     const char *trouble = apply(INCR WRONG INCR "*3\r\n$4\r\nCOPY\r\n$1\r\nw\r\n$1\r\nn\r\n" INCR);
-    cr_assert_not_null(strstr(trouble, "COPY \"w\" in database 0 mixes excluded keys"));
+    cr_assert_not_null(
+        strstr(trouble, "COPY \"w\" in database 0, with the key \"n\", mixes excluded keys"));
     cr_assert(increments == 2 && excluded.listed_count == 1);
 }
 
@@ -104,6 +105,13 @@ Test(applier, does_not_advise_raising_a_limit_at_its_maximum)
     view.map.limits.value_size_max = 14 << 20;
     refusal = "ERR value would be larger than the limit value_size_max";
     const char *trouble = apply(WRONG);
+    cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
+}
+
+Test(applier, does_not_advise_raising_a_limit_that_cannot_reach_the_offset)
+{
+    refusal = "ERR value would be larger than the limit value_size_max";
+    const char *trouble = apply("*4\r\n$6\r\nSETBIT\r\n$1\r\nD\r\n$9\r\n200000000\r\n$1\r\n1\r\n");
     cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
 }
 

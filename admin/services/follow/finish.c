@@ -20,7 +20,6 @@ enum {
     POLL_MIN_MS = 2,
     POLL_MAX_MS = 100,
     STALL_MS = 30000,
-    SILENT_MS = 10000,     /* A follower reports each second. */
     DATABASES_PRESET = 16, /* A router serves so many by default. */
     /* Writers are paused only once the follower needs less time than this for what the source had at a look. */
     CLOSE_MS = 1000,
@@ -32,39 +31,13 @@ enum {
 
 /* ---- The follower ---- */
 
-/* Returns the follower's newest report, or NULL. Valid until the view is refreshed. */
-static const Torc__Wire__ToolReport *follower_report(struct admin_view *view)
-{
-    const Torc__Wire__ToolReport *newest = NULL;
-    admin_view_refresh_patiently(view);
-    for (size_t i = 0; i < view->status.count; i++) {
-        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
-            if (reply->tools[j]->kind == TORC__WIRE__TOOL_REPORT__KIND__IMPORT &&
-                (newest == NULL || reply->tools[j]->age_ms < newest->age_ms))
-                newest = reply->tools[j];
-        }
-    }
-    return newest;
-}
-
-/* Returns the follower's last message if it has stopped, or NULL. Valid as above. */
-static const char *follower_trouble(struct admin_view *view)
-{
-    const Torc__Wire__ToolReport *newest = follower_report(view);
-    if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
-        return newest->trouble;
-    return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"
-                                                        : NULL;
-}
-
 /* Fails if another server than the source may take writes. */
 static int servers_check(struct finish *finish)
 {
     char error[ADMIN_SOURCE_ERROR_SIZE];
     if (!admin_finish_servers_are_steady(finish, error))
         return admin_fail("%s. " CLOSED, error);
-    const Torc__Wire__ToolReport *report = follower_report(finish->site.view);
+    const Torc__Wire__ToolReport *report = admin_finish_follower_report(finish->site.view);
     if (report == NULL || strstr(report->trouble, ADMIN_SOURCE_PROMOTED) != report->trouble)
         return 0;
     return admin_fail(
@@ -109,8 +82,9 @@ static int follower_await(struct finish *finish, bool wants_quiet)
                 "may say more. " CLOSED,
                 admin_bytes(left, bytes));
         if (now_ms - told_ms >= CLOSE_MS) {
-            const char *trouble =
-                now_ms - moved_ms >= CLOSE_MS / 2 ? follower_trouble(finish->site.view) : NULL;
+            const char *trouble = now_ms - moved_ms >= CLOSE_MS / 2
+                                      ? admin_finish_follower_trouble(finish->site.view)
+                                      : NULL;
             if (trouble != NULL)
                 return admin_fail("the follower has stopped: %s. " CLOSED, trouble);
             /* After a failover, the follower never reaches the first look. */

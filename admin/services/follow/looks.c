@@ -20,6 +20,8 @@
 #define FAILOVER_ADVICE                                                                            \
     "Run this command again when the follower has caught up with the new primary"
 
+enum { SILENT_MS = 10000 }; /* A follower reports each second. */
+
 /* ---- The source ---- */
 
 /* The source closes a connection that is idle for its `timeout`, as during a long comparison. */
@@ -248,6 +250,41 @@ bool admin_finish_is_open(struct finish *finish)
     return !admin_follow_is_marked(finish->site.view);
 }
 
+const Torc__Wire__ToolReport *admin_finish_follower_report(struct admin_view *view)
+{
+    const Torc__Wire__ToolReport *newest = NULL;
+    admin_view_refresh_patiently(view);
+    for (size_t i = 0; i < view->status.count; i++) {
+        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
+            if (reply->tools[j]->kind == TORC__WIRE__TOOL_REPORT__KIND__IMPORT &&
+                (newest == NULL || reply->tools[j]->age_ms < newest->age_ms))
+                newest = reply->tools[j];
+        }
+    }
+    return newest;
+}
+
+const char *admin_finish_follower_trouble(struct admin_view *view)
+{
+    const Torc__Wire__ToolReport *newest = admin_finish_follower_report(view);
+    if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
+        return newest->trouble;
+    return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"
+                                                        : NULL;
+}
+
+static int missing_snapshot_report(struct admin_view *view)
+{
+    const char *trouble = admin_finish_follower_trouble(view);
+    if (trouble != NULL)
+        return admin_fail("the cluster does not have the snapshot yet, and the follower has "
+                          "stopped: %s. " CLOSED,
+                          trouble);
+    return admin_fail("the cluster does not have the snapshot yet. Keep the writers running "
+                      "until `torc-admin status` says that it has caught up");
+}
+
 static uint64_t import_id_of(const struct admin_follow_position *position)
 {
     uint64_t id = base_hash(base_bytes_of(position->exclusions.rules, position->exclusions.size));
@@ -272,8 +309,7 @@ int admin_finish_position_read(struct finish *finish, bool *ret_has_answered)
         admin_follow_position_count(position, ADMIN_FOLLOW_APPLYING) < position->count ||
         position->has_excluded_keys ||
         (finish->import_id != 0 && finish->import_id != import_id_of(position)))
-        return admin_fail("the cluster does not have the snapshot yet. Keep the writers running "
-                          "until `torc-admin status` says that it has caught up");
+        return missing_snapshot_report(site->view);
     if (admin_follow_site_has_recovered(site))
         return admin_fail("`torc-admin recover` may have lost writes of this import; run the "
                           "follower with --restart. " CLOSED);

@@ -245,10 +245,17 @@ static bool replacement_write(struct repair *repair, const struct key *key,
         payload.text,
         base_bytes_text("REPLACE"),
         base_bytes_text("ABSTTL")};
-    if (payload.type == ADMIN_SOURCE_NULL)
-        admin_effect_write(del.words, del.count, out);
-    else
+    /* A paused source still counts a key that has expired since its expiry was read. So the cluster gets an expired key
+     * too, which it counts until it opens. */
+    const struct base_bytes expired[] = {base_bytes_text("SET"), base_builder_bytes(&key->name),
+                                         base_bytes_text(""), base_bytes_text("PXAT"),
+                                         base_bytes_text("1")};
+    if (payload.type != ADMIN_SOURCE_NULL)
         admin_effect_write(restore, 6, out);
+    else if (repair->finish->paused_ms != 0 && key->their_expiry > 0)
+        admin_effect_write(expired, 5, out);
+    else
+        admin_effect_write(del.words, del.count, out);
     return true;
 }
 

@@ -20,6 +20,7 @@ def exclusions(cluster, program):
     rules = ["--exclude-database", 2]
     follower_start(cluster, *rules)
     assert "--exclude" in follower_end(cluster, 2)
+    assert "has stopped: the snapshot cannot" in admin_json(cluster, "import", "--finish", expect=1)["error"]
     rules += ["--exclude", "huge"]
     follower_start(cluster, *rules)
     wait_caught_up(cluster)
@@ -159,4 +160,20 @@ def failures_on_suspects(cluster, program):
     assert_same(cluster, source, program)
 
 
-run(*for_each_server(exclusions, undefined_results, derived_results, all_types_under_a_prefix, failures_on_suspects))
+def suspects_that_expire(cluster, program):
+    """Some keys expire between two reads of `--finish`. The paused source hides these keys, but counts them."""
+    create(cluster)
+    source = source_start(cluster, program=program)
+    follower_start(cluster)
+    wait_caught_up(cluster)
+    do(source, [["RPUSH", "pair", "a", "b"], *(["SORT", "pair", "ALPHA", "STORE", i] for i in range(5000))])
+    wait_caught_up(cluster)
+    do(source, (["PEXPIRE", i, 1000 + i] for i in range(5000)))
+    print(finish(cluster, "--pause-writers", "1h"))
+    do(source, [["CLIENT", "UNPAUSE"]])
+    wait_until(lambda: source("KEYS", "*") == ["pair"], "the keys have expired")
+    assert_same(cluster, source, program)
+
+
+run(*for_each_server(exclusions, undefined_results, derived_results, all_types_under_a_prefix, failures_on_suspects,
+                     suspects_that_expire))

@@ -302,7 +302,7 @@
 {"OVERLOAD_DELETES_WAIT", "deleter", 7},
 {"OVERLOAD_NO_WINDOW", "goodput", 1},
 {"OVERLOAD_WINDOW_STAYS", "rebound", 3},
-{"OVERLOAD_READS_WAIT", "reader", 7},
+{"OVERLOAD_READS_WAIT", "reader", 12},
 {"OVERLOAD_LATE_SENT", "unknown", 7},
 {"OVERLOAD_LOG_DROPPED", "copy", 10},
 

@@ -22,6 +22,9 @@ enum {
     FLUSH_SLOW_MS = 2 * STORE_INTAKE_INTERVAL_MS,
     /* At least this fraction of a flush counts as left, so that room remains for its last sync. */
     FLUSH_LEFT_SHARE = 4,
+    /* This fraction of the memory is no room. Writes that are under way, or that always pass, come on top of the
+     * rate. If they filled the memory, decided entries would wait for the flush, and reads with them. */
+    FLUSH_RESERVE_SHARE = 16,
     /* A flush that writes little may be dropping overwritten rows. It is expected to end in this time. */
     FLUSH_SECONDS_MAX = 30,
 };
@@ -142,6 +145,7 @@ static uint64_t rate_for_flushes(const struct store_intake *intake,
     if (!facts->is_flushing || facts->flush_count >= intake->flush_speed_end ||
         room >= facts->unflushed_bytes_max * 2 / 5)
         return STORE_INTAKE_UNLIMITED;
+    room = excess(room, facts->unflushed_bytes_max / FLUSH_RESERVE_SHARE);
     uint64_t done = facts->flushed_bytes - intake->flush_seen_bytes;
     uint64_t left =
         greater(excess(intake->flush_size, done), intake->flush_size / FLUSH_LEFT_SHARE);

@@ -260,6 +260,25 @@ Test(intake, a_slow_flush_hands_its_speed_to_the_next)
     cr_assert_gt(outcome.mean_rate, MIB / 10 * 9);
 }
 
+/* Writes that are under way come on top of the rate, so the rate alone must not fill the memory. */
+Test(intake, the_rate_for_a_flush_leaves_memory_free)
+{
+    struct store_intake intake = {0};
+    struct store_intake_facts facts = {.unflushed_bytes = 100 * MIB,
+                                       .unflushed_bytes_max = 128 * MIB,
+                                       .file_size = 64 * MIB,
+                                       .flush_count = 1,
+                                       .is_flushing = true};
+    for (uint64_t ms = 0; facts.flushed_bytes < 100 * MIB; ms += 100) {
+        struct store_intake_limit limit = store_intake_update(&intake, &facts, ms);
+        facts.flushed_bytes += MIB;
+        facts.unflushed_bytes +=
+            limit.cause == STORE_INTAKE_FLUSHES ? limit.bytes_per_second / 10 : 0;
+    }
+    cr_assert_gt(facts.unflushed_bytes, 110 * MIB);
+    cr_assert_leq(facts.unflushed_bytes, 120 * MIB);
+}
+
 /* The store starts with 640 GiB, and with levels of twice their targets. */
 Test(intake, a_deep_backlog_shrinks_while_writes_continue)
 {

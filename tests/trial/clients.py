@@ -6,9 +6,11 @@ import functools
 import itertools
 import math
 import random
+import ssl
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any, Optional, TypeVar
 
 import redis
@@ -37,11 +39,29 @@ Action = Callable[[Any, int], object]  # Gets a connection, and the number of th
 redis.connection.DefaultParser.EXCEPTION_CLASSES.pop("LOADING")
 
 
+@functools.cache
+def tls_context(ca_file: Path) -> ssl.SSLContext:
+    return ssl.create_default_context(cafile=ca_file)
+
+
+class TlsConnection(redis.Connection):
+    """The library's own class parses all CAs of the system for each connection. When all clients reconnect at once,
+    that work would count as a pause of torc."""
+
+    def __init__(self, context: ssl.SSLContext, **options: Any) -> None:
+        super().__init__(**options)
+        self.context = context
+
+    def _connect(self) -> ssl.SSLSocket:
+        return self.context.wrap_socket(super()._connect(), server_hostname=self.host)
+
+
 def connect(machine: Machine, timeout: float, database: int = 0) -> Any:
     """The library must not repeat a command by itself, since the checks count the tries."""
-    return redis.Redis(machine.address, CLIENT_PORT, database, username=USER, password=machine.world.password, ssl=True,
-                       ssl_ca_certs=str(machine.site.profile / "ca.crt"), ssl_check_hostname=True,
-                       socket_timeout=timeout, retry=Retry(NoBackoff(), 0))
+    return redis.Redis(connection_pool=redis.ConnectionPool(
+        TlsConnection, context=tls_context(machine.site.profile / "ca.crt"), host=machine.address, port=CLIENT_PORT,
+        db=database, username=USER, password=machine.world.password, socket_timeout=timeout,
+        retry=Retry(NoBackoff(), 0)))
 
 
 def text_of(error: Exception) -> str:

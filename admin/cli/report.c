@@ -59,6 +59,26 @@ void admin_word_write(const char *word, FILE *out)
     fputc('\'', out);
 }
 
+/* A few commands name their clusters in other ways. The first entry that matches counts. */
+static bool takes_option(const char *command, const char *name)
+{
+    static const struct {
+        const char *command, *options;
+    } exceptions[] = {
+        {"torc-admin init", ""}, /* Its --nodes needs ids, too. */
+        {"torc-admin standby switch", ""},
+        {"torc-admin cluster new", ""},
+        {"torc-admin cluster rotate", "--profile --nodes"},
+        {"torc-admin cluster ", "--profile"},
+        {"torc-admin dev ", "--dir"},
+    };
+    for (size_t i = 0; i < sizeof(exceptions) / sizeof(exceptions[0]); i++) {
+        if (strncmp(command, exceptions[i].command, strlen(exceptions[i].command)) == 0)
+            return strstr(exceptions[i].options, name) != NULL;
+    }
+    return true;
+}
+
 /* Returns true if the option must be added to the command: the command takes it and lacks it, and
  * its value is not the default. */
 static bool needs_option(const char *command, size_t size, const struct cluster_option *option)
@@ -66,9 +86,9 @@ static bool needs_option(const char *command, size_t size, const struct cluster_
     const char *present = strstr(command, option->name);
     if (present != NULL && present < command + size)
         return false;
-    if (strcmp(option->name, "--dir") == 0)
-        return strcmp(option->value, ".torc") != 0;
-    return strncmp(command, "torc-admin dev ", 15) != 0;
+    if (strcmp(option->name, "--dir") == 0 && strcmp(option->value, ".torc") == 0)
+        return false;
+    return takes_option(command, option->name);
 }
 
 void admin_command_write(const char *command, size_t size, FILE *out)
@@ -76,8 +96,6 @@ void admin_command_write(const char *command, size_t size, FILE *out)
     size_t replaced;
     fputs(admin_command_begin(command, &replaced), out);
     fwrite(command + replaced, 1, size - replaced, out);
-    if (strncmp(command, "torc-admin init", 15) == 0) /* Its --nodes needs ids, too. */
-        return;
     for (size_t i = 0; i < CLUSTER_OPTIONS_MAX && cluster_options[i].name != NULL; i++) {
         if (!needs_option(command, size, &cluster_options[i]))
             continue;

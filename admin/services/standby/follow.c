@@ -24,6 +24,7 @@ enum {
     LOOK_MS = 5000, /* So often the follower checks that the shards still have their point. */
     RETRY_MIN_MS = 500,
     IMAGES_LOG_MS = 5000,
+    SWITCH_MS = 60000, /* A switch gives up a point after so long, and usually takes seconds. */
 };
 
 struct follower {
@@ -34,6 +35,8 @@ struct follower {
     uint32_t recovery; /* The last one of this cluster that the follower has seen. */
     bool has_checked;  /* The archive fits the cluster, and the cluster's keys may go. */
     uint64_t version; /* The settings keep it until another loader takes the standby. 0: unknown. */
+    uint64_t switch_version,
+        switch_ms; /* The settings of a switch, and when they were first seen. */
     struct admin_wait retry;
     char trouble[ADMIN_LOADER_TEXT_SIZE];
     const char *shown_phase;
@@ -258,6 +261,22 @@ static int take(struct follower *follower)
                                          : GOES_ON;
 }
 
+/* A standby has a history only during a switch. That command changes the settings as it proceeds. */
+static int switch_await(struct follower *follower)
+{
+    uint64_t version = follower->site.view.map.settings.version;
+    if (follower->switch_version != version) {
+        follower->switch_version = version;
+        follower->switch_ms = admin_now_ms();
+    }
+    return rest(follower, "waiting",
+                admin_now_ms() - follower->switch_ms < SWITCH_MS
+                    ? ""
+                    : "a switch has not ended. If `torc-admin standby switch` was interrupted, "
+                      "run it again",
+                POLL_MIN_MS);
+}
+
 static int turn(struct follower *follower)
 {
     TORC_ASSERT(follower->site.input.spool != NULL);
@@ -293,8 +312,7 @@ static int turn(struct follower *follower)
         return rest(follower, "paused", "", POLL_MIN_MS);
     }
     if (settings->history.id != 0)
-        return rest(follower, "waiting",
-                    "a switch has not ended. Run `torc-admin standby switch` again", POLL_MIN_MS);
+        return switch_await(follower);
     return admin_loader_has_taken(site->loader) ? load(follower) : take(follower);
 }
 

@@ -61,6 +61,7 @@ def failed_switches_leave_the_source_open(cluster):
         assert done.returncode == 1 and "is open again" in done.stderr, done
         cluster.client().set("after", 1)
         caught_up(standby)
+        assert "has not ended" not in standby.log("loader"), "the loader warns of a switch that still runs"
 
         shutil.rmtree(standby.archive)
         if os.geteuid() == 0:

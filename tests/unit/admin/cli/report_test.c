@@ -37,6 +37,14 @@ Test(report, suggested_commands_reach_the_same_cluster)
                  "`torc-admin dev ps` or `torc-admin init`");
 }
 
+Test(report, suggested_commands_get_only_options_that_they_take)
+{
+    admin_cluster_option_add("--key-file", "loader.key");
+    admin_cluster_option_add("--profile", "dr");
+    expect_print("`torc-admin standby switch`", "`torc-admin standby switch`");
+    expect_print("`torc-admin cluster invite`", "`torc-admin cluster invite --profile dr`");
+}
+
 /* Users of ./dev read commands of ./dev, in errors too. */
 Test(report, suggested_commands_are_as_typed)
 {

@@ -12,8 +12,8 @@
 int admin_history_record_main(int argc, char **argv);
 int admin_history_stop_main(int argc, char **argv);
 
-/* Records one point whose cut is taken after the call, and reads no images. It begins the history if the cluster has
- * none, also under the mark of a standby. It gives up after a minute, or when the archive has failed a few times. */
+/* Records one point of a closed cluster, or finds an equal one of another recorder. It reads no images, and begins the
+ * history if the cluster has none. It gives up after a minute, or when the archive has failed a few times. */
 int admin_history_record_once(struct admin_view *view, const char *archive,
                               struct admin_history_head *ret_head);
 /* Ends the cluster's history, if it has one, and waits until every shard has ended its journal. */

@@ -53,6 +53,7 @@ struct admin_recorder {
     uint64_t newest, next_group;
     /* The try: */
     uint64_t cut, time_ms;
+    bool skips_budget;
     struct recorder_failure failure;
     struct recorder_changes *changes;
     struct admin_history_state after;
@@ -84,6 +85,13 @@ static void retry_later(struct admin_recorder *recorder)
     recorder->retry_at_us = recorder->context.now_us + recorder->retry_us;
 }
 
+/* The budget of cuts protects clients. During a switch the cluster serves none, and all wait for this point. */
+static bool is_urgent(const struct admin_recorder *recorder)
+{
+    return recorder->context.config.is_for_switch &&
+           recorder->context.map->settings.mark == WIRE_MARK_STANDBY;
+}
+
 static void failure_tell(struct admin_recorder *recorder)
 {
     bool has_cut = recorder->stage == READS || recorder->stage == COMMITS;
@@ -100,7 +108,7 @@ static enum stage try_drop(struct admin_recorder *recorder)
     recorder->changes = NULL;
     recorder_views_end(&recorder->context, &recorder->survey.views);
     admin_budget_hurry(&recorder->budget);
-    if (recorder->failure.is_of_archive)
+    if (recorder->failure.is_of_archive || recorder->skips_budget)
         retry_later(recorder);
     failure_tell(recorder);
     return RESTS;
@@ -125,7 +133,10 @@ static enum stage rest(struct admin_recorder *recorder)
     }
     if (recorder->waits_for_map)
         return look_begin(recorder);
-    struct admin_cut_wish wish = admin_budget_begin(&recorder->budget, context->now_us);
+    recorder->skips_budget = is_urgent(recorder);
+    struct admin_cut_wish wish = recorder->skips_budget
+                                     ? (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX}
+                                     : admin_budget_begin(&recorder->budget, context->now_us);
     wish.history = recorder->claim.history;
     recorder->cut = base_prng_next(&recorder->prng);
     admin_instant_begin(recorder->instant, recorder->cut, wish, context->now_us);
@@ -171,7 +182,8 @@ static enum stage cut(struct admin_recorder *recorder)
     const struct admin_cut_result *result = admin_instant_result(recorder->instant);
     if (instant_waits(recorder))
         return CUTS;
-    admin_budget_end(&recorder->budget, result->outcome, result->paused_us);
+    if (!recorder->skips_budget)
+        admin_budget_end(&recorder->budget, result->outcome, result->paused_us);
     if (result->outcome == ADMIN_CUT_TAKEN) {
         admin_instant_hand_over(recorder->instant);
         recorder_survey_begin(&recorder->survey, recorder->cut, result, context->now_us);
@@ -319,6 +331,8 @@ static enum stage commit(struct admin_recorder *recorder)
     recorder->after = before;
     recorder->newest++;
     recorder->retry_us = 0;
+    if (recorder->skips_budget) /* The driver needs no further point, and must get to stop first. */
+        retry_later(recorder);
     notes_read(recorder);
     base_builder_clear(&recorder->commit.bytes);
     journals_trim(recorder, views);
@@ -496,6 +510,27 @@ const struct admin_recorder_status *admin_recorder_status(const struct admin_rec
 const struct admin_history_state *admin_recorder_state(const struct admin_recorder *recorder)
 {
     return &recorder->state;
+}
+
+const struct admin_history_state *admin_recorder_unstored(const struct admin_recorder *recorder)
+{
+    TORC_ASSERT(recorder->context.status.end == ADMIN_RECORDER_OVERTAKEN);
+    TORC_ASSERT(recorder->stage == COMMITS);
+    return &recorder->after;
+}
+
+/* Each change of a key lengthens a journal, and within one lineage no journal gets shorter. */
+bool admin_recorder_point_replaces(const struct admin_history_state *stored,
+                                   const struct admin_history_state *unstored)
+{
+    const struct admin_history_head *head = &stored->head, *wanted = &unstored->head;
+    return wanted->number != 0 && head->number >= wanted->number &&
+           head->history == wanted->history && head->recovery == wanted->recovery &&
+           head->clock >= wanted->clock && stored->journal_count == unstored->journal_count &&
+           memcmp(stored->journals, unstored->journals,
+                  stored->journal_count * sizeof(*stored->journals)) == 0 &&
+           base_bytes_equal(base_builder_bytes(&stored->users),
+                            base_builder_bytes(&unstored->users));
 }
 
 const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder)

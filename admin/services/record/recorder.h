@@ -53,7 +53,8 @@ struct admin_recorder_config {
         archive; /* Names the archive in the cluster map. It fits cluster_source_fits, and is copied. */
     /* False: if the cluster has no history, somebody has stopped it, and the recorder ends. */
     bool may_begin;
-    /* For `standby switch`: the recorder reads no images, sends no reports, and may begin under a loading mark. */
+    /* For `standby switch`: the recorder reads no images, sends no reports, and may begin under a loading mark.
+     * While the cluster is closed, its cuts have no budget. */
     bool is_for_switch;
     bool watches_promotion; /* It polls the archive for the notice of `standby promote`. */
     uint64_t interval_ms;
@@ -126,5 +127,12 @@ void admin_recorder_set_suspended(struct admin_recorder *recorder, int64_t suspe
 const struct admin_recorder_status *admin_recorder_status(const struct admin_recorder *recorder);
 const struct admin_history_state *admin_recorder_state(const struct admin_recorder *recorder);
 const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder);
+
+/* Only after ADMIN_RECORDER_OVERTAKEN: the state of the point that this recorder could not store. */
+const struct admin_history_state *admin_recorder_unstored(const struct admin_recorder *recorder);
+/* Whether another recorder's point has the same keys and users as that one, whose state may be empty. No
+ * transaction may have been under way at the unstored point, as in a closed cluster. */
+bool admin_recorder_point_replaces(const struct admin_history_state *stored,
+                                   const struct admin_history_state *unstored);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_RECORDER_H */

@@ -40,6 +40,8 @@ struct service {
     struct admin_lines *lines;
     struct admin_history_reader *reader;
     struct admin_history_state state;
+    struct admin_history_state
+        unstored; /* A single point whose number another recorder has taken. */
     struct admin_history_head last_head; /* The newest that was ever read or written. */
     uint64_t newest;
     struct admin_history_retention retention;
@@ -372,6 +374,8 @@ static struct admin_recorder_status recorder_run(struct service *service)
     service->newest = admin_recorder_state(recorder)->head.number;
     cluster_map_copy(&service->map, admin_recorder_map(recorder));
     admin_history_state_copy(&service->state, admin_recorder_state(recorder));
+    if (status.end == ADMIN_RECORDER_OVERTAKEN && service->order->ret_single != NULL)
+        admin_history_state_copy(&service->unstored, admin_recorder_unstored(recorder));
     admin_recorder_free(recorder);
     return status;
 }
@@ -385,6 +389,11 @@ static int serve(struct service *service)
             return code;
         if (must_end(service))
             break;
+        /* If a try takes longer than the other recorder's interval, that recorder wins each time. */
+        if (is_single && admin_recorder_point_replaces(&service->state, &service->unstored)) {
+            on_recorded(service, &service->state);
+            return 0;
+        }
         if (!is_single)
             retention_warn(service);
         struct admin_recorder_status status = recorder_run(service);
@@ -429,10 +438,12 @@ int recorder_service_run(const struct recorder_order *order, const struct cluste
         cluster_map_init(&service->map, allocator);
         cluster_map_copy(&service->map, map);
         admin_history_state_init(&service->state, allocator);
+        admin_history_state_init(&service->unstored, allocator);
         service->reader = admin_history_reader_new(order->objects, ADMIN_HISTORY_THREADS);
         code = serve(service);
         admin_history_reader_free(service->reader);
         admin_history_state_fini(&service->state);
+        admin_history_state_fini(&service->unstored);
         cluster_map_fini(&service->map);
         admin_service_defer_stop(NULL, NULL);
         admin_lines_free(service->lines);

@@ -28,6 +28,7 @@ cc_library(
         "forks_test",
         "gaps_test",
         "recorder_test",
+        "switch_test",
         "times_test",
     ]
 ]

@@ -88,6 +88,8 @@ void rig_run(uint64_t ms)
     for (; ms > 0; ms--) {
         trio_run(rig.trio, 1);
         uint64_t now_us = trio_now_ms(rig.trio) * 1000;
+        if (rig.stall_ms != 0 && trio_now_ms(rig.trio) % rig.stall_ms != 0)
+            continue;
         if (rig.recorder != NULL) {
             answers_deliver(now_us);
             jobs_run();

@@ -28,6 +28,7 @@ struct rig {
 
     /* Faults. The functions may be NULL. */
     bool expects_damage;
+    uint64_t stall_ms; /* The recorder runs only once in so many ms. 0: always. */
     bool (*loses)(uint32_t node, const Torc__Wire__Backup *step);
     void (*changes_rows)(uint8_t *payload, size_t size); /* Gets each answer to a step. */
     bool (*runs_job)(

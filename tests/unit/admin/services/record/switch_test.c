@@ -1,0 +1,90 @@
+/* The single point of `standby switch`. */
+#include "ring/cluster/settings.h"
+#include "tests/unit/admin/services/record/rig.h"
+
+TestSuite(recorder_switch, .init = rig_set_up, .fini = rig_tear_down);
+
+static void point_record(void)
+{
+    rig_start_recorder();
+    rig_next_point();
+}
+
+static void cluster_close(void)
+{
+    char source[] = CLUSTER_STANDBY_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.source = source;
+    change.begins = true;
+    change.mark = WIRE_MARK_STANDBY;
+    change.settings_version = trio_newest_map(rig.trio)->settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    trio_change(rig.trio, &place);
+}
+
+static bool switch_has_point_within(uint64_t ms)
+{
+    rig_kill_recorder();
+    rig.config.is_for_switch = true;
+    rig_start_recorder();
+    for (; ms > 0 && rig.status->points == 0; ms--)
+        rig_run(1);
+    return rig.status->points > 0;
+}
+
+/* No budget allows a hold of 300 ms. An open cluster keeps that protection. */
+Test(recorder_switch, a_closed_cluster_holds_for_a_slow_command)
+{
+    point_record();
+    rig.stall_ms = 300;
+    cr_assert_not(switch_has_point_within(4000));
+    cluster_close();
+    cr_assert(switch_has_point_within(4000), "%s", rig.status->failure);
+}
+
+static bool loses_one_hold(uint32_t node, const Torc__Wire__Backup *step)
+{
+    (void)node;
+    if (step->step == TORC__WIRE__BACKUP__STEP__HOLD)
+        rig.loses = NULL;
+    return rig.loses == NULL;
+}
+
+Test(recorder_switch, a_failed_try_is_repeated_at_once_whatever_the_interval)
+{
+    point_record();
+    cluster_close();
+    rig.config.interval_ms = 3600000;
+    rig.loses = loses_one_hold;
+    cr_assert(switch_has_point_within(ADMIN_HOLD_MS_MAX + 200), "%s", rig.status->failure);
+    cr_assert_eq(rig.status->failed_tries, 1);
+}
+
+/* The rival's first points lack the last write, although they have taken the number of the switch's point. */
+Test(recorder_switch, only_a_point_with_all_writes_replaces_the_last_one)
+{
+    struct admin_history_state early;
+    admin_history_state_init(&early, base_allocator_system());
+    point_record();
+    cr_assert_not(admin_recorder_point_replaces(rig.state, &early));
+    rig_kill_recorder();
+    rig_start_recorder();
+    struct admin_recorder *loser = rig.recorder;
+    point_record();
+    admin_history_state_copy(&early, rig.state);
+    rig_kill_recorder();
+    rig_put("last", 10);
+    cluster_close();
+    trio_run(rig.trio, 500);
+    rig.recorder = loser;
+    rig.status = admin_recorder_status(loser);
+    cr_assert_eq(rig_end(), ADMIN_RECORDER_OVERTAKEN);
+    early.head.clock = UINT64_MAX; /* One shard's clock may be far ahead of the others. */
+    cr_assert_not(admin_recorder_point_replaces(&early, admin_recorder_unstored(loser)));
+    point_record();
+    cr_assert(admin_recorder_point_replaces(rig.state, admin_recorder_unstored(loser)));
+    admin_recorder_free(loser);
+    admin_history_state_fini(&early);
+}

@@ -6,6 +6,7 @@
 
 enum {
     TROUBLE_US = 3000000, /* Longer than an election. */
+    STUCK_US = 30000000,  /* `status` then calls the history behind in any case. */
     WARN_US_MIN = 10000000,
     WARN_US_MAX = 300000000,
     GAP_WARN_US = 60000000,
@@ -18,10 +19,23 @@ static bool is_in_trouble(const struct recorder_progress *progress)
            progress->context->now_us - progress->failing_us >= TROUBLE_US;
 }
 
+/* After a failed cut, the budget may delay the next try by seconds. So a few passing failures can leave a long time
+ * without a point, and yet an operator has nothing to fix unless one cause lasts. */
+static bool is_stuck(const struct recorder_progress *progress)
+{
+    return is_in_trouble(progress) &&
+           (progress->is_of_archive ||
+            progress->failed_us - progress->same_since_us >= TROUBLE_US ||
+            progress->context->now_us - progress->failing_us >= STUCK_US);
+}
+
 void recorder_progress_failed(struct recorder_progress *progress,
                               const struct recorder_failure *failure, uint64_t began_us)
 {
     struct recorder_context *context = progress->context;
+    if (strcmp(context->status.failure, failure->text) != 0)
+        progress->same_since_us = began_us;
+    progress->failed_us = context->now_us;
     memcpy(context->status.failure, failure->text, sizeof(failure->text));
     context->status.failed_tries++;
     context->status.archive_failures += failure->is_of_archive;
@@ -101,7 +115,7 @@ static const char *trouble_of(const struct recorder_progress *progress,
                               const struct admin_history_head *head,
                               const struct recorder_images *images)
 {
-    if (is_in_trouble(progress))
+    if (is_stuck(progress))
         return progress->context->status.failure;
     if (progress->has_lasting_gaps)
         return progress->gap_reason;

@@ -13,6 +13,8 @@ struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all 
     const struct recorder_damage *damage;
     uint64_t failing_us; /* All tries have failed since then. BASE_NEVER: the last one has not. */
     bool is_of_archive;
+    uint64_t same_since_us,
+        failed_us;      /* All tries between these times have had the last one's failure. */
     uint64_t warned_us; /* When the operator was last told of that. 0: not yet. */
     char warned[ADMIN_RECORDER_TEXT_SIZE];
     uint64_t report_at_us;

@@ -199,6 +199,26 @@ Test(recorder, lost_messages_and_a_dead_node_only_delay_points)
     cr_assert_eq(rig.status->gaps, 0, "%s", rig.notes);
 }
 
+static bool loses_holds(uint32_t node, const Torc__Wire__Backup *step)
+{
+    (void)node;
+    return step->step == STEP(HOLD);
+}
+
+/* The recorder saves up for longer and longer holds, and each of them may succeed. */
+Test(recorder, waiting_for_the_budget_is_no_trouble_at_first)
+{
+    rig.config.interval_ms = 1000;
+    rig_start_recorder();
+    rig_expect_model();
+    trio_check_rarely(rig.trio);
+    rig.loses = loses_holds;
+    rig_run(12000);
+    cr_assert_str_eq(rig_status()->tools[0]->trouble, "");
+    rig_run(22000);
+    cr_assert_not_null(strstr(rig_status()->tools[0]->trouble, "does not answer within"));
+}
+
 static bool holds_up_images(struct admin_record_job *job)
 {
     if (job->kind == ADMIN_RECORD_PUT)

@@ -151,6 +151,10 @@ static const char *wait_reason(const struct admin_status *status, uint32_t shard
     if (admin_shard_vnodes_of(status->map, shard).owned > 0)
         return "it still has vnodes that the cluster map did not know of, and moves them to other "
                "shards";
+    if (status->map->settings != NULL && status->map->settings->history != 0)
+        return "it still has unfinished transactions or old copies to delete, or it waits up to 45 "
+               "s "
+               "for the recorder to store its last changes";
     return "it still has unfinished transactions with other shards, or old copies to delete";
 }
 

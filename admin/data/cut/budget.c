@@ -86,3 +86,8 @@ void admin_budget_hurry(struct admin_budget *budget)
     due_set(budget,
             smaller(budget->interval_us / TRIES_PER_INTERVAL, budget->due_us - budget->began_us));
 }
+
+void admin_budget_skip_interval(struct admin_budget *budget)
+{
+    due_set(budget, 0 /* wait_us */);
+}

@@ -32,5 +32,7 @@ void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcom
                       uint64_t paused_us);
 /* After a try that has brought nothing: makes the next one due sooner, as far as the savings allow. */
 void admin_budget_hurry(struct admin_budget *budget);
+/* Makes the next try due as soon as the savings allow. */
+void admin_budget_skip_interval(struct admin_budget *budget);
 
 #endif /* TORC_ADMIN_DATA_CUT_BUDGET_H */

@@ -93,3 +93,15 @@ void admin_saved_settings_of_point(const struct admin_history_state *state,
     ret_saved->has_stored = list_get(&input, &ret_saved->lists[CLUSTER_FOR_NODES]) &&
                             list_get(&input, &ret_saved->lists[CLUSTER_FOR_ROUTERS]);
 }
+
+struct base_bytes admin_history_settings_skip(struct base_bytes notes)
+{
+    struct admin_history_input input = {.bytes = notes, .at = ADMIN_HISTORY_SETTINGS_AT};
+    (void)admin_history_number_get(&input);
+    for (size_t program = 0; program < CLUSTER_PROGRAMS; program++) {
+        struct admin_saved_list list = {0};
+        if (!list_get(&input, &list))
+            return base_bytes_of(NULL, 0);
+    }
+    return admin_history_bytes_get(&input, notes.size - input.at);
+}

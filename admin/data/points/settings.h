@@ -36,5 +36,7 @@ void admin_saved_settings_of_point(const struct admin_history_state *state,
                                    struct admin_saved_settings *ret_saved);
 /* Appends the map's settings to notes that have the recorder's own facts. */
 void admin_history_settings_write(const struct cluster_map *map, struct base_builder *notes);
+/* Returns the part of the notes behind the settings, which versions before 0.20.2 ignore. It may be empty. */
+struct base_bytes admin_history_settings_skip(struct base_bytes notes);
 
 #endif /* TORC_ADMIN_DATA_POINTS_SETTINGS_H */

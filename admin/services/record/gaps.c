@@ -1,6 +1,7 @@
 #include "admin/services/record/gaps.h"
 
 #include "admin/data/points/lineage.h"
+#include "admin/data/points/settings.h"
 #include "lib/base/mutant.h"
 
 static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, const char *reason)
@@ -40,6 +41,31 @@ static void journals_judge(struct recorder_gaps *gaps)
     }
 }
 
+void recorder_gaps_note_closed(const struct recorder_survey *survey, struct base_builder *notes)
+{
+    size_t count_at = notes->size;
+    uint32_t count = 0;
+    for (size_t i = 0; i < survey->shard_count; i++) {
+        if (!survey->shards[i].is_closed)
+            continue;
+        if (count++ == 0)
+            (void)base_builder_grow(notes, 4);
+        base_put_le32(base_builder_grow(notes, 4), survey->shards[i].id);
+        base_put_le32(notes->data + count_at, count);
+    }
+}
+
+/* A closed shard never owns a vnode again, so the point has all that its journal will ever have. */
+static bool was_closed(const struct admin_history_state *point, uint64_t shard)
+{
+    struct base_bytes list = admin_history_settings_skip(base_builder_bytes(&point->notes));
+    for (size_t i = 1; i < list.size / 4 && i <= base_get_le32(list.data); i++) {
+        if (base_get_le32(list.data + 4 * i) == shard)
+            return true;
+    }
+    return false;
+}
+
 static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
                            const struct cluster_map *map)
 {
@@ -50,7 +76,8 @@ static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
         struct recorder_shard *shard = recorder_survey_find(survey, before->journals[i].shard);
         if (shard != NULL)
             shard->position = before->journals[i].position;
-        gaps->has_lost_journal |= shard == NULL;
+        else if (!was_closed(before, before->journals[i].shard))
+            gaps->has_lost_journal = true;
     }
     for (size_t i = 0; i < survey->shard_count; i++) {
         struct recorder_shard *shard = &survey->shards[i];

@@ -12,7 +12,7 @@ struct recorder_gaps {
     const struct admin_history_state *before;
     bool is_first;            /* The point is the first of its history, so all vnodes have a gap. */
     bool has_shorter_journal; /* A journal ends before the position of the last point. */
-    bool has_lost_journal;    /* A shard has been removed since the point before. */
+    bool has_lost_journal;    /* A shard has gone before a point had it closed. */
     uint32_t count, mismatch_count;
     const char *reason; /* That of the first gap. */
 };
@@ -28,5 +28,7 @@ void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode);
 void recorder_gaps_finish(struct recorder_gaps *gaps);
 /* Sets the vnodes and journals of a new point, whose head has its number. */
 void recorder_gaps_apply(const struct recorder_gaps *gaps, struct admin_history_state *after);
+/* If any shards have closed, appends their u32 count and their u32 ids to notes that end with the settings. */
+void recorder_gaps_note_closed(const struct recorder_survey *survey, struct base_builder *notes);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_GAPS_H */

@@ -24,11 +24,11 @@ enum {
     RETRY_US_MIN = 50000,
     RETRY_US_MAX = 1000000,
     ARCHIVE_RETRY_US_MAX = 5000000,
-    /* Between two points, the recorder looks whether its history was stopped. */
+    /* Between two points, the recorder looks whether its history was stopped, or a shard is being removed. */
     LOOK_US = 5000000,
     SLOW_TRY_US = 3000000,
     /* A point's notes: u64 next_group of the cluster map, u64 owed_ms of the images, u64 version of the map's settings,
-     * and then the stored settings. Before version 0.20 they had only the first two. */
+     * the stored settings, and the closed shards (gaps.h). Before version 0.20 they had only the first two. */
     OLD_NOTES_SIZE = 16,
     NOTES_SIZE = ADMIN_HISTORY_SETTINGS_AT,
 };
@@ -162,11 +162,23 @@ static bool map_admits(struct admin_recorder *recorder)
     return !recorder->waits_for_map;
 }
 
+static bool removes_shard(const struct cluster_map *map)
+{
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        if (map->groups[g].closing)
+            return true;
+    }
+    return false;
+}
+
 static enum stage look(struct admin_recorder *recorder)
 {
     const struct admin_cut_result *result = admin_instant_result(recorder->instant);
     if (instant_waits(recorder))
         return LOOKS;
+    /* That shard waits for a point, but not for all of a long interval. */
+    if (removes_shard(recorder->context.map))
+        admin_budget_skip_interval(&recorder->budget);
     if (map_admits(recorder))
         return RESTS;
     /* While a shard has no leader, the map may be old, and the missing leader is the better reason. */
@@ -251,6 +263,7 @@ static void point_make(struct admin_recorder *recorder)
     base_put_le64(notes + 8, recorder->images.owed_ms);
     base_put_le64(notes + 16, recorder->context.map->settings.version);
     admin_history_settings_write(recorder->context.map, &after->notes);
+    recorder_gaps_note_closed(&recorder->survey, &after->notes);
     admin_history_point_write(before, after, packer, &recorder->commit.bytes);
 }
 
@@ -268,7 +281,7 @@ static enum stage changes_read(struct admin_recorder *recorder)
     return COMMITS;
 }
 
-/* A shard keeps its open row, so one that has filled no row gets no message. */
+/* A shard keeps its open row, so one that has filled no row gets no message, unless it has closed. */
 static void journals_trim(struct admin_recorder *recorder, const struct recorder_views *views)
 {
     TORC_ASSERT(recorder->state.head.cut == recorder->cut); /* The point is durable. */
@@ -279,8 +292,13 @@ static void journals_trim(struct admin_recorder *recorder, const struct recorder
         base_put_le64(base_builder_resize(&arguments, 8), recorder->claim.history);
         for (size_t i = 0; i < survey->shard_count; i++) {
             const struct recorder_shard *shard = &survey->shards[i];
-            if (shard->node_at == node_at && shard->journal.end / SHARD_JOURNAL_ROW_SIZE >
-                                                 shard->journal.first / SHARD_JOURNAL_ROW_SIZE)
+            if (shard->node_at != node_at)
+                continue;
+            if (shard->is_closed)
+                node_step_pair_add(&arguments,
+                                   (struct node_step_pair){shard->id, NODE_TRIM_CLOSED});
+            else if (shard->journal.end / SHARD_JOURNAL_ROW_SIZE >
+                     shard->journal.first / SHARD_JOURNAL_ROW_SIZE)
                 node_step_pair_add(&arguments,
                                    (struct node_step_pair){shard->id, shard->journal.end});
         }

@@ -102,6 +102,7 @@ bool recorder_survey_take(struct recorder_survey *survey, uint32_t node_at,
         shard->has_summary = true;
         shard->is_loading = summary.is_loading;
         shard->has_tables = summary.has_tables;
+        shard->is_closed = summary.is_closed;
         shard->journal = summary.journal;
         shard->digest = summary.digest;
         if (!summary.is_known) {

@@ -12,7 +12,7 @@ struct recorder_shard {
     uint32_t id;
     uint32_t node_at; /* The place of its leader among the views' nodes. */
     struct admin_shard_clock clock;
-    bool has_summary, is_loading, has_tables;
+    bool has_summary, is_loading, has_tables, is_closed;
     struct shard_journal_span journal;
     struct base_builder vnodes, prepared; /* As in the summary. */
     uint64_t digest;                      /* That of `vnodes`. 0: they are not known. */

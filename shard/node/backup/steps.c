@@ -2,7 +2,7 @@
 
 #include "shard/txn/entry.h"
 
-enum { SUMMARY_HEAD_SIZE = 60, FLAG_LOADING = 1, FLAG_KNOWN = 2, FLAG_TABLES = 4 };
+enum { SUMMARY_HEAD_SIZE = 60, FLAG_LOADING = 1, FLAG_KNOWN = 2, FLAG_TABLES = 4, FLAG_CLOSED = 8 };
 
 static struct base_bytes take(struct base_bytes *rest, size_t size)
 {
@@ -56,6 +56,7 @@ void node_summary_add(struct base_builder *answer, const struct node_summary *su
     uint8_t *at = base_builder_grow(answer, SUMMARY_HEAD_SIZE);
     base_put_le32(at, summary->shard);
     base_put_le32(at + 4, (summary->is_loading ? FLAG_LOADING : 0U) |
+                              (summary->is_closed ? FLAG_CLOSED : 0U) |
                               (summary->is_known ? FLAG_KNOWN : 0U) |
                               (summary->has_tables ? FLAG_TABLES : 0U));
     base_put_le32(at + 8, (uint32_t)(summary->vnodes.size / NODE_SUMMARY_VNODE_SIZE));
@@ -85,6 +86,7 @@ bool node_summary_next(struct base_bytes *rest, struct node_summary *ret_summary
     *ret_summary = (struct node_summary){.shard = base_get_le32(at),
                                          .is_loading = (base_get_le32(at + 4) & FLAG_LOADING) != 0,
                                          .has_tables = (base_get_le32(at + 4) & FLAG_TABLES) != 0,
+                                         .is_closed = (base_get_le32(at + 4) & FLAG_CLOSED) != 0,
                                          .is_known = (base_get_le32(at + 4) & FLAG_KNOWN) != 0,
                                          .digest = base_get_le64(at + 20),
                                          .clock = base_get_le64(at + 28),

@@ -14,7 +14,8 @@
  *          alone and in pieces from `row_offset` on, and n then counts only the keys before it. While a GET waits
  *          for the disk, the node answers each copy of it with TORC_BUSY.
  * TRIM     Arguments: u64 history, then for each shard u32 shard and u64 position. The node passes over shards that
- *          it does not lead, since the next TRIM makes up for that.
+ *          it does not lead, since the next TRIM makes up for that. For a closed shard, the position is
+ *          NODE_TRIM_CLOSED: a durable point has all of its journal, so the shard may leave the map.
  */
 #ifndef TORC_SHARD_NODE_BACKUP_STEPS_H
 #define TORC_SHARD_NODE_BACKUP_STEPS_H
@@ -28,6 +29,8 @@ enum {
     NODE_GET_KEYS_SIZE_MAX = 512 << 10,
     NODE_GET_HEAD_SIZE = 4,
 };
+
+#define NODE_TRIM_CLOSED UINT64_MAX
 
 /* Under any other loading mark a cluster has only a part of its keys. A standby needs holds for its own history. */
 static inline bool node_mark_allows_holds(enum wire_mark mark)
@@ -57,6 +60,7 @@ struct node_summary { /* One shard. */
     uint32_t shard;
     bool is_loading; /* A restore or an import has not ended. */
     bool has_tables; /* Each vnode has a row with the table of databases among its keys. */
+    bool is_closed;  /* Its journal gets no further change. Nodes before 0.20.2 never say so. */
     bool is_known;   /* The recorder has named this digest, so `vnodes` is empty. */
     uint64_t digest; /* The hash of all vnodes. */
     uint64_t clock;

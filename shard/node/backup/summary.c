@@ -53,6 +53,7 @@ void node_summary_note(const struct node_replica *replica, struct base_builder *
                                          .is_loading = info.settings.is_loading &&
                                                        !node_mark_allows_holds(info.settings.mark),
                                          .has_tables = shard_machine_databases(machine)->swaps > 0,
+                                         .is_closed = info.closed,
                                          .clock = info.clock,
                                          .journal = *shard_machine_journal(machine),
                                          .vnodes = base_builder_bytes(&vnodes),
@@ -88,8 +89,11 @@ bool node_trim_journals(struct node_core *node, struct base_bytes arguments)
     struct base_bytes pairs = base_bytes_of(arguments.data + 8, arguments.size - 8);
     for (struct node_step_pair pair; node_step_pair_next(&pairs, &pair);) {
         struct node_replica *replica = node_find_replica(node, pair.shard);
-        if (replica != NULL && replica->service != NULL &&
-            shard_service_trim_journal(replica->service, history, pair.number) == TORC_BUSY)
+        if (replica == NULL || replica->service == NULL)
+            continue;
+        if (pair.number == NODE_TRIM_CLOSED)
+            replica->recorded_history = history;
+        else if (shard_service_trim_journal(replica->service, history, pair.number) == TORC_BUSY)
             node_wake_replica(replica);
     }
     return true;

@@ -75,6 +75,8 @@ struct node_replica {
     bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
     const char *hand_over_why; /* The reason of its last hand-over; static text; NULL: none. */
     uint64_t hand_over_ms;
+    /* The group has closed, and this history has all of its journal. 0: none. backup/ sets it. */
+    uint64_t recorded_history;
 
     /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
      * first needs it, and frees it before the core frees the replica. */

@@ -43,6 +43,8 @@ struct node_renewal {
 struct node_replica_lifecycle {
     uint64_t published; /* Version of its vnodes that the map was last told; 0: none. */
     bool is_discarded;  /* See node_discard. */
+    uint64_t
+        recorder_until_ms; /* Its group waits for the recorder until then; 0: it has not closed. */
     /* Only of the placement group, and only while it is BORN: */
     struct base_buffer *first_entry; /* Entry 1 of its log: the first map. */
     uint64_t init_route;             /* Where the answer to `torc-admin init` goes. */

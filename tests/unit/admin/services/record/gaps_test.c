@@ -70,30 +70,75 @@ Test(recorder_gaps, lasting_overflows_make_little_noise)
     rig_expect_model();
 }
 
-static void shard_remove(uint32_t shard, uint32_t vnode, uint32_t heir)
-{
-    rig_move(vnode, heir);
-    trio_remove_group(rig.trio, shard);
-    for (unsigned i = 0; cluster_map_find_group(trio_newest_map(rig.trio), shard) != NULL; i++) {
-        cr_assert_lt(i, 300);
-        trio_run(rig.trio, 100);
-    }
-}
+enum { LEAVER = RIG_SHARDS + 1 };
 
-/* The first shard comes and goes between two points, and the second goes with an unread journal. */
-Test(recorder_gaps, a_removed_shard_makes_a_gap)
+/* Adds a shard, and orders its removal while its journal has a change that no point has. */
+static void removal_begin(uint32_t shard, bool is_seen)
 {
     uint32_t vnode = rig_vnode_of("{v}"), heir = trio_group_of(rig.trio, "{v}");
-    begin();
-    for (uint32_t i = 1; i <= 2; i++) {
-        trio_add_group(rig.trio, RIG_SHARDS + i);
-        rig_move(vnode, RIG_SHARDS + i);
-        if (i == 2)
-            rig_expect_model();
-        rig_put("{v}key", 10);
-        shard_remove(RIG_SHARDS + i, vnode, heir);
+    trio_add_group(rig.trio, shard);
+    rig_move(vnode, shard);
+    if (is_seen)
         rig_expect_model();
-        cr_assert_eq(rig.status->gaps, i, "%s", rig.notes);
+    rig_put("{v}key", 10);
+    rig_move(vnode, heir);
+    trio_remove_group(rig.trio, shard);
+}
+
+static bool goes_within(uint32_t shard, unsigned ms)
+{
+    for (; ms > 0 && cluster_map_find_group(trio_newest_map(rig.trio), shard) != NULL; ms--)
+        rig_run(1);
+    return ms > 0;
+}
+
+/* The next recorder learns from the archive that the journal was complete, so a later move makes no gap either. */
+Test(recorder_gaps, a_removed_shard_waits_for_the_recorder)
+{
+    begin();
+    removal_begin(LEAVER, true /* is_seen */);
+    rig_kill_recorder();
+    cr_assert_not(goes_within(LEAVER, 5000));
+    rig_start_recorder();
+    cr_assert(goes_within(LEAVER, 1000));
+    rig_kill_recorder();
+    rig_move(rig_vnode_of("{v}"), other_than(trio_group_of(rig.trio, "{v}")));
+    rig_start_recorder();
+    rig_expect_model();
+    cr_assert_eq(rig.state->head.last_gap, 1, "%s", rig.notes);
+}
+
+Test(recorder_gaps, a_removal_does_not_wait_for_a_long_interval)
+{
+    begin();
+    rig_kill_recorder();
+    rig.config.interval_ms = 3600000;
+    rig_start_recorder();
+    rig_run(100);
+    removal_begin(LEAVER, false /* is_seen */);
+    cr_assert(goes_within(LEAVER, 11000));
+    rig_kill_recorder();
+    rig.config.interval_ms = RIG_INTERVAL_MS;
+    rig_start_recorder();
+    rig_expect_model();
+    cr_assert_eq(rig.state->head.last_gap, 1, "%s", rig.notes);
+}
+
+/* The first shard comes and goes between two points. The second goes with an unread journal, and with a new leader. */
+Test(recorder_gaps, a_removal_without_a_recorder_makes_a_gap)
+{
+    begin();
+    trio_check_rarely(rig.trio);
+    for (uint32_t shard = LEAVER; shard <= LEAVER + 1; shard++) {
+        removal_begin(shard, shard > LEAVER /* is_seen */);
+        rig_kill_recorder();
+        cr_assert_not(goes_within(shard, 30000));
+        if (shard > LEAVER)
+            trio_kill(rig.trio, trio_leader(rig.trio, shard));
+        cr_assert(goes_within(shard, 20000));
+        rig_start_recorder();
+        rig_expect_model();
+        cr_assert_eq(rig.status->gaps, 1, "%s", rig.notes);
     }
 }
 

@@ -218,16 +218,15 @@ static void request_send(struct admin_feeder *feeder, struct shard *shard, uint6
     if (shard->is_silent)
         next_node(feeder, shard, 0 /* named */);
     shard->is_silent = true;
-    shard->due_ms = now_ms + SILENCE_MS;
     Torc__Wire__Request body = TORC__WIRE__REQUEST__INIT;
     body.group = shard->group;
     body.request_count = 1;
     body.sequence = ++shard->sequence;
     body.knows_access = true; /* A tool serves no clients, so users do not concern it. */
     const struct cluster_map_node *node = cluster_map_find_node(feeder->config.map, shard->node);
-    if (node != NULL)
-        feeder->config.send(feeder->config.context, node, &body.base,
-                            base_builder_bytes(&shard->request));
+    bool is_sent = node != NULL && feeder->config.send(feeder->config.context, node, &body.base,
+                                                       base_builder_bytes(&shard->request));
+    shard->due_ms = now_ms + (is_sent ? SILENCE_MS : RETRY_MS);
 }
 
 uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t now_ms)

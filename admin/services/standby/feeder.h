@@ -22,8 +22,9 @@ struct admin_feeder_config {
     uint64_t number;
     uint64_t version;  /* Shards with another version of the settings take no items. */
     size_t batch_size; /* The usual size of a request. 0: one that suits the number of shards. */
-    /* Sends a message of the type REQUEST, or loses it. Must not call the feeder. */
-    void (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
+    /* Sends a message of the type REQUEST, or loses it. Must not call the feeder. False: there is no connection, and
+     * nothing was sent. */
+    bool (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
                  struct base_bytes payload);
     void *context;
 };

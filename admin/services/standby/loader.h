@@ -29,7 +29,7 @@ struct admin_loader_config {
     void *context;
     uint64_t (*now_ms)(void *context);
     /* As in struct admin_feeder_config. */
-    void (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
+    bool (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
                  struct base_bytes payload);
     /* Passes the messages that have come to admin_loader_receive. Without any, it waits for some for at most this
      * time. False: the loader must stop. */

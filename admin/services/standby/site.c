@@ -170,12 +170,12 @@ static uint64_t on_now(void *context)
     return admin_now_ms();
 }
 
-static void on_send(void *context, const struct cluster_map_node *node,
+static bool on_send(void *context, const struct cluster_map_node *node,
                     const ProtobufCMessage *body, struct base_bytes payload)
 {
     const struct admin_site *site = context;
-    if (cluster_node_has_address(node))
-        (void)admin_lines_send_with(site->lines, node, WIRE_TYPE_REQUEST, body, payload);
+    return cluster_node_has_address(node) &&
+           admin_lines_send_with(site->lines, node, WIRE_TYPE_REQUEST, body, payload);
 }
 
 static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)

@@ -15,14 +15,16 @@ static struct admin_feeder *feeder;
 static struct wire_request request; /* The last one. */
 static uint32_t node;
 static uint64_t now_ms = 1;
+static bool is_connected = true;
 
-static void on_send(void *context, const struct cluster_map_node *to, const ProtobufCMessage *body,
+static bool on_send(void *context, const struct cluster_map_node *to, const ProtobufCMessage *body,
                     struct base_bytes payload)
 {
     (void)context;
     (void)body;
     node = to->id;
     request = wire_request_reread(payload);
+    return is_connected;
 }
 
 static void tick(uint64_t after_ms)
@@ -100,6 +102,16 @@ Test(standby_feeder, silent_voters_are_tried_in_turn_and_a_stall_is_explained)
     cr_assert_eq(admin_feeder_failure(feeder, PATIENCE_MS, now_ms).status, ADMIN_FEEDER_OK);
     cr_assert_not_null(
         strstr(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).text, "locked"));
+}
+
+/* A command's first request comes before its connections stand. */
+Test(standby_feeder, no_answer_is_awaited_for_a_request_that_was_not_sent)
+{
+    is_connected = false;
+    tick(2000);
+    node = 0;
+    tick(100);
+    cr_assert_neq(node, 0);
 }
 
 Test(standby_feeder, a_busy_leader_is_waited_for_as_long_as_it_answers)

@@ -124,7 +124,7 @@ static uint64_t on_now(void *context)
     return trio_now_ms(((struct world *)context)->trio);
 }
 
-static void on_send(void *context, const struct cluster_map_node *node,
+static bool on_send(void *context, const struct cluster_map_node *node,
                     const ProtobufCMessage *body, struct base_bytes payload)
 {
     static uint8_t packed[256], message[1 << 17];
@@ -145,6 +145,7 @@ static void on_send(void *context, const struct cluster_map_node *node,
     for (size_t cursor = 0;
          op.type == WIRE_OP_LOAD && shard_load_item_next(op.value, &cursor, &item);)
         world->rows_sent += item.kind == SHARD_LOAD_ROW;
+    return true;
 }
 
 static bool on_wait(void *context, uint64_t wait_ms)

@@ -2,6 +2,7 @@
  * A library for LD_PRELOAD that lets system calls fail. While the file $TORC_TEST_FAULT has the line
  * "KIND ERRNO PATTERN", calls of that kind (read, write or schedule) fail with that number. Reads and writes
  * fail only on files whose paths match the shell pattern. The kind `compact` means the writes of compactions.
+ * With the kind `delay`, write() succeeds, but first waits for that number of seconds.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -43,6 +44,8 @@ static bool fails(const char *kind, int fd)
 ssize_t write(int fd, const void *bytes, size_t size)
 {
     char thread[16] = "";
+    if (fails("delay", fd))
+        sleep((unsigned)errno);
     bool compacts = prctl(PR_GET_NAME, thread) == 0 && strcmp(thread, "rocksdb:low") == 0;
     return fails("write", fd) || (compacts && fails("compact", fd)) ? -1
                                                                     : REAL(write)(fd, bytes, size);

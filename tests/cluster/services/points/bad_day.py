@@ -72,6 +72,15 @@ def failed_switches_leave_the_source_open(cluster):
         assert os.listdir(standby.archive / "retention") == os.listdir(cluster.archive / "retention")
 
 
+def a_slow_switch_takes_the_point_of_the_recorder(cluster):
+    """The recorder takes each number before the switch has written its own point."""
+    with followed(cluster) as standby:
+        faults.fail_calls(standby, "delay", 3, f"{cluster.archive}/*")
+        cluster.client().set("last", 1)
+        done = switch(cluster, standby)
+        assert done.returncode == 0 and standby.client().get("last") == b"1", done
+
+
 def old_disks_stop_the_standby_and_the_source_learns_of_its_promotion(cluster):
     with followed(cluster) as standby:
         prometheus = watching(cluster)
@@ -159,4 +168,5 @@ def a_cursor_of_another_archive_gives_a_resync(cluster):
 
 processes.run(failed_switches_leave_the_source_open, old_disks_stop_the_standby_and_the_source_learns_of_its_promotion,
               clocks_that_are_ahead_are_problems, the_history_outlasts_a_recovery_to_an_earlier_map,
-              a_cursor_of_another_archive_gives_a_resync, kind=recorded.Cluster)
+              a_cursor_of_another_archive_gives_a_resync, a_slow_switch_takes_the_point_of_the_recorder,
+              kind=recorded.Cluster)

@@ -18,6 +18,7 @@ RECOVERY_SECONDS = 30 + 15
 EXPIRY_ERROR_SECONDS = 4
 
 NO_FAULT, KILLED, ZONES_APART = "no fault", "a node is killed", "two zones cannot reach each other"
+SWITCH = "a switch"
 # The rows of docs/reference/pauses.md that apply to a step; all other steps get NO_FAULT. Here a zone's node and router
 # share a machine, so each fault of a link also hits a router. A node that hands its shards over must be no worse than
 # one that is killed.
@@ -30,6 +31,7 @@ ROWS = {
     "lossy": ["a link loses 30 % of its packets", ZONES_APART],
     "slow": ["a disk hangs for one second in two"],
     "hang": ["a disk's syncs hang"],
+    "switch": [SWITCH],
 }
 
 # The manual only says that these are bounded. A value keeps growing if it rises by more than this share and this
@@ -50,11 +52,14 @@ GROWTH_SECONDS_MIN = 120
 
 
 def read_pauses() -> dict[str, float]:
-    """Returns the longest pause of torc in each row of the manual's table."""
-    lines = (ROOT / "docs/reference/pauses.md").read_text(encoding="utf-8").splitlines()
+    """Returns the longest pause of torc in each row of the manual's table, and the time for a switch."""
+    text = (ROOT / "docs/reference/pauses.md").read_text(encoding="utf-8")
+    lines = text.partition("<!-- end -->")[0].splitlines()
+    switch, = re.findall(r"closes both sites for up to ([\d.]+) s", text)
     head, *rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in lines if line.startswith("| "))
     ours = [column for column, title in enumerate(head) if title.startswith(("Paxos", "Raft"))]
-    return {row[0]: max(float(one) for column in ours for one in re.findall(r"[\d.]+", row[column])) for row in rows}
+    table = {row[0]: max(float(one) for column in ours for one in re.findall(r"[\d.]+", row[column])) for row in rows}
+    return table | {SWITCH: float(switch)}
 
 
 def pause_seconds(pauses: dict[str, float], kinds: list[str]) -> float:

@@ -176,7 +176,7 @@ class World:
         self.restorable_since = time.time()
 
     def begin_outage(self, router: Optional[int] = None, only_writes: bool = False) -> None:
-        """The outage ends when the sites are healthy again, unless its step ends it sooner."""
+        """The outage ends when the sites are healthy again."""
         self.outages.append(Outage(time.time(), math.inf, router, only_writes))
 
     def end_outages(self) -> None:

@@ -141,17 +141,14 @@ def time_text(seconds: float) -> str:
 
 
 def switch(world: World, _: Step) -> Iterator[None]:
-    """The manual gives no time for a switch, so the sites may be closed for as long as the command runs."""
     yield
     services = [site.service for site in world.sites]
     for name in services:
         world.supervisor.expect_exit(name)
     archive = world.archive.with_name(str(int(world.archive.name) + 1))
-    world.begin_outage()
     world.supervisor.run(world.primary.command("standby", "switch", "--from", world.primary.profile, "--to",
                                                world.standby.profile, "--new-archive", archive, "--yes"))
     world.primary, world.standby, world.archive = world.standby, world.primary, archive
-    world.end_outages()
     for name in services:
         world.supervisor.await_exit(name)
     world.start_services()

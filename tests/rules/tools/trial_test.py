@@ -18,7 +18,7 @@ from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, 
 from tests.trial.record import (Audit, Began, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record,  # noqa: E402
                                 Recovery, Session, Stall, Status, StepDone, Transaction, Trouble, Usage, Writer, Writes)
 
-PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4}
+PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4, bounds.SWITCH: 3}
 
 
 def keys(*transfers):
@@ -135,6 +135,11 @@ class Checks(unittest.TestCase):
         self.expect("pauses", Operation(30, 31.3, "write", 1, []), Stall(30, 31.3))
         self.expect("pauses", Operation(30, 37, "transfer", 1, [], False))
         self.expect("pauses", Operation(30, 30.1, "transfer", 1, ["WRONGPASS"]))
+
+    def test_a_switch_has_a_bound(self):
+        switch = StepDone(30, 40, "switch", "a switch")
+        self.expect("", switch, Operation(30, 33.9, "read", 1, []))
+        self.expect("pauses", switch, Operation(30, 34.1, "read", 1, []))
 
     def test_an_outage_covers_only_its_clients_and_its_time(self):
         read = Operation(30, 38, "read", 1, [])

@@ -64,6 +64,9 @@ class Site(processes.Cluster):
     def standby(self, *words):
         return run_json(self, "standby", *words, "--nodes", self.nodes())
 
+    def map_version(self):
+        return run_json(self, "shard", "list", "--nodes", self.nodes())["map_version"]
+
     def wait_exit(self, key):
         return self.running.pop(key).wait(60)
 
@@ -373,12 +376,12 @@ def gives_way_after_a_pause(first):
         for name in both:
             second.running[name].send_signal(signal.SIGSTOP)
         second.standby("resume")
-        before = second.log(1).count("what=set_loading outcome=done")
+        before = second.map_version()
         time.sleep(1)  # Each asks for the map once a second.
         for name in both:
             second.running[name].send_signal(signal.SIGCONT)
         wait_until(lambda: phases() == ["following", "giving way to another command"], "one of them follows")
-        assert second.log(1).count("what=set_loading outcome=done") == before + 1
+        assert second.map_version() == before + 1
 
 
 processes.run(switches_there_and_back, loses_only_what_promote_says, pauses_for_readers, refuses_and_waits,

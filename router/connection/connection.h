@@ -155,10 +155,11 @@ enum { ROUTER_MOVED_SLOTS_MAX = 16 };
 /* A connection's state in router/command/cluster/redirect.h. */
 struct router_routing {
     enum router_routes kind;
-    bool has_sent_slots; /* It has sent CLUSTER SLOTS. */
-    uint32_t look_count; /* Commands that were examined since the roster changed. */
-    uint64_t known_us;   /* The client knows the routers that were listed by then. */
-    uint64_t warned_us;  /* An error of KEYS or DBSIZE has told it of those listed by then. */
+    bool has_sent_slots;  /* It has sent CLUSTER SLOTS. */
+    uint16_t served_slot; /* That of the last served command of the present pipeline. */
+    uint32_t look_count;  /* Commands that were examined since the roster changed. */
+    uint64_t known_us;    /* The client knows the routers that were listed by then. */
+    uint64_t warned_us;   /* An error of KEYS or DBSIZE has told it of those listed by then. */
     struct {
         uint64_t slots; /* Each slot sets one of the bits. */
         uint32_t slot_count, length;

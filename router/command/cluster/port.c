@@ -176,9 +176,14 @@ static enum router_begun begin_share(struct router *router, struct router_connec
     const struct router_roster *roster = router->roster;
     if (share->block_count == ROUTER_BLOCK_COUNT || router_redirect_is_plain(connection))
         return router_walk_begin(router, connection, command);
+    struct router_fetches *fetches = &router->cluster_port->fetches;
     if (router_members_list_by_slot(router_roster_members(roster)) &&
-        router_redirect_take_old_list(router, &router->cluster_port->fetches, connection))
-        return fail_for_old_list(router, connection);
+        router_redirect_has_old_list(router, fetches, connection)) {
+        if (command->walk == &router_scan)
+            return router_walk_begin(router, connection, command);
+        if (router_redirect_warns_of_old_list(router, fetches, connection))
+            return fail_for_old_list(router, connection);
+    }
     bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
     if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
         return share->block_count == 0
@@ -194,7 +199,7 @@ static enum router_begun begin_share(struct router *router, struct router_connec
                             "command on all masters, or use the ordinary port");
 }
 
-/* SCAN may give a key twice. So it also lists the slots of the routers that are new to the connection. */
+/* SCAN may give a key twice. So in any doubt it lists more keys, and does not fail. */
 static enum router_begun begin_scan(struct router *router, struct router_connection *connection,
                                     const struct router_command *command)
 {

@@ -23,6 +23,9 @@ enum {
     GRACE_US = 2000 * 1000,
     /* phpredis connects again to a router that it has given up only after MOVED has lasted for its two timeouts. */
     MOVED_AGAIN_US = 11 * 1000 * 1000,
+    /* Further values of served_slot. */
+    NO_SLOT = ROUTER_SLOT_COUNT,
+    ANY_SLOT, /* The router has not looked. */
 };
 
 uint64_t router_redirect_spread_us(const struct router *router)
@@ -83,6 +86,7 @@ void router_redirect_note_fetch(const struct router *router, struct router_fetch
     fetches->hosts[place].maybe_until_us = router->now_us + FETCHED_US;
     fetches->hosts[place].list_hash = list_hash(router);
     fetches->hosts[place].list_us = router->now_us;
+    fetches->hosts[place].is_warned = false;
     /* redis-rb 4 learns nothing from a closed connection, so its next connections need MOVED. It fetches with these
      * two commands, in lower case, on a new connection. */
     if (routing->has_sent_slots && base_bytes_equal(subcommand, base_bytes_text("nodes")) &&
@@ -96,18 +100,26 @@ void router_redirect_note_fetch(const struct router *router, struct router_fetch
 }
 
 /* Each list names the router that gave it. So a client that asks all its masters also asks the one that can tell. */
-bool router_redirect_take_old_list(const struct router *router, struct router_fetches *fetches,
-                                   const struct router_connection *connection)
+bool router_redirect_has_old_list(const struct router *router, const struct router_fetches *fetches,
+                                  const struct router_connection *connection)
 {
     uint64_t joined_us = router_layout_of(router->layout, router->roster)->joined_us;
     uint64_t known_us = connection->routing.known_us, hash = host_hash(connection);
     size_t place = hash % ROUTER_FETCHES_MAX;
     bool is_only_presumed = joined_us <= known_us && known_us < connection->opened_us;
-    if (!is_only_presumed || fetches->hosts[place].hash != hash ||
-        fetches->hosts[place].list_us >= joined_us)
+    return is_only_presumed && fetches->hosts[place].hash == hash &&
+           fetches->hosts[place].list_us < joined_us &&
+           fetches->hosts[place].list_hash != list_hash(router);
+}
+
+bool router_redirect_warns_of_old_list(const struct router *router, struct router_fetches *fetches,
+                                       const struct router_connection *connection)
+{
+    bool *is_warned = &fetches->hosts[host_hash(connection) % ROUTER_FETCHES_MAX].is_warned;
+    if (*is_warned || !router_redirect_has_old_list(router, fetches, connection))
         return false;
-    fetches->hosts[place].list_us = router->now_us;
-    return fetches->hosts[place].list_hash != list_hash(router);
+    *is_warned = true;
+    return true;
 }
 
 void router_redirect_note_change(struct router *router, bool is_join, bool is_leave)
@@ -189,22 +201,25 @@ static bool has_queued(const struct router_connection *connection)
     return connection->multi.open && connection->multi.count > 0;
 }
 
+/* Whether all earlier commands have their replies, so that this one may begin a pipeline. */
+static bool is_first(const struct router_connection *connection)
+{
+    return connection->first_call == NULL && connection->waiting_us == 0 &&
+           connection->output.size == 0 && connection->backlog.size == 0;
+}
+
 static bool is_alone(const struct router *router, const struct router_connection *connection,
                      const struct router_command *command)
 {
     return !connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0 &&
-           connection->first_call == NULL && connection->waiting_us == 0 &&
-           connection->output.size == 0 && connection->backlog.size == 0 &&
-           router->throttle.input_size == router->throttle.command_size;
+           is_first(connection) && router->throttle.input_size == router->throttle.command_size;
 }
 
 /* The client will repeat the commands that have no reply, or their whole pipeline. So none of them may have run. A close
  * after a reply would not do: the pool of redis-py replaces an idle connection without telling its cluster client. */
 static bool close_if_idle(const struct router *router, struct router_connection *connection)
 {
-    if (is_tied(connection) || !router_roster_is_current(router->roster) ||
-        connection->first_call != NULL || connection->waiting_us != 0 ||
-        connection->backlog.size > 0 || connection->output.size > 0 ||
+    if (is_tied(connection) || !router_roster_is_current(router->roster) || !is_first(connection) ||
         router_subscriber_count(&connection->subscriber) > 0)
         return false;
     connection->state = ROUTER_CONNECTION_CLOSING;
@@ -263,8 +278,10 @@ static bool may_redirect(const struct router *router, struct router_connection *
     return true;
 }
 
-static bool say_moved(struct router *router, uint32_t slot, const struct router_member *owner)
+static bool say_moved(struct router *router, struct router_routing *routing, uint32_t slot,
+                      const struct router_member *owner)
 {
+    routing->served_slot = NO_SLOT;
     struct wire_router_address address = wire_router_address_of(owner->address);
     router->scratch.size = 0;
     base_builder_format(&router->scratch, "MOVED %u %.*s:%u", (unsigned)slot,
@@ -284,12 +301,18 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
     bool may_miss = routing->kind >= ROUTER_ROUTES_MAYBE && routing->known_us < layout->joined_us;
     if (mode != ROUTER_REDIRECT_ALWAYS && !may_miss && routing->look_count >= LOOKS_MAX) {
         connection->has_keys_examined = false;
+        routing->served_slot = ANY_SLOT;
         return false;
     }
+    if (is_first(connection))
+        routing->served_slot = NO_SLOT;
     struct router_members members = router_roster_members(router->roster);
     uint32_t slot;
     if (members.count == 0 || !slot_of(command, &connection->resp, &slot))
         return false;
+    /* After a MOVED, redis-rb repeats a whole pipeline of one slot. So no part of it may have run. */
+    bool has_begun = routing->served_slot == slot || routing->served_slot == ANY_SLOT;
+    routing->served_slot = (uint16_t)slot;
     routing->look_count++;
     if (routing->kind == ROUTER_ROUTES_UNKNOWN && routing->run.slot_count >= MAYBE_SLOTS)
         routing->kind = kind_by_host(router, fetches, connection);
@@ -302,8 +325,8 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
     const struct router_member *owner = &members.list[index];
     memset(&routing->run, 0, sizeof(routing->run));
     if (mode == ROUTER_REDIRECT_ALWAYS)
-        return !is_tied(connection) && router_roster_is_current(router->roster) &&
-               !has_queued(connection) && say_moved(router, slot, owner);
+        return !has_begun && !is_tied(connection) && router_roster_is_current(router->roster) &&
+               !has_queued(connection) && say_moved(router, routing, slot, owner);
     if (!may_miss || owner->listed_us <= routing->known_us ||
         owner->listed_us <= connection->opened_us) {
         /* A proven client does this when it cannot reach the owner. */
@@ -314,7 +337,7 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
         return routing->look_count == 1 && is_alone(router, connection, command) &&
                close_at_repeat(router, fetches, connection, slot);
     }
-    if (mode == ROUTER_REDIRECT_NEVER)
+    if (mode == ROUTER_REDIRECT_NEVER || has_begun)
         return false;
     bool may_begin = is_alone(router, connection, command) || router->is_leaving ||
                      router->now_us - owner->listed_us >= GRACE_US;
@@ -326,5 +349,6 @@ bool router_redirects(struct router *router, struct router_fetches *fetches,
         /* redis-py learns nothing from a close in a transaction. A stopping router cuts off plain clients anyway. */
         may_begin = router->is_leaving;
     }
-    return may_redirect(router, connection, slot, may_begin) && say_moved(router, slot, owner);
+    return may_redirect(router, connection, slot, may_begin) &&
+           say_moved(router, routing, slot, owner);
 }

@@ -126,15 +126,15 @@ static const char *ask_anew(const char *letters, const char *line)
     return listed_ask(1, line);
 }
 
-Test(router_share, a_new_connection_with_an_old_list_gets_an_error)
+Test(router_share, a_new_connection_with_an_old_list_gets_all_keys_or_an_error)
 {
-    static const char *const lines[] = {"SCAN 0", "KEYS *", "DBSIZE"};
+    static const char *const lines[] = {"KEYS *", "DBSIZE"};
     fill("s");
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 2; i++) {
         listed_set("s");
         listed_ask(0, "CLUSTER SLOTS");
         cr_assert_not_null(strstr(ask_anew("sa", lines[i]), "-CLUSTERDOWN"), "%s", lines[i]);
-        cr_assert_eq(scan(1), own_keys());
+        cr_assert(scan(1) == ALL && keys_in(listed_ask(1, "KEYS *")) == own_keys());
     }
     listed_ask(0, "CLUSTER SLOTS");
     cr_assert_eq(keys_in(ask_anew("s-a", "KEYS *")), own_keys(), "a restart leaves the list valid");

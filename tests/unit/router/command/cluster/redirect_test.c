@@ -234,3 +234,33 @@ Test(router_redirect, a_monitor_gets_no_other_client_of_its_host_redirected)
     join("sa");
     cr_assert_not(moves(1, 'a', "GET #"));
 }
+
+/* The pop has run here, so a client that repeats the pipeline would pop twice. */
+static void expect_whole_pipeline(enum router_redirect_mode mode)
+{
+    char lines[64];
+    listed_begin("sa");
+    moves(1, 'a', "GET #");
+    join("s");
+    routed.router->config.cluster_redirects = (int)mode;
+    listed_ask(0, "CLUSTER SLOTS");
+    (void)snprintf(lines, sizeof(lines), "BLPOP k%u 3\r\nINCR k%u\r\nINCR k%u", number, number,
+                   number);
+    routed_send(0, lines);
+    join("s-a");
+    listed_pass(4);
+    cr_assert_str_eq(routed_await(0), "*-1\r\n:1\r\n:2\r\n");
+    cr_assert(moves_again(0, "PING\r\nINCR #\r\nINCR #"));
+    (void)snprintf(lines, sizeof(lines), "GET k%u", number);
+    cr_assert_str_eq(listed_ask(1, lines), "$1\r\n2\r\n");
+}
+
+Test(router_redirect, auto_does_not_begin_amid_a_pipeline_of_one_slot)
+{
+    expect_whole_pipeline(ROUTER_REDIRECT_AUTO);
+}
+
+Test(router_redirect, always_does_not_begin_amid_a_pipeline_of_one_slot)
+{
+    expect_whole_pipeline(ROUTER_REDIRECT_ALWAYS);
+}

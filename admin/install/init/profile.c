@@ -245,7 +245,8 @@ static void print_client(const char *dir, const char *seed)
     char password[PATH_MAX], authority[PATH_MAX];
     const char *host = seed + strlen("tcp://"), *end = strrchr(seed, ':');
     int brackets = host[0] == '[';
-    printf("All shards serve. A client connects to the router of any host, such as:\n  ");
+    printf("All shards serve. A client connects to the router of any host. With the default "
+           "port:\n  ");
     admin_admission_print_client(path_of(dir, "password", password),
                                  path_of(dir, "ca.crt", authority), stdout);
     printf(" -h %.*s -p %d\n", (int)(end - host) - 2 * brackets, host + brackets, ROUTER_PORT);

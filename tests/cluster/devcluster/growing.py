@@ -76,7 +76,8 @@ def dry_runs_change_nothing():
         admin(f"{refused} --dry-run", expect=1)
     for place in "backups", first, "dump.rdb", "absent/new", "absent/new --keep 1":
         assert admin(f"backup {place} --dry-run", expect=2).stderr == admin(f"backup {place}", expect=2).stderr
-    assert "delete the points before" in admin("history record archive --dry-run").stdout
+    assert "older than the archive's retention" in admin("history record archive --dry-run").stdout
+    assert "delete the points before" in admin("history record archive --keep 7d --dry-run").stdout
     assert not (SCRATCH / "archive").exists()
     client.set("key:0", KEYS["key:0"])
 

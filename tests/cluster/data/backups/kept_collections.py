@@ -99,7 +99,7 @@ def fill_all(cluster):
     fill(cluster.database(2), "kept:deep:", 300)
     call("RPUSH", "kept:deep:list", LARGE, "last")
     call("HSET", "kept:deep:hash", "large", LARGE)
-    call("SET", "kept:string", LARGE)
+    call("SET", "kept:string", LARGE[:1400_000])  # A refused restore names the largest, which is to be an element.
     for key in ("kept:deep:zset", "kept:flat:hash"):
         call("PEXPIREAT", key, LATER_MS)
     for key in RING:

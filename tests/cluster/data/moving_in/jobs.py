@@ -8,6 +8,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+import redis
+
 from tests.cluster.lib.following import SOURCE, finish, follower_start, source_address, source_start, wait_caught_up
 from tests.cluster.lib.processes import run
 from tests.compat.clients.queues.queues import APPLICATIONS, PRODUCERS, Application, Torc, version_of
@@ -44,6 +46,17 @@ class Moving(Application):
             print("  jobs that Redis lacks before the move:", sorted(self.dropped), flush=True)
             assert len(self.dropped) <= APPLICATIONS[NAME][1], "more than one job per worker"
 
+    def age_unacked(self):
+        """SIGTERM can interrupt a Celery worker after it has stored a job in `unacked`, and before it has noted that
+        it must return the job. Celery delivers such a job after an hour. With an old time, the next worker does so at
+        once. This changes only Redis, so a job that gets stuck in torc still counts as lost."""
+        if NAME == "celery":
+            source = redis.from_url(self.url)
+            tags = source.zrange("unacked_index", 0, -1)
+            print("  jobs that the worker has left unacked in Redis:", len(tags), flush=True)
+            for tag in tags:
+                source.zadd("unacked_index", {tag: 1})
+
     def waiting(self):
         return super().waiting() - self.dropped
 
@@ -71,6 +84,7 @@ def move(cluster):
         assert application.reaches(lambda: application.answered() == JOBS // 2), "a producer hangs"
         application.stop()
         application.note_dropped()
+        application.age_unacked()
         moved = len(application.waiting())
         told = finish(cluster)
         cluster.stop(SOURCE)

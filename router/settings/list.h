@@ -57,7 +57,7 @@
         "The host and port at which those clients reach this very router. Empty: the host of "     \
         "resp.advertise or else of resp.cluster_listen, with the port of the latter.",             \
         .check = check_advertise)                                                                  \
-    ROUTER(int, cluster_redirects, "resp.cluster_redirects", ENUM, 0, 0, "auto",                   \
+    ROUTER(int, cluster_redirects, "resp.moved", ENUM, 0, 0, "auto",                               \
         "Which connections of the cluster port get MOVED. auto: those that act as cluster "        \
         "clients, after a router has joined. always: all, for any key of another router, as in "   \
         "Redis Cluster. never: none, so clients must fetch the slots periodically.",               \

@@ -17,7 +17,7 @@ struct router_cluster_port {
     /* The layout had these when the connections last heard of a change. */
     uint64_t noted_version, noted_join_us;
     size_t noted_count;
-    int noted_mode; /* The setting resp.cluster_redirects at that time. */
+    int noted_mode; /* The setting resp.moved at that time. */
     struct router_fetches fetches;
     char master_address[WIRE_ROUTER_TEXT_SIZE]; /* Sentinel clients were last told this one. */
     bool is_closed;                             /* The router is not ready. */

@@ -11,7 +11,7 @@
 
 #include "router/command/command_int.h"
 
-/* The setting resp.cluster_redirects. A plain client can send the very bytes that a cluster client sends, so only the
+/* The setting resp.moved. A plain client can send the very bytes that a cluster client sends, so only the
  * operator can say for certain which kind uses the port. */
 enum router_redirect_mode { ROUTER_REDIRECT_AUTO, ROUTER_REDIRECT_ALWAYS, ROUTER_REDIRECT_NEVER };
 

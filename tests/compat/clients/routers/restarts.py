@@ -186,7 +186,7 @@ def compare(cluster, count, key_count=10**9, redirects="auto"):
     if not names:
         return
     routers = Routers(cluster, count)
-    cluster.admin("config", "set", f"resp.cluster_redirects={redirects}", "--yes", expect=0)
+    cluster.admin("config", "set", f"resp.moved={redirects}", "--yes", expect=0)
     on_torc = restart_each(routers, names, key_count)
     cluster.stop(*cluster.running)
     on_redis = restart_each(Servers(cluster, count), names, key_count)

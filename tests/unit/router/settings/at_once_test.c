@@ -189,7 +189,7 @@ Test(at_once, sentinel_master_name)
     expect_change("sentinel.master_name", "jobs", "SENTINEL GET-MASTER-ADDR-BY-NAME jobs", "7379");
 }
 
-Test(at_once, resp_cluster_redirects)
+Test(at_once, resp_moved)
 {
     char line[32];
     unsigned number = 0;
@@ -197,7 +197,7 @@ Test(at_once, resp_cluster_redirects)
     while (listed_owner(number) != 'a')
         number++;
     (void)snprintf(line, sizeof(line), "GET k%u", number);
-    expect_change("resp.cluster_redirects", "always", line, "-MOVED");
+    expect_change("resp.moved", "always", line, "-MOVED");
     router_roster_free(listed_unused);
 }
 

@@ -116,7 +116,7 @@ void replica_leader_tick(struct replica *replica)
         return;
     }
     if (replica->transfer_to != 0 && replica->now_ms >= replica->transfer_until_ms)
-        replica->transfer_to = 0; /* The transfer failed. The leader goes on, without a lease. */
+        replica_transfer_expire(replica);
     muting_update(replica);
     if (replica->is_muted)
         return;

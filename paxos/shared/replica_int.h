@@ -214,6 +214,8 @@ struct replica {
     uint64_t transfer_to;
     uint64_t transfer_until_ms; /* When the leader gives up the transfer. */
     uint64_t transfer_sent_ms;  /* When TRANSFER was sent. 0: not yet. */
+    uint64_t
+        transfer_seq; /* The first batch that was not durable when the transfer began. 0: none. */
     struct {
         uint64_t peer; /* The replica that needs the entries. 0: no load is running. */
         uint64_t first, last;
@@ -439,6 +441,8 @@ void replica_leader_persisted(struct replica *replica);
 /* ---- transfer.c ---- */
 enum torc_status replica_transfer(struct replica *replica, uint64_t id);
 void replica_transfer_try(struct replica *replica);
+/* Call it at transfer_until_ms. */
+void replica_transfer_expire(struct replica *replica);
 /* Asks a voter to take over, and steps down without waiting for it. */
 void replica_transfer_and_leave(struct replica *replica);
 enum torc_status replica_on_transfer(struct replica *replica, uint32_t from,

@@ -30,6 +30,8 @@ static void transfer_begin(struct replica *replica, uint32_t member)
     replica->transfer_until_ms =
         replica->now_ms + replica->config.election_timeout_ms + 3 * replica->peers[member].trip_ms;
     replica->transfer_sent_ms = 0;
+    replica->transfer_seq =
+        replica->seq_persisted < replica->seq_last ? replica->seq_persisted + 1 : 0;
     /* The target may become leader while other voters still honour this leader's lease. So the
      * leader gives up its lease for the rest of this generation: messages may arrive late, so it
      * must not take it back. */
@@ -69,6 +71,34 @@ void replica_transfer_try(struct replica *replica)
     if (replica->decided == replica->window.last &&
         replica->peers[member].decided >= replica->decided)
         transfer_send(replica, member);
+}
+
+/* Whether the last entries need this leader's log, which has stored nothing during the whole transfer. */
+static bool waits_for_own_log(const struct replica *replica)
+{
+    uint32_t others = 0;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        if (i != replica->self && replica_peer_answers(replica, i))
+            others |= replica_mask_of(i);
+    }
+    return replica->seq_persisted < replica->transfer_seq &&
+           replica->decided < replica->window.last &&
+           !replica_quorum_reached(others, replica->voters);
+}
+
+void replica_transfer_expire(struct replica *replica)
+{
+    uint32_t member = replica_member_of(replica, replica->transfer_to);
+    if (!waits_for_own_log(replica) || member == REPLICA_PEERS_MAX ||
+        !can_take_over(replica, member)) {
+        replica->transfer_to = 0; /* The transfer failed. The leader goes on, without a lease. */
+        return;
+    }
+    /* This leader decides nothing while its log hangs, and its heartbeats prevent an election. The target may reach
+     * the missing voters. Its election settles the undecided entries, as it would after this leader's death. */
+    transfer_send(replica, member);
+    replica->transfer_seq = 0;
+    replica->transfer_until_ms = replica->now_ms + replica->config.election_timeout_ms;
 }
 
 void replica_transfer_and_leave(struct replica *replica)

@@ -299,6 +299,23 @@ Test(node_repair, a_leader_whose_disk_hangs_hands_over)
     finish();
 }
 
+/* The leader cannot decide its last entry, but the other two nodes can. */
+Test(node_repair, a_leader_whose_disk_hangs_hands_over_with_one_link_cut)
+{
+    start();
+    trio_disk_hold(trio, leader, true);
+    trio_cut(trio, leader, follower, true);
+    struct wire_op op = {
+        .type = WIRE_OP_PUT, .key = base_bytes_text("key"), .value = base_bytes_text("value")};
+    trio_request_burst(trio, leader, GROUP, 9999, &op, 1);
+    trio_run(trio, 3500);
+    cr_assert_neq(trio_leader(trio, GROUP), leader);
+    put_many(5);
+    trio_cut(trio, leader, follower, false);
+    trio_disk_hold(trio, leader, false);
+    finish();
+}
+
 /* Without any client's write, a node counts as slow for just as long as its disk is. Then it stops probing. */
 Test(node_repair, an_idle_node_probes_its_slow_disk)
 {

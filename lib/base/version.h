@@ -11,7 +11,7 @@
 #define TORC_LIB_BASE_VERSION_H
 
 /* 0.TORC_LEVEL_MAX.PATCH (docs/change/versions.md). Scripts read this line, so it stays one literal. */
-#define TORC_VERSION "0.20.2"
+#define TORC_VERSION "0.20.3"
 
 enum {
     TORC_LEVEL_MIN = 1, /* The level of released versions that do not report one. */

@@ -13,6 +13,7 @@ exports_files(
         "cover.c",
         "envelope.c",
         "forward.c",
+        "host_lists.c",
         "op.c",
         "relay.c",
         "routers.c",
@@ -132,8 +133,14 @@ cc_library(
 # The rules for the reports of routers. Pure.
 cc_library(
     name = "routers",
-    srcs = ["routers.c"],
-    hdrs = ["routers.h"],
+    srcs = [
+        "host_lists.c",
+        "routers.c",
+    ],
+    hdrs = [
+        "host_lists.h",
+        "routers.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],
     deps = [

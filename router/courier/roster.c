@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/deadline.h"
+#include "lib/base/hash.h"
 
 enum {
     /* A list counts for so long after it was asked for. */
@@ -22,6 +23,12 @@ struct list {      /* The last answer of one voter. */
     uint64_t asked_us, hash;
     struct router_member *members;
     size_t count, capacity;
+    /* A voter that restarts gives no answer until its list here has expired. So the exchange then begins anew. */
+    struct {
+        bool has_begun;
+        uint64_t begun_us;
+        uint64_t ours, theirs; /* Each side has merged the other's table up to these versions. */
+    } hosts;
 };
 
 struct router_roster {
@@ -36,6 +43,8 @@ struct router_roster {
     struct router_member *members;
     size_t count, capacity;
     uint64_t version;
+    struct wire_host_lists *hosts;
+    Torc__Wire__HostLists hosts_request;
 };
 
 static struct router_member member_of(uint32_t instance, uint64_t rank, const char *address,
@@ -52,6 +61,7 @@ struct router_roster *router_roster_new(const struct base_allocator *allocator, 
 {
     struct router_roster *roster = base_alloc_zero(allocator, sizeof(*roster));
     roster->allocator = allocator;
+    roster->hosts = wire_host_lists_new(allocator);
     roster->self = member_of(0 /* instance */, 0 /* rank */, address, master_address);
     return roster;
 }
@@ -70,6 +80,7 @@ void router_roster_free(struct router_roster *roster)
         list_clear(roster, &roster->lists[i]);
     base_array_free(roster->allocator, roster->members, &roster->capacity,
                     sizeof(*roster->members));
+    wire_host_lists_free(roster->hosts);
     base_free(roster->allocator, roster, sizeof(*roster));
 }
 
@@ -187,6 +198,54 @@ static void join(struct router_roster *roster)
     }
 }
 
+/* ---- The lists that client hosts have fetched ---- */
+
+/* A restart changes a router's place in the list, but not its slots. So the order does not count. */
+static struct wire_router_list listed_by(const struct router_roster *roster, uint64_t listed_us)
+{
+    struct wire_router_list list = {0};
+    for (size_t i = 0; i < roster->count; i++) {
+        if (roster->members[i].listed_us > listed_us)
+            continue;
+        list.hash ^= base_hash(base_bytes_text(roster->members[i].address));
+        list.count++;
+        list.highest_rank = roster->members[i].rank;
+    }
+    return list;
+}
+
+void router_roster_note_fetch(struct router_roster *roster, uint64_t host)
+{
+    roster->wants_to_ask |= wire_host_lists_note_fetch(
+        roster->hosts, host, listed_by(roster, BASE_NEVER), roster->unix_us);
+}
+
+/* If routers have only left, the fetched list has all that remain. */
+static bool may_lack(struct wire_router_list fetched, struct wire_router_list wanted)
+{
+    return fetched.hash != wanted.hash &&
+           (fetched.count <= wanted.count || fetched.highest_rank < wanted.highest_rank);
+}
+
+bool router_roster_host_lacks(const struct router_roster *roster, uint64_t host, uint64_t listed_us)
+{
+    const struct wire_host_list *record = wire_host_lists_find(roster->hosts, host);
+    return record != NULL && may_lack(record->list, listed_by(roster, BASE_NEVER)) &&
+           may_lack(record->list, listed_by(roster, listed_us));
+}
+
+bool router_roster_host_is_warned(const struct router_roster *roster, uint64_t host)
+{
+    return wire_host_lists_find(roster->hosts, host)->warned_rank >=
+           listed_by(roster, BASE_NEVER).highest_rank;
+}
+
+void router_roster_note_warning(struct router_roster *roster, uint64_t host)
+{
+    wire_host_lists_note_warning(roster->hosts, host, listed_by(roster, BASE_NEVER).highest_rank);
+    roster->wants_to_ask = true;
+}
+
 /* ---- Messages ---- */
 
 /* NULL: there is none. */
@@ -210,6 +269,11 @@ void router_roster_request(struct router_roster *roster, uint32_t node,
     torc__wire__roster_request__init(request);
     request->self = self;
     request->known_hash = list != NULL ? list->hash : 0;
+    if (list != NULL && list->hosts.has_begun) {
+        request->hosts = &roster->hosts_request;
+        wire_host_lists_write(roster->hosts, list->hosts.ours, request->hosts);
+        request->hosts->known_version = list->hosts.theirs;
+    }
     request->asked_us = roster->asked_us = roster->now_us;
     roster->ask_allowed_us = roster->now_us + ASK_PAUSE_US;
     roster->wants_to_ask = false;
@@ -255,10 +319,24 @@ static void list_fill(const struct router_roster *roster, struct list *list,
     }
 }
 
+/* An earlier request may have named versions of the voter's previous process, so its answer may skip records. */
+static void take_hosts(struct router_roster *roster, struct list *list,
+                       const Torc__Wire__Roster *answer)
+{
+    wire_host_lists_merge(roster->hosts, answer->hosts);
+    if (!list->hosts.has_begun) {
+        list->hosts.has_begun = roster->wants_to_ask = true;
+        list->hosts.begun_us = roster->now_us;
+    } else if (answer->asked_us >= list->hosts.begun_us) {
+        list->hosts.ours = answer->hosts->known_version;
+        list->hosts.theirs = answer->hosts->version;
+    }
+}
+
 bool router_roster_take(struct router_roster *roster, uint32_t node,
                         const Torc__Wire__Roster *answer)
 {
-    if (!entries_fit(answer))
+    if (!entries_fit(answer) || !wire_host_lists_fit(answer->hosts))
         return false;
     if (answer->left != 0) {
         take_departure(roster, answer->left);
@@ -272,6 +350,8 @@ bool router_roster_take(struct router_roster *roster, uint32_t node,
         return true;
     list->node = node;
     list->asked_us = answer->asked_us;
+    if (answer->hosts != NULL)
+        take_hosts(roster, list, answer);
     if (answer->has_entries) {
         list_fill(roster, list, answer);
         unite(roster);

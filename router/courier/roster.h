@@ -8,6 +8,7 @@
 #define TORC_ROUTER_COURIER_ROSTER_H
 
 #include "router/courier/courier.h"
+#include "lib/wire/host_lists.h"
 #include "lib/wire/routers.h"
 
 struct router_roster; /* Opaque. */
@@ -43,6 +44,17 @@ void router_roster_turn(struct router_roster *roster, uint64_t now_us, uint64_t 
 void router_roster_leave(struct router_roster *roster);
 /* A router that is not ready asks the same. Once it is ready again, it joins as the youngest member. */
 void router_roster_set_ready(struct router_roster *roster, bool is_ready);
+
+/* ---- The lists that client hosts have fetched, from any router ---- */
+
+/* `host` is the hash of an address. */
+void router_roster_note_fetch(struct router_roster *roster, uint64_t host);
+/* Whether the host's last list may lack one of the members that were listed here by `listed_us`. */
+bool router_roster_host_lacks(const struct router_roster *roster, uint64_t host,
+                              uint64_t listed_us);
+/* Whether a router has sent the host an error since the last member joined. Both need a host that lacks a member. */
+bool router_roster_host_is_warned(const struct router_roster *roster, uint64_t host);
+void router_roster_note_warning(struct router_roster *roster, uint64_t host);
 
 /* ---- Messages ---- */
 

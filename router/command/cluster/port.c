@@ -10,7 +10,10 @@
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 
-enum { RETRY_US = 100 * 1000 };
+enum {
+    RETRY_US = 100 * 1000,
+    FETCH_NEWS_US = 100 * 1000, /* In this time, the voters learn of a fetch at another router. */
+};
 
 void router_cluster_port_init(struct router *router)
 {
@@ -77,8 +80,9 @@ static uint64_t waiting_since_us(const struct router *router,
     return connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
 }
 
-/* False: the command has waited for request_timeout_ms. */
-static bool wait_for_roster(struct router *router, struct router_connection *connection)
+/* Waits for lists that are asked for at `wanted_us` or later. False: the command has waited for request_timeout_ms. */
+static bool wait_for_roster(struct router *router, struct router_connection *connection,
+                            uint64_t wanted_us)
 {
     struct router_cluster_port *port = router->cluster_port;
     uint64_t since_us = waiting_since_us(router, connection);
@@ -88,7 +92,7 @@ static bool wait_for_roster(struct router *router, struct router_connection *con
         port->retry_at_us = router->now_us + RETRY_US;
     port->has_waiters = true;
     connection->wait = ROUTER_WAIT_ROSTER;
-    router_roster_want(router->roster, since_us);
+    router_roster_want(router->roster, wanted_us);
     return true;
 }
 
@@ -173,26 +177,27 @@ static enum router_begun begin_share(struct router *router, struct router_connec
                                      const struct router_command *command,
                                      const struct router_share *share)
 {
-    const struct router_roster *roster = router->roster;
+    struct router_roster *roster = router->roster;
     if (share->block_count == ROUTER_BLOCK_COUNT || router_redirect_is_plain(connection))
         return router_walk_begin(router, connection, command);
-    struct router_fetches *fetches = &router->cluster_port->fetches;
-    if (router_members_list_by_slot(router_roster_members(roster)) &&
-        router_redirect_has_old_list(router, fetches, connection)) {
-        if (command->walk == &router_scan)
-            return router_walk_begin(router, connection, command);
-        if (router_redirect_warns_of_old_list(router, fetches, connection))
-            return fail_for_old_list(router, connection);
-    }
+    uint64_t host = router_redirect_host(connection);
+    bool is_old = router_redirect_has_old_list(router, connection) &&
+                  (command->walk == &router_scan || !router_roster_host_is_warned(roster, host));
+    uint64_t wanted_us = waiting_since_us(router, connection) + (is_old ? FETCH_NEWS_US : 0);
     bool is_settled = router_roster_is_current(roster) && router_roster_is_settled(roster);
-    if (is_settled && router_roster_is_confirmed(roster, waiting_since_us(router, connection)))
+    bool is_confirmed = is_settled && router_roster_is_confirmed(roster, wanted_us);
+    if (is_confirmed && !is_old)
         return share->block_count == 0
                    ? reply_no_keys(router, connection, command)
                    : router_walk_begin_share(router, connection, command, share);
-    if (is_settled && wait_for_roster(router, connection))
+    if (is_settled && !is_confirmed && wait_for_roster(router, connection, wanted_us))
         return ROUTER_BEGUN_LATER;
     if (command->walk == &router_scan)
         return router_walk_begin(router, connection, command);
+    if (is_old) {
+        router_roster_note_warning(roster, host);
+        return fail_for_old_list(router, connection);
+    }
     return router_fail_text(router, connection,
                             "TRYAGAIN this router cannot tell which router lists the keys: it has "
                             "just started, or the nodes of shard 0 do not answer. Repeat the "
@@ -237,7 +242,7 @@ bool router_cluster_port_intercepts(struct router *router, struct router_connect
         bool waits = router_roster_members(roster).count == 0 &&
                      base_word_is(resp->args[0], "cluster") &&
                      router_cluster_needs_members(resp->args, resp->arg_count) &&
-                     wait_for_roster(router, connection);
+                     wait_for_roster(router, connection, waiting_since_us(router, connection));
         *ret_begun = waits ? ROUTER_BEGUN_LATER : router_local_begin(router, connection, command);
         return true;
     }

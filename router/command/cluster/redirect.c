@@ -35,7 +35,7 @@ uint64_t router_redirect_spread_us(const struct router *router)
 
 /* ---- Which connections belong to cluster clients ---- */
 
-static uint64_t host_hash(const struct router_connection *connection)
+uint64_t router_redirect_host(const struct router_connection *connection)
 {
     size_t size = strlen(connection->address);
     while (size > 0 && connection->address[size] != ':')
@@ -47,7 +47,7 @@ static enum router_routes kind_by_host(const struct router *router,
                                        const struct router_fetches *fetches,
                                        const struct router_connection *connection)
 {
-    uint64_t hash = host_hash(connection);
+    uint64_t hash = router_redirect_host(connection);
     size_t place = hash % ROUTER_FETCHES_MAX;
     if (fetches->hosts[place].hash != hash ||
         router->now_us >= fetches->hosts[place].maybe_until_us)
@@ -64,29 +64,17 @@ void router_redirect_open(const struct router *router, const struct router_fetch
     connection->routing.kind = kind_by_host(router, fetches, connection);
 }
 
-/* A restart changes a router's place in the list, but not its slots. So the order does not count. */
-static uint64_t list_hash(const struct router *router)
-{
-    struct router_members members = router_roster_members(router->roster);
-    uint64_t hash = 0;
-    for (size_t i = 0; i < members.count; i++)
-        hash ^= base_hash(base_bytes_text(members.list[i].address));
-    return hash;
-}
-
 void router_redirect_note_fetch(const struct router *router, struct router_fetches *fetches,
                                 struct router_connection *connection, struct base_bytes subcommand)
 {
-    uint64_t hash = host_hash(connection);
+    uint64_t hash = router_redirect_host(connection);
     size_t place = hash % ROUTER_FETCHES_MAX;
     struct router_routing *routing = &connection->routing;
     if (fetches->hosts[place].hash != hash)
         fetches->hosts[place].likely_until_us = 0;
     fetches->hosts[place].hash = hash;
     fetches->hosts[place].maybe_until_us = router->now_us + FETCHED_US;
-    fetches->hosts[place].list_hash = list_hash(router);
-    fetches->hosts[place].list_us = router->now_us;
-    fetches->hosts[place].is_warned = false;
+    router_roster_note_fetch(router->roster, hash);
     /* redis-rb 4 learns nothing from a closed connection, so its next connections need MOVED. It fetches with these
      * two commands, in lower case, on a new connection. */
     if (routing->has_sent_slots && base_bytes_equal(subcommand, base_bytes_text("nodes")) &&
@@ -99,27 +87,14 @@ void router_redirect_note_fetch(const struct router *router, struct router_fetch
         routing->kind = ROUTER_ROUTES_LIKELY;
 }
 
-/* Each list names the router that gave it. So a client that asks all its masters also asks the one that can tell. */
-bool router_redirect_has_old_list(const struct router *router, const struct router_fetches *fetches,
+/* Until a connection fetches the slots or shows a long run, the router only presumes which members it knows. */
+bool router_redirect_has_old_list(const struct router *router,
                                   const struct router_connection *connection)
 {
-    uint64_t joined_us = router_layout_of(router->layout, router->roster)->joined_us;
-    uint64_t known_us = connection->routing.known_us, hash = host_hash(connection);
-    size_t place = hash % ROUTER_FETCHES_MAX;
-    bool is_only_presumed = joined_us <= known_us && known_us < connection->opened_us;
-    return is_only_presumed && fetches->hosts[place].hash == hash &&
-           fetches->hosts[place].list_us < joined_us &&
-           fetches->hosts[place].list_hash != list_hash(router);
-}
-
-bool router_redirect_warns_of_old_list(const struct router *router, struct router_fetches *fetches,
-                                       const struct router_connection *connection)
-{
-    bool *is_warned = &fetches->hosts[host_hash(connection) % ROUTER_FETCHES_MAX].is_warned;
-    if (*is_warned || !router_redirect_has_old_list(router, fetches, connection))
-        return false;
-    *is_warned = true;
-    return true;
+    uint64_t known_us = connection->routing.known_us;
+    return known_us < connection->opened_us &&
+           router_members_list_by_slot(router_roster_members(router->roster)) &&
+           router_roster_host_lacks(router->roster, router_redirect_host(connection), known_us);
 }
 
 void router_redirect_note_change(struct router *router, bool is_join, bool is_leave)
@@ -229,7 +204,7 @@ static bool close_if_idle(const struct router *router, struct router_connection 
 static bool close_at_pipeline(const struct router *router, struct router_fetches *fetches,
                               struct router_connection *connection, uint32_t slot)
 {
-    uint64_t hash = host_hash(connection) + slot;
+    uint64_t hash = router_redirect_host(connection) + slot;
     size_t place = hash % ROUTER_FETCHES_MAX;
     if (!close_if_idle(router, connection))
         return false;
@@ -247,7 +222,7 @@ static bool close_at_pipeline(const struct router *router, struct router_fetches
 static bool close_at_repeat(const struct router *router, struct router_fetches *fetches,
                             struct router_connection *connection, uint32_t slot)
 {
-    uint64_t hash = host_hash(connection) + slot;
+    uint64_t hash = router_redirect_host(connection) + slot;
     size_t place = hash % ROUTER_FETCHES_MAX;
     if (fetches->closed[place].hash != hash || fetches->closed[place].count == 0 ||
         router->now_us - fetches->closed[place].at_us >= FETCHED_US ||

@@ -22,8 +22,6 @@ struct router_fetches {
     struct {
         uint64_t hash;
         uint64_t maybe_until_us, likely_until_us; /* For the kind of its new connections. */
-        uint64_t list_hash, list_us;              /* The routers that it last got, and when. */
-        bool is_warned;                           /* An error has told it that this list is old. */
     } hosts[ROUTER_FETCHES_MAX];
     struct {
         uint64_t hash, at_us; /* The hash is of the host and the first command's slot. */
@@ -46,12 +44,11 @@ void router_redirect_note_change(struct router *router, bool is_join, bool is_le
  * True: it must not run. Either the connection is now CLOSING, or MOVED is in router->scratch. */
 bool router_redirects(struct router *router, struct router_fetches *fetches,
                       struct router_connection *connection, const struct router_command *command);
-/* Whether the client may lack a router, because the last list that its host got here did. */
-bool router_redirect_has_old_list(const struct router *router, const struct router_fetches *fetches,
+/* Returns the hash of the client's address, without the port. */
+uint64_t router_redirect_host(const struct router_connection *connection);
+/* Whether the client may lack a router, because the last list that its host has fetched does. */
+bool router_redirect_has_old_list(const struct router *router,
                                   const struct router_connection *connection);
-/* The same, but true only once for each list: the client may well fetch the next one from another router. */
-bool router_redirect_warns_of_old_list(const struct router *router, struct router_fetches *fetches,
-                                       const struct router_connection *connection);
 /* Whether the client evidently sends all its keys to this router, and so will not ask the others for their shares. */
 bool router_redirect_is_plain(const struct router_connection *connection);
 

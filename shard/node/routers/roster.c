@@ -10,6 +10,8 @@ void node_roster_fini(struct node_roster *roster)
                     sizeof(*roster->members));
     roster->members = NULL;
     roster->count = 0;
+    wire_host_lists_free(roster->hosts);
+    roster->hosts = NULL;
 }
 
 static void drop_silent(struct node_roster *roster, uint64_t now_ms)
@@ -50,6 +52,21 @@ bool node_roster_hear(struct node_roster *roster, uint32_t instance, uint64_t ro
     return false;
 }
 
+static Torc__Wire__HostLists *exchange_hosts(struct node_roster *roster,
+                                             const Torc__Wire__HostLists *theirs)
+{
+    Torc__Wire__HostLists *ours = &roster->hosts_answer;
+    torc__wire__host_lists__init(ours);
+    if (theirs == NULL)
+        return ours;
+    if (roster->hosts == NULL)
+        roster->hosts = wire_host_lists_new(roster->allocator);
+    wire_host_lists_merge(roster->hosts, theirs);
+    wire_host_lists_write(roster->hosts, theirs->known_version, ours);
+    ours->known_version = theirs->version;
+    return ours;
+}
+
 /* The message, its entries and the pointers to them share one allocation. */
 static size_t answer_size(size_t count)
 {
@@ -71,6 +88,7 @@ Torc__Wire__Roster *node_roster_answer_new(struct node_roster *roster,
     torc__wire__roster__init(answer);
     answer->asked_us = request->asked_us;
     answer->hash = hash;
+    answer->hosts = exchange_hosts(roster, request->hosts);
     answer->has_entries = differs;
     answer->entries = (Torc__Wire__RosterEntry **)(entries + count);
     answer->n_entries = count;

@@ -2,12 +2,13 @@
  * shard/node/routers/roster -- the live routers that have a cluster port, as this node hears them
  * (docs/understand/routers.md).
  *
- * `now_ms` must never go back. Each call takes time linear in the number of routers.
+ * `now_ms` must never go back. Each call takes time linear in the number of routers and hosts.
  */
 #ifndef TORC_SHARD_NODE_ROUTERS_ROSTER_H
 #define TORC_SHARD_NODE_ROUTERS_ROSTER_H
 
 #include "lib/base/alloc.h"
+#include "lib/wire/host_lists.h"
 #include "lib/wire/routers.h"
 
 struct node_roster_member {
@@ -21,6 +22,8 @@ struct node_roster { /* Starts as all zero, but for `allocator`. */
     const struct base_allocator *allocator;
     struct node_roster_member *members; /* At most WIRE_ROUTERS_MAX, in no order. */
     size_t count, capacity;
+    struct wire_host_lists *hosts; /* NULL until a router sends its own. */
+    Torc__Wire__HostLists hosts_answer;
 };
 
 void node_roster_fini(struct node_roster *roster);
@@ -30,7 +33,7 @@ void node_roster_fini(struct node_roster *roster);
 bool node_roster_hear(struct node_roster *roster, uint32_t instance, uint64_t route,
                       const Torc__Wire__RosterEntry *entry, uint64_t now_ms);
 
-/* The result borrows from the roster, so send it before the next call. */
+/* Merges the hosts of the request, which must fit. The result borrows from the roster, so send it before the next call. */
 Torc__Wire__Roster *node_roster_answer_new(struct node_roster *roster,
                                            const Torc__Wire__RosterRequest *request);
 void node_roster_answer_free(const struct node_roster *roster, Torc__Wire__Roster *answer);

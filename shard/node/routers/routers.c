@@ -152,7 +152,8 @@ void node_routers_answer(struct node_routers *routers, const struct access_calle
     struct node_core *node = routers->node;
     Torc__Wire__Roster *answer = NULL;
     bool asks = request->roster != NULL && routers->takes_reports && may_be_router(node, caller);
-    if (asks && !wire_roster_entry_fits(request->roster->self)) {
+    if (asks && !(wire_roster_entry_fits(request->roster->self) &&
+                  wire_host_lists_fit(request->roster->hosts))) {
         node->counters.refused_malformed++;
     } else if (asks) {
         if (node_roster_hear(&routers->roster, instance, route, request->roster->self,

@@ -12,6 +12,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         ("clients", ["clients_survive_a_router"], []),
         ("users", ["users_and_tls_hold"], ["long"]),
         ("outages", ["routers_without_voters_or_nodes"], ["long"]),
+        ("old_list", ["an_old_list_outlives_rolling_restarts"], ["long"]),
         ("scans", ["no_scan_misses_a_key_while_routers_restart"], ["long"]),
     ]
 ]

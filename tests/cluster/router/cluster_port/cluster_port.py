@@ -6,6 +6,7 @@ import contextlib
 import logging
 import re
 import signal
+import socket
 import threading
 import time
 
@@ -236,5 +237,46 @@ def no_scan_misses_a_key_while_routers_restart(cluster):
     assert outcomes["missed"] == 0
 
 
+def an_old_list_outlives_rolling_restarts(cluster):
+    def ask(host, router, *words):
+        """Uses a new connection from another address than that of the test's other clients, which fetch the slots."""
+        connection = redis.Connection(decode_responses=True)
+        connection._connect = lambda: socket.create_connection((cluster.host(router), cluster.port), 60,
+                                                               (f"{cluster.net}.{host}", 0))
+        connection.send_command(*words)
+        try:
+            return connection.read_response()
+        except redis.ResponseError as error:
+            return str(error).split()[0]
+
+    def wait_settled():
+        cluster.wait_listed(*ROUTERS)
+        soon(lambda: check_totals(cluster, ROUTERS))
+
+    stale, fresh = 230, 231
+    cluster.begin()
+    cluster.ordinary(0).mset({key: key for key in KEYS})
+    cluster.stop("router2", number=signal.SIGTERM)
+    cluster.wait_listed(0, 1)
+    for host in stale, fresh:
+        assert len(ask(host, 0, "CLUSTER", "NODES").splitlines()) == 2
+    cluster.start_numbered(2)
+    for node in 1, 2, 3:
+        wait_settled()
+        cluster.stop(node)
+        cluster.start(node, node)
+        time.sleep(4)  # A new voter answers routers after 3 s.
+    wait_settled()
+    cluster.stop(*(f"router{router}" for router in ROUTERS))
+    for router in ROUTERS:
+        cluster.start_numbered(router)
+    wait_settled()
+
+    assert sorted(ask(stale, 1, "SCAN", 0, "COUNT", 10000)[1]) == KEYS
+    assert ask(stale, 0, "DBSIZE") == "CLUSTERDOWN"
+    ask(fresh, 2, "CLUSTER", "SLOTS")
+    assert sum(ask(fresh, router, "DBSIZE") for router in ROUTERS) == len(KEYS)
+
+
 processes.run(clients_survive_a_router, users_and_tls_hold, routers_without_voters_or_nodes,
-              no_scan_misses_a_key_while_routers_restart, kind=Cluster)
+              no_scan_misses_a_key_while_routers_restart, an_old_list_outlives_rolling_restarts, kind=Cluster)

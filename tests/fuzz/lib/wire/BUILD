@@ -269,3 +269,26 @@ torc_planted_bugs_test(
     fuzz = "forward_fuzz",
     deps = ["//lib/wire:body"],
 )
+
+filegroup(
+    name = "host_lists_corpus",
+    srcs = glob(["corpus/host_lists/*"]),
+)
+
+torc_fuzz_test(
+    name = "host_lists_fuzz",
+    corpus = [":host_lists_corpus"],
+    deps = ["//lib/wire:routers"],
+)
+
+torc_planted_bugs_test(
+    name = "host_lists_bugs_test",
+    bugs = {
+        "size": "s/len % WIRE_HOST_LIST_SIZE == 0/len > 0/",
+        "tie": "s/return one->list.hash > other->list.hash/return false/",
+    },
+    core = "//lib/wire:host_lists.c",
+    corpus = ":host_lists_corpus",
+    fuzz = "host_lists_fuzz",
+    deps = ["//lib/wire:routers"],
+)

@@ -104,3 +104,11 @@ torc_unit_test(
     name = "paths_test",
     deps = ["//lib/wire:body"],
 )
+
+torc_unit_test(
+    name = "host_lists_test",
+    deps = [
+        "//lib/wire:routers",
+        "//tests/lib:counting",
+    ],
+)

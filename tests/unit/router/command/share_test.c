@@ -116,6 +116,15 @@ Test(router_share, a_client_that_may_miss_a_router_gets_more_keys_or_an_error)
     cr_assert_eq(scan(0), own_keys());
 }
 
+/* Before the router takes a host's list for old, it waits for news of a fetch at another router. */
+static const char *ask_slowly(const char *line)
+{
+    routed_send(1, line);
+    routed_run(150);
+    listed_set(listed_now);
+    return routed_await(1);
+}
+
 /* Returns the reply on a new connection, which the client opens well after the list has changed. */
 static const char *ask_anew(const char *letters, const char *line)
 {
@@ -123,7 +132,7 @@ static const char *ask_anew(const char *letters, const char *line)
     listed_set(letters);
     listed_pass(3);
     listed_connect(1);
-    return listed_ask(1, line);
+    return ask_slowly(line);
 }
 
 Test(router_share, a_new_connection_with_an_old_list_gets_all_keys_or_an_error)
@@ -133,11 +142,14 @@ Test(router_share, a_new_connection_with_an_old_list_gets_all_keys_or_an_error)
     for (size_t i = 0; i < 2; i++) {
         listed_set("s");
         listed_ask(0, "CLUSTER SLOTS");
-        cr_assert_not_null(strstr(ask_anew("sa", lines[i]), "-CLUSTERDOWN"), "%s", lines[i]);
-        cr_assert(scan(1) == ALL && keys_in(listed_ask(1, "KEYS *")) == own_keys());
+        cr_assert_not_null(strstr(ask_anew(i == 0 ? "sa" : "s-a", lines[i]), "-CLUSTERDOWN"), "%s",
+                           lines[i]);
+        cr_assert_eq(keys_in(ask_slowly("SCAN 0 COUNT 1000")), ALL);
+        cr_assert_eq(keys_in(listed_ask(1, "KEYS *")), own_keys());
     }
     listed_ask(0, "CLUSTER SLOTS");
-    cr_assert_eq(keys_in(ask_anew("s-a", "KEYS *")), own_keys(), "a restart leaves the list valid");
+    cr_assert_eq(keys_in(ask_anew("s--a", "KEYS *")), own_keys(),
+                 "a restart leaves the list valid");
     cr_assert_eq(keys_in(ask_anew("s", "KEYS *")), ALL);
 }
 

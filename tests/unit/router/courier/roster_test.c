@@ -168,3 +168,41 @@ Test(router_roster, a_list_with_a_bad_address_is_dropped)
     cr_assert_not(answer(1, "a1 2"));
     cr_assert_not(router_roster_is_current(roster));
 }
+
+/* Voter 1 answers that it has these versions of the hosts. Returns the hosts of the next request to it. */
+static const Torc__Wire__HostLists *hosts_after(uint64_t asked_us, uint64_t version,
+                                                uint64_t known_version)
+{
+    Torc__Wire__HostLists hosts = {.version = version, .known_version = known_version};
+    const Torc__Wire__Roster message = {.asked_us = asked_us, .has_entries = true, .hosts = &hosts};
+    Torc__Wire__RosterEntry self;
+    Torc__Wire__RosterRequest request;
+    cr_assert(router_roster_take(roster, 1 /* node */, &message));
+    router_roster_request(roster, 1 /* node */, &self, &request);
+    return request.hosts;
+}
+
+Test(router_roster, a_voter_that_may_have_restarted_exchanges_all_hosts_again)
+{
+    router_roster_note_fetch(roster, 7 /* host */);
+    cr_assert_eq(hosts_after(now_us, 0, 0)->records.len, WIRE_HOST_LIST_SIZE);
+    const Torc__Wire__HostLists *hosts = hosts_after(now_us, 9, 1);
+    cr_assert(hosts->records.len == 0 && hosts->known_version == 9);
+    pass((uint64_t)WIRE_ROSTER_SILENT_MS * 1000);
+    for (int late = 0; late < 2; late++) {
+        hosts = hosts_after(now_us - SECOND_US, 9, 1);
+        cr_assert(hosts->records.len == WIRE_HOST_LIST_SIZE && hosts->known_version == 0);
+    }
+}
+
+Test(router_roster, a_host_lacks_a_router_only_if_a_new_address_has_joined)
+{
+    answer(1, "a1b2c3");
+    router_roster_note_fetch(roster, 7 /* host */);
+    static const char *const lists[] = {"a1b2", "a1b2c4", "a1b2c3d3", "a1d5"};
+    for (size_t i = 0; i < 4; i++) {
+        answer(1, lists[i]);
+        cr_assert_eq(router_roster_host_lacks(roster, 7, now_us), i >= 2, "%s", lists[i]);
+        cr_assert_not(router_roster_host_lacks(roster, 8, now_us));
+    }
+}

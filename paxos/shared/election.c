@@ -12,14 +12,22 @@
  */
 #include "paxos/shared/replica_int.h"
 
+enum { QUICK_TRIES = 2, BACKOFF_MS_MAX = 1000 };
+
 /* Votes with large entries can fill a queue that delays the election itself beyond its timeout, and each new try
  * sends them again. So tries get longer after the first ones. */
 static uint64_t backoff_ms(const struct replica *replica)
 {
-    enum { QUICK_TRIES = 2, BACKOFF_MS_MAX = 1000 };
     uint64_t count =
         replica->leaderless_count - base_earlier(replica->leaderless_count, QUICK_TRIES);
     return base_earlier(count * replica->config.election_timeout_ms, BACKOFF_MS_MAX);
+}
+
+/* Gives the next tries the longest time, since a voter's log is too slow for shorter ones. */
+static void skip_short_tries(struct replica *replica)
+{
+    while (backoff_ms(replica) < BACKOFF_MS_MAX)
+        replica->leaderless_count++;
 }
 
 uint64_t replica_vote_deadline(const struct replica *replica)
@@ -137,12 +145,23 @@ static uint64_t silent_since_ms(const struct replica *replica)
                             replica->leader != 0 ? BASE_DELAY_ONE_WAY : BASE_DELAY_ROUND_TRIP);
 }
 
+/* Whether the candidate's time is up before its own vote is durable. It keeps waiting then, since the vote of a new
+ * try would only queue behind this one. */
+static bool own_vote_is_late(const struct replica *replica)
+{
+    return replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_VOTING &&
+           replica->now_ms >= replica->election_at_ms;
+}
+
 /* True if there is a leader, or a candidate past its canvass, other than `id`. `id` itself does
  * not count: it no longer leads if it asks for votes. */
 static bool hears_other_leader(const struct replica *replica, uint64_t id)
 {
     if (replica->role == CONSENSUS_LEADER)
         return !replica->is_muted;
+    /* A rival with a faster log would lead better. Only the first try gives way, because all logs may be slow. */
+    if (own_vote_is_late(replica) && replica->leaderless_count == 1)
+        return false;
     if (replica->role == CONSENSUS_CANDIDATE && replica->stage != REPLICA_CANVASSING)
         return true;
     bool other = (replica->leader != 0 && replica->leader != id) ||
@@ -214,6 +233,11 @@ void replica_count_vote(struct replica *replica, uint32_t from)
 
 static void own_vote_durable(struct replica *replica)
 {
+    uint64_t sync_ms = replica->now_ms - replica->asked_ms;
+    /* A slow sync has used up the time of this try, and the logs of the voters may be as slow. */
+    if (sync_ms >= replica->config.election_timeout_ms)
+        replica->election_at_ms =
+            replica_vote_deadline(replica) + base_earlier(sync_ms, BACKOFF_MS_MAX);
     replica->stage = REPLICA_REQUESTING;
     replica->asked_ms = replica->now_ms;
     replica_count_vote(replica, replica->self);
@@ -328,7 +352,7 @@ void replica_election_tick(struct replica *replica)
 {
     if (!replica_stands(replica))
         return;
-    if (replica->now_ms >= replica->election_at_ms) {
+    if (replica->now_ms >= replica->election_at_ms && !own_vote_is_late(replica)) {
         if (replica->role == CONSENSUS_CANDIDATE)
             replica_step_down(replica);
         if (replica_stands(replica)) /* A reported change may have been its only reason. */
@@ -366,7 +390,8 @@ enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
     reply->other = replica->highest;
     reply->echo = message->round;
     reply->decided = replica->decided;
-    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0);
+    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0) |
+                   (own_vote_is_late(replica) ? REPLICA_LATE : 0);
     return TORC_OK;
 }
 
@@ -380,6 +405,8 @@ enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from
         return TORC_STALE;
     if ((message->flags & REPLICA_YES) == 0)
         return TORC_OK;
+    if ((message->flags & REPLICA_LATE) != 0)
+        skip_short_tries(replica);
     replica->yes_votes |= replica_mask_of(from);
     if (replica->protocol->has_won(replica))
         replica_vote_begin(replica, (struct base_generation){.round = 0});

@@ -197,7 +197,8 @@ static uint64_t wake_at(const struct replica *replica)
         if (replica->transfer_to != 0)
             at = base_earlier(at, replica->transfer_until_ms);
     } else if (replica_stands(replica)) {
-        at = base_earlier(at, replica->election_at_ms);
+        if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_VOTING)
+            at = base_earlier(at, replica->election_at_ms);
         if (replica->role == CONSENSUS_CANDIDATE)
             at = base_earlier(at, replica->resend_at_ms);
     }

@@ -62,8 +62,9 @@ static void print_requests(struct base_bytes rest, uint32_t count, bool full)
 
 static void print_flags(uint32_t flags)
 {
-    static const char *const names[] = {"YES",  "BEHIND",     "END",   "HANDOVER", "AMNESIAC",
-                                        "GONE", "INSTALLING", "RESTS", "FULL"};
+    static const char *const names[] = {"YES",      "BEHIND",       "END",        "HANDOVER",
+                                        "AMNESIAC", "GONE",         "INSTALLING", "RESTS",
+                                        "FULL",     "CONTRADICTED", "LATE"};
     for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if ((flags >> i & 1) != 0)
             printf(" %s", names[i]);

@@ -1,4 +1,4 @@
-/* Election timeouts after a CONSENSUS_STRETCH and in a handover, with both protocols. */
+/* Election timeouts after a CONSENSUS_STRETCH, in a handover and with a slow log, with both protocols. */
 #include "tests/unit/paxos/rule.h"
 
 #define RULE(name) RULE_OF(election, name, NONE, CONSENSUS_PAXOS, CONSENSUS_RAFT)
@@ -77,4 +77,65 @@ RULE(a_leader_gives_its_successor_an_election_timeout)
 RULE(a_leader_that_another_replica_deposes_stands_at_once)
 {
     return canvasses_after_refusal(rig, 3);
+}
+
+static bool grants_canvass(struct rig *rig)
+{
+    rig_receive(rig, 3,
+                (struct consensus_message){
+                    .type = REPLICA_CANVASS, .generation = rig_generation(9, 3), .first = 1});
+    return (rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags & REPLICA_YES) != 0;
+}
+
+/* A candidate with a slow log must not shut out a faster rival by trying again and again. */
+RULE(a_candidate_whose_vote_is_late_lets_a_rival_stand)
+{
+    rig_start(rig, NULL);
+    rig_canvass(rig);
+    bool refused = !grants_canvass(rig);
+    rig_canvass(rig);
+    return refused && grants_canvass(rig) &&
+           (rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags & REPLICA_LATE) != 0;
+}
+
+/* That rival needs a vote from the slow log, so short tries would only lengthen the failover. */
+RULE(a_rival_waits_for_the_late_voter)
+{
+    rig_start(rig, NULL);
+    rig_tick(rig, 2 * (uint64_t)RIG_ELECTION_MS);
+    const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
+    rig_receive(rig, 2,
+                (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
+                                           .generation = canvass->generation,
+                                           .echo = canvass->round,
+                                           .flags = REPLICA_YES | REPLICA_LATE});
+    rig_sync(rig);
+    rig_forget_messages(rig);
+    rig_tick(rig, 10 * (uint64_t)RIG_ELECTION_MS);
+    return rig_sent_vote_request(rig, 2) != NULL;
+}
+
+/* Otherwise slow replicas would depose each other for ever. */
+RULE(only_the_first_try_gives_way)
+{
+    rig_start(rig, NULL);
+    rig_stand(rig);
+    rig_canvass(rig);
+    rig_tick(rig, 2 * (uint64_t)RIG_ELECTION_MS);
+    return !grants_canvass(rig);
+}
+
+/* Without a rival the candidate uses its late vote, and waits as long for the other votes. */
+RULE(a_late_vote_still_counts)
+{
+    enum { SYNC_MS = 5 * RIG_ELECTION_MS };
+    rig_start(rig, NULL);
+    rig_canvass(rig);
+    rig_forget_messages(rig);
+    rig_tick(rig, SYNC_MS);
+    bool sleeps = rig->wake_at_ms > rig->now_ms;
+    rig_sync(rig);
+    rig_tick(rig, SYNC_MS);
+    return sleeps && rig_sent_vote_request(rig, 2) != NULL &&
+           rig_sent(rig, REPLICA_CANVASS, 2) == NULL;
 }

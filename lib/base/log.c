@@ -39,15 +39,6 @@ void base_log_change(enum base_log_level level, enum base_log_format format)
     log_format = format;
 }
 
-int base_log_level_of(const char *name)
-{
-    for (int i = 0; i < (int)(sizeof(level_names) / sizeof(level_names[0])); i++) {
-        if (strcmp(name, level_names[i]) == 0)
-            return i;
-    }
-    return -1;
-}
-
 /* Appends to the line after *used bytes. The last byte of the line is reserved for the newline. */
 static void append(char *line, size_t *used, const char *format, va_list arguments)
 {

@@ -38,8 +38,6 @@ void base_log_suppressed(void);
 uint64_t base_log_dropped(void);
 /* Waits for the queued lines, for a limited time. Call it before _exit and execv; exit calls it. */
 void base_log_flush(void);
-/* The level with this name ("debug", "info", "warn" or "error"), or -1. */
-int base_log_level_of(const char *name);
 
 /* Logs a line. `event` needs a row in lib/base/events.def. `format` makes the other fields and may be
  * "". Lines longer than 4 KiB are cut. */

@@ -56,7 +56,6 @@ struct net_peer {
     struct net_dial *dial; /* Keeps the socket connected. */
     struct net_backlog *backlog;
     char address[NET_ADDRESS_SIZE];
-    void *owner;
     struct net_peer *next;
     struct net_peer *bypass; /* See net_open_bypass. NULL: it has none. */
     bool is_bypass;
@@ -608,7 +607,7 @@ static bool open_dealer(struct net *net, struct net_dial_config *ret_config)
 }
 
 /* Returns NULL if the process has no descriptors left. */
-static struct net_peer *open_peer(struct net *net, const char *address, void *owner)
+static struct net_peer *open_peer(struct net *net, const char *address)
 {
     TORC_ASSERT(!net->closing); /* Otherwise the new socket would never be closed. */
     struct net_dial_config dial;
@@ -616,7 +615,6 @@ static struct net_peer *open_peer(struct net *net, const char *address, void *ow
         return NULL;
     struct net_peer *peer = base_alloc_zero(base_allocator_system(), sizeof(*peer));
     memcpy(peer->address, address, strlen(address) + 1);
-    peer->owner = owner;
     peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
     peer->watch.socket = dial.socket;
     peer->events.socket = dial.events;
@@ -632,7 +630,7 @@ static struct net_peer *open_peer(struct net *net, const char *address, void *ow
     return peer;
 }
 
-struct net_peer *net_connect(struct net *net, const char *address, void *owner)
+struct net_peer *net_connect(struct net *net, const char *address)
 {
     for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
         if (!peer->closing && !peer->is_bypass && strcmp(peer->address, address) == 0)
@@ -640,24 +638,19 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
     }
     if (strlen(address) >= NET_ADDRESS_SIZE || !net_address_is_peer(address))
         return NULL;
-    return open_peer(net, address, owner);
+    return open_peer(net, address);
 }
 
 struct net_peer *net_open_bypass(struct net *net, struct net_peer *peer)
 {
     TORC_ASSERT(!peer->closing && !peer->is_bypass && peer->expects);
     if (peer->bypass == NULL)
-        peer->bypass = open_peer(net, peer->address, peer->owner);
+        peer->bypass = open_peer(net, peer->address);
     if (peer->bypass == NULL)
         return NULL;
     peer->bypass->is_bypass = true;
     net_peer_expect(peer->bypass, &peer->cluster, peer->node);
     return peer->bypass;
-}
-
-void *net_peer_owner(const struct net_peer *peer)
-{
-    return peer->owner;
 }
 
 void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node)

@@ -132,9 +132,8 @@ const struct net_sender *net_sender(const struct net *net);
 const char *net_sender_address(const struct net *net);
 
 /* Connects to an address in the background, and reconnects forever (lib/net/dial.h). Returns the same
- * object for the same address. NULL: this is not an address. net_peer_owner returns `owner`. */
-struct net_peer *net_connect(struct net *net, const char *address, void *owner);
-void *net_peer_owner(const struct net_peer *peer);
+ * object for the same address. NULL: this is not an address. */
+struct net_peer *net_connect(struct net *net, const char *address);
 /* Tells which node the address should lead to; 0: the one that was named last, or else any of the cluster. While that node is silent, net asks who is there
  * (lib/net/probe.h), and the answers arrive like any others. If another node answers, or none for some time,
  * net looks the host name up again. The owner must pass each answer to net_peer_heard. */

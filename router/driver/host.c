@@ -120,7 +120,7 @@ static void connect_peers(struct host *host)
     for (; host->peer_count < count; host->peer_count++) {
         const char *address = router_courier_peer_address(courier, (uint32_t)host->peer_count);
         struct host_peer *peer = &host->peers[host->peer_count];
-        *peer = (struct host_peer){.net = net_connect(host->net, address, NULL)};
+        *peer = (struct host_peer){.net = net_connect(host->net, address)};
         if (peer->net == NULL && !cluster_address_is_placeholder(address))
             base_log(BASE_LOG_ERROR, "peer_address",
                      "id=%s address=\"%s\" why=\"nothing can connect to this address of a node\" "

@@ -172,7 +172,7 @@ static struct net_peer *connect_to(struct host *host, const struct cluster_map_n
     const char *address = shard_node_address_of(host->node, node);
     if (cluster_address_is_placeholder(address))
         return NULL;
-    struct net_peer *peer = net_connect(host->net, address, host);
+    struct net_peer *peer = net_connect(host->net, address);
     if (peer == NULL)
         base_log(BASE_LOG_ERROR, "peer_address",
                  "node=%u address=\"%s\" why=\"nothing can connect to this address of a node\" "

@@ -143,11 +143,6 @@ uint64_t shard_placement_applied(const struct shard_placement *placement)
     return placement->state.slot;
 }
 
-struct base_generation shard_placement_barrier(const struct shard_placement *placement)
-{
-    return placement->state.barrier;
-}
-
 uint64_t shard_placement_hash(const struct shard_placement *placement)
 {
     return placement->state.hash;

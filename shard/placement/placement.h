@@ -44,7 +44,6 @@ const struct cluster_map *shard_placement_map(const struct shard_placement *plac
 const struct access_record *
 shard_placement_access(const struct shard_placement *placement); /* Likewise. */
 uint64_t shard_placement_applied(const struct shard_placement *placement);
-struct base_generation shard_placement_barrier(const struct shard_placement *placement);
 uint64_t shard_placement_hash(const struct shard_placement *placement);
 uint64_t shard_placement_flushed(struct shard_placement *placement);
 

@@ -268,12 +268,6 @@ bool txn_participant_take_forgotten(struct txn_participant *participant, uint32_
     return true;
 }
 
-struct txn_attempt txn_participant_mark(const struct txn_participant *participant, uint32_t group)
-{
-    const struct source *source = source_find(participant, group);
-    return source == NULL ? (struct txn_attempt){.group = group} : source->mark;
-}
-
 /* ---- Queries ---- */
 
 const struct txn_hold *txn_participant_hold(const struct txn_participant *participant,

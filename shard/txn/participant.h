@@ -89,8 +89,6 @@ bool txn_participant_raise_mark(struct txn_participant *participant,
                                 const struct txn_attempt *mark);
 bool txn_participant_take_forgotten(struct txn_participant *participant, uint32_t group,
                                     struct txn_attempt *ret_attempt);
-/* The mark of a group. counter 0: none yet. */
-struct txn_attempt txn_participant_mark(const struct txn_participant *participant, uint32_t group);
 
 /* The locks of an attempt, until the next change. NULL: it is not prepared. */
 const struct txn_hold *txn_participant_hold(const struct txn_participant *participant,

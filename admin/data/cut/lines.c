@@ -103,7 +103,7 @@ static struct line *line_to(struct admin_lines *lines, const char *address)
     }
     if (oldest->peer != NULL)
         net_disconnect(lines->net, oldest->peer);
-    *oldest = (struct line){.peer = net_connect(lines->net, address, NULL)};
+    *oldest = (struct line){.peer = net_connect(lines->net, address)};
     snprintf(oldest->address, sizeof(oldest->address), "%s", address);
     return oldest;
 }

@@ -95,7 +95,7 @@ static void connect_peers(struct libtorc_io *io)
     for (; io->peer_count < count; io->peer_count++) {
         const char *address = router_courier_peer_address(courier, (uint32_t)io->peer_count);
         /* net_connect returns NULL if the text is no address. Then the node cannot be reached. */
-        io->peers[io->peer_count] = (struct io_peer){.net = net_connect(io->net, address, NULL)};
+        io->peers[io->peer_count] = (struct io_peer){.net = net_connect(io->net, address)};
     }
 }
 

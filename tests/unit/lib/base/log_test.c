@@ -99,17 +99,6 @@ Test(log, long_lines_are_cut)
     cr_assert_eq(strncmp(end + 1, "ts=", 3), 0);
 }
 
-/* Only the names used in settings are levels. */
-Test(log, levels_have_names)
-{
-    cr_assert_eq(base_log_level_of("debug"), BASE_LOG_DEBUG);
-    cr_assert_eq(base_log_level_of("info"), BASE_LOG_INFO);
-    cr_assert_eq(base_log_level_of("warn"), BASE_LOG_WARN);
-    cr_assert_eq(base_log_level_of("error"), BASE_LOG_ERROR);
-    cr_assert_eq(base_log_level_of("Info"), -1);
-    cr_assert_eq(base_log_level_of(""), -1);
-}
-
 /* Only values that could be mistaken for several values are quoted. */
 Test(log, quote_only_when_needed)
 {

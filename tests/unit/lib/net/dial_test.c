@@ -38,14 +38,14 @@ TEST_BODY(net_dial, a_slow_name_server_holds_up_no_other, endpoint_setup, endpoi
     name_server_set("127.0.0.1", NULL);
     name_server_hold();
     rename_host(&server, "node.test", address);
-    struct net_peer *named = net_connect(client.net, address, NULL);
+    struct net_peer *named = net_connect(client.net, address);
     ENDPOINT_RUN_UNTIL(name_server_waiting() == 1);
     for (int i = 0; i < 10; i++)
         exchange(&client, peer);
     name_server_release();
     exchange(&client, named);
     name_server_hold();
-    cr_assert_not_null(net_connect(client.net, "tcp://other.test:1", NULL));
+    cr_assert_not_null(net_connect(client.net, "tcp://other.test:1"));
     ENDPOINT_RUN_UNTIL(name_server_waiting() == 1);
     endpoint_close(&client);
     endpoint_close(&server);
@@ -62,7 +62,7 @@ TEST_BODY(net_dial, each_address_of_a_name_is_tried, endpoint_setup, endpoint_te
     endpoint_open(&client, NULL);
     name_server_set("127.0.0.2", "127.0.0.1");
     rename_host(&server, "node.test", address);
-    exchange(&client, net_connect(client.net, address, NULL));
+    exchange(&client, net_connect(client.net, address));
     endpoint_close(&client);
     endpoint_close(&server);
 }
@@ -77,7 +77,7 @@ TEST_BODY(net_dial, a_node_that_moved_is_found, endpoint_setup, endpoint_teardow
     name_server_set("127.0.0.1", NULL);
     rename_host(&server, "node.test", address);
     rename_host(&server, "127.0.0.2", other);
-    struct net_peer *peer = net_connect(client.net, address, NULL);
+    struct net_peer *peer = net_connect(client.net, address);
     exchange(&client, peer);
     endpoint_close(&server);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, base_bytes_text("lost")) == TORC_FULL);
@@ -105,7 +105,7 @@ TEST_BODY(net_dial, node_is_found_after_another_program_answered, endpoint_setup
     cr_assert_eq(getsockname(listener, (struct sockaddr *)&any, &size), 0);
     snprintf(address, sizeof(address), "tcp://127.0.0.1:%u", ntohs(any.sin_port));
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, address, NULL);
+    struct net_peer *peer = net_connect(client.net, address);
     ENDPOINT_RUN_UNTIL((fd = accept(listener, NULL, NULL)) >= 0);
     cr_assert_eq(send(fd, greeting, sizeof(greeting), MSG_NOSIGNAL), (ssize_t)sizeof(greeting));
     char rest[256];

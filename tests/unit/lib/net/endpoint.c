@@ -118,7 +118,7 @@ struct net_peer *endpoint_open_pair(struct endpoint *server, struct endpoint *cl
     server->echo = true;
     endpoint_open(server, "tcp://127.0.0.1:*");
     endpoint_open(client, NULL);
-    struct net_peer *peer = net_connect(client->net, net_address(server->net), client);
+    struct net_peer *peer = net_connect(client->net, net_address(server->net));
     cr_assert_not_null(peer);
     ENDPOINT_RUN_UNTIL(net_send(client->net, peer, base_bytes_text("hello")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client->answers == 1);

@@ -33,7 +33,7 @@ static struct net_peer *dial(void)
 {
     endpoint_open(&server, "tcp://127.0.0.1:*");
     endpoint_open(&client, NULL);
-    return net_connect(client.net, net_address(server.net), NULL);
+    return net_connect(client.net, net_address(server.net));
 }
 
 static void close_both(void)
@@ -202,7 +202,7 @@ TEST_BODY(net_gate, without_a_handler_nobody_gets_in, endpoint_setup, endpoint_t
     cr_assert_eq(net_socket_bind(router, "tcp://127.0.0.1:*"), 0);
     cr_assert_eq(zmq_getsockopt(router, ZMQ_LAST_ENDPOINT, address, &size), 0);
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, address, NULL);
+    struct net_peer *peer = net_connect(client.net, address);
     ENDPOINT_RUN_UNTIL(next_event_is(events, NET_HANDSHAKE_NO_HANDLER));
     ENDPOINT_RUN_UNTIL(net_peer_refusal(peer) == NET_REFUSAL_STALLED);
     cr_assert_eq(net_send(client.net, peer, base_bytes_text("x")), TORC_FULL);

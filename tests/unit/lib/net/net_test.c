@@ -23,7 +23,6 @@ TEST_BODY(net, request_is_answered_along_its_route, endpoint_setup, endpoint_tea
     struct endpoint server = {0}, client = {0};
     struct net_peer *peer = endpoint_open_pair(&server, &client);
     cr_assert_eq(client.answer_from, peer);
-    cr_assert_eq(net_peer_owner(peer), &client);
     cr_assert(base_bytes_equal(base_bytes_of(client.last, client.last_size), text_of("hello")));
     cr_assert_eq(net_counters(client.net)->received, 1);
     cr_assert_eq(net_counters(server.net)->sent, 1);
@@ -62,7 +61,7 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
     for (uint64_t i = 0; i < 2; i++) {
         servers[i].echo = true;
         endpoint_open(&servers[i], "tcp://127.0.0.1:*");
-        peers[i] = net_connect(client.net, net_address(servers[i].net), NULL);
+        peers[i] = net_connect(client.net, net_address(servers[i].net));
         ENDPOINT_RUN_UNTIL(net_send(client.net, peers[i], text_of("hello")) == TORC_OK);
     }
     for (int i = 0; i < 2 * MESSAGES; i++)
@@ -82,9 +81,9 @@ TEST_BODY(net, a_given_message_is_sent_and_freed, endpoint_setup, endpoint_teard
     struct endpoint server = {.echo = true}, client = {0};
     endpoint_open(&client, NULL);
     endpoint_open(&server, "tcp://127.0.0.1:*");
-    struct net_peer *absent = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
+    struct net_peer *absent = net_connect(client.net, "tcp://127.0.0.1:1");
     cr_assert_eq(net_send_given(client.net, absent, strdup("lost"), strlen("lost")), TORC_FULL);
-    struct net_peer *peer = net_connect(client.net, net_address(server.net), NULL);
+    struct net_peer *peer = net_connect(client.net, net_address(server.net));
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
     cr_assert_eq(net_send_given(client.net, peer, strdup("given"), strlen("given")), TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 2);
@@ -106,7 +105,7 @@ TEST_BODY(net, a_queue_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
     cr_assert_eq(zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, address, &address_size), 0);
     struct endpoint client = {.queue_size_max = 4 * (size_t)SIZE};
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, address, NULL);
+    struct net_peer *peer = net_connect(client.net, address);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
     int taken = 0;
     for (int i = 0; i < 2 * TAKEN_MAX; i++)
@@ -123,11 +122,11 @@ TEST_BODY(net, connect_gives_one_peer_per_address, endpoint_setup, endpoint_tear
 {
     struct endpoint client = {0};
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
+    struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1");
     cr_assert_not_null(peer);
-    cr_assert_eq(net_connect(client.net, "tcp://127.0.0.1:1", NULL), peer);
-    cr_assert_neq(net_connect(client.net, "tcp://127.0.0.1:2", NULL), peer);
-    cr_assert_null(net_connect(client.net, "nonsense", NULL));
+    cr_assert_eq(net_connect(client.net, "tcp://127.0.0.1:1"), peer);
+    cr_assert_neq(net_connect(client.net, "tcp://127.0.0.1:2"), peer);
+    cr_assert_null(net_connect(client.net, "nonsense"));
     endpoint_close(&client);
 }
 
@@ -139,7 +138,7 @@ TEST_BODY(net, two_names_of_a_node_are_two_connections, endpoint_setup, endpoint
     struct net_peer *peers[2] = {endpoint_open_pair(&server, &client)};
     char name[NET_TEXT_SIZE];
     snprintf(name, sizeof(name), "tcp://localhost%s", strrchr(net_address(server.net), ':'));
-    peers[1] = net_connect(client.net, name, NULL);
+    peers[1] = net_connect(client.net, name);
     cr_assert_neq(peers[1], peers[0]);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peers[1], text_of("hello")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 2);
@@ -157,7 +156,7 @@ TEST_BODY(net, send_to_an_absent_peer_is_a_counted_drop, endpoint_setup, endpoin
 {
     struct endpoint client = {0};
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
+    struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1");
     for (int i = 0; i < 5; i++)
         cr_assert_eq(net_send(client.net, peer, text_of("lost")), TORC_FULL);
     cr_assert_eq(net_counters(client.net)->dropped_full, 5);
@@ -218,7 +217,7 @@ TEST_BODY(net, disconnect_ends_delivery_at_once, endpoint_setup, endpoint_teardo
         uv_run(&endpoint_loop, UV_RUN_ONCE);
     cr_assert_eq(client.answers, 2);
     client.disconnect = false;
-    peer = net_connect(client.net, net_address(server.net), NULL);
+    peer = net_connect(client.net, net_address(server.net));
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("again")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 3);
     endpoint_close(&client);
@@ -269,7 +268,7 @@ TEST_BODY(net, listens_on_ipv6_too, endpoint_setup, endpoint_teardown)
     struct endpoint server = {.echo = true}, client = {0};
     endpoint_open(&server, "tcp://[::1]:*");
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, net_address(server.net), NULL);
+    struct net_peer *peer = net_connect(client.net, net_address(server.net));
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 1);
     endpoint_close(&client);

@@ -102,7 +102,7 @@ static void find_node(uint32_t expected, const struct wire_id *cluster, uint32_t
     open_fakes(cluster, node);
     name_server_set("127.0.0.1", second_ip);
     struct net *client = open_net(NULL, NULL);
-    struct net_peer *peer = net_connect(client, named, NULL);
+    struct net_peer *peer = net_connect(client, named);
     net_peer_expect(peer, &ours, expected);
     ENDPOINT_RUN_UNTIL(net_counters(wrong.net)->received > 0);
     if (second_ip == NULL)
@@ -143,7 +143,7 @@ TEST_BODY(net_probe, an_unknown_name_is_reported, endpoint_setup, endpoint_teard
     open_fakes(&ours, 2);
     name_server_set(NULL, NULL);
     struct net *client = open_net(NULL, NULL);
-    cr_assert_not_null(net_connect(client, named, NULL));
+    cr_assert_not_null(net_connect(client, named));
     ENDPOINT_RUN_UNTIL(strstr(trouble, "does not resolve") != NULL);
     close_net(client);
     close_fakes();

@@ -53,7 +53,7 @@ TEST_BODY(net_silence, a_dead_connection_is_replaced, endpoint_setup, endpoint_t
     char address[NET_TEXT_SIZE];
     int listener = listen_on_loopback(address);
     endpoint_open(&client, NULL);
-    struct net_peer *peer = net_connect(client.net, address, NULL);
+    struct net_peer *peer = net_connect(client.net, address);
     int used = welcome(listener, &client, peer);
     go_dead(used);
     cr_assert_eq(net_send(client.net, peer, base_bytes_text("lost")), TORC_OK);

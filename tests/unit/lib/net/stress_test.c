@@ -191,7 +191,7 @@ int main(void)
     open_side(&client, NULL,
               (struct net_callbacks){
                   .on_request = refuse_request, .on_answer = on_answer, .on_turn = on_turn});
-    client.peer = net_connect(client.net, server.address, NULL);
+    client.peer = net_connect(client.net, server.address);
     TORC_ASSERT(client.peer != NULL);
     uv_timer_init(&client.loop, &client.connecting);
     client.connecting.data = &client;

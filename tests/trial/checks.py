@@ -192,7 +192,7 @@ def check_status(record: Record) -> Verdict:
     flaws, statuses = [], record.all(Status)
     long = [one for one in record.all(Operation) if one.ended - one.began > bounds.NOTICE_SECONDS]
     for status in (one for one in statuses if one.is_primary and one.health == "healthy"):
-        since = min((one.began for one in long if one.ended > status.ended), default=math.inf)
+        since = min((one.began for one in long if min(one.ended, one.last_error) > status.ended), default=math.inf)
         if status.began - since > bounds.NOTICE_SECONDS:
             flaws.append(Flaw(status.began, f"{status.site} is healthy, though a client has failed for"
                                             f" {status.began - since:.0f} s"))

@@ -111,7 +111,8 @@ class Caller:
             if over.wait(PROBE_RETRY_SECONDS if self.kind in PROBES else RETRY_SECONDS):
                 break
         texts = [f"{text} (last after {seconds:.2f} s)" for text, seconds in errors.items()]
-        self.world.record.add(Operation(began, time.time(), self.kind, host, texts, error is None))
+        last_error = began + max(errors.values(), default=math.inf)
+        self.world.record.add(Operation(began, time.time(), self.kind, host, texts, error is None, last_error))
 
     def run(self, pause_seconds: float, over: threading.Event) -> None:
         for number in itertools.count():

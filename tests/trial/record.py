@@ -4,6 +4,7 @@ All times are Unix times in seconds, because the points of a history have such t
 """
 
 import json
+import math
 import threading
 from collections import defaultdict
 from collections.abc import Iterable
@@ -71,6 +72,7 @@ class Operation(NamedTuple):
     router: int  # The host of the first try.
     errors: list[str]  # Each error of each router once.
     is_done: bool = True  # False: the run ended first.
+    last_error: float = math.inf  # When the last try failed. The client rests before its next one.
 
 
 class Transaction(NamedTuple):

@@ -151,6 +151,9 @@ class Checks(unittest.TestCase):
         failing = Operation(30, 50, "write", 1, []), Outage(30, 50, None, True)
         self.expect("", *failing, status(39, "healthy"), status(41, "unavailable"), status(51, "healthy"))
         self.expect("status", *failing, status(41, "healthy"))
+        resting = Operation(30, 50, "write", 1, [], last_error=45), failing[1]
+        self.expect("", *resting, status(46, "healthy"))
+        self.expect("status", *resting, status(41, "healthy"))
         self.expect("status", Recovery(60, 107), status(100, "degraded"), status(106, "healthy"))
 
     def test_growth(self):

@@ -2,6 +2,9 @@
 
 #include "lib/base/assert.h"
 
+/* Without any repetition, the other tables would take a busy host for the oldest one, and forget it. */
+enum { REPEAT_US = 60 * 1000 * 1000 };
+
 struct place {
     struct wire_host_list record;
     uint64_t version; /* The table's, when the record last had to be sent. 0: the place is free. */
@@ -66,11 +69,12 @@ bool wire_host_lists_note_fetch(struct wire_host_lists *table, uint64_t host,
 {
     struct place *place = &table->places[index_of(table, host)];
     struct wire_host_list *record = &place->record;
+    bool is_due = unix_us / REPEAT_US > record->fetched_us / REPEAT_US;
     /* This fetch is the later one, even if the clock of the other router is ahead. */
     record->fetched_us = unix_us > record->fetched_us ? unix_us : record->fetched_us + 1;
     if (!has_host(place, host))
         *record = (struct wire_host_list){.host = host, .fetched_us = record->fetched_us};
-    else if (is_same(record->list, list))
+    else if (is_same(record->list, list) && !is_due)
         return false;
     record->list = list;
     place->version = ++table->version;

@@ -38,7 +38,7 @@ void wire_host_lists_free(struct wire_host_lists *table); /* NULL is a no-op. */
 /* NULL: the table knows no fetch of this host. The result is valid until the table changes. */
 const struct wire_host_list *wire_host_lists_find(const struct wire_host_lists *table,
                                                   uint64_t host);
-/* True: the other tables have to learn of this fetch. A host that gets the same list again costs no message. */
+/* True: the other tables have to learn of this fetch. Of fetches of the same list, that is one per minute. */
 bool wire_host_lists_note_fetch(struct wire_host_lists *table, uint64_t host,
                                 struct wire_router_list list, uint64_t unix_us);
 /* The table must know the host. */

@@ -93,7 +93,6 @@ bool router_redirect_has_old_list(const struct router *router,
 {
     uint64_t known_us = connection->routing.known_us;
     return known_us < connection->opened_us &&
-           router_members_list_by_slot(router_roster_members(router->roster)) &&
            router_roster_host_lacks(router->roster, router_redirect_host(connection), known_us);
 }
 

@@ -53,7 +53,7 @@ static void expect_on_both(uint64_t hash, uint64_t warned_rank)
     }
 }
 
-Test(wire_host_lists, a_repeated_fetch_is_sent_only_to_overrule_another_list)
+Test(wire_host_lists, a_repeated_fetch_is_sent_to_overrule_another_list_or_after_a_minute)
 {
     cr_assert(fetch(0, HOST, 'a', 10));
     expect_on_both('a', 0);
@@ -61,6 +61,7 @@ Test(wire_host_lists, a_repeated_fetch_is_sent_only_to_overrule_another_list)
     cr_assert_not(fetch(0, HOST, 'a', 30));
     cr_assert_eq(send_from(0), 0);
     expect_on_both('a', 0);
+    cr_assert(fetch(0, HOST, 'a', 60000030));
 }
 
 Test(wire_host_lists, a_later_fetch_wins_against_a_clock_that_is_ahead_and_keeps_the_warning)

@@ -153,6 +153,14 @@ Test(router_share, a_new_connection_with_an_old_list_gets_all_keys_or_an_error)
     cr_assert_eq(keys_in(ask_anew("s", "KEYS *")), ALL);
 }
 
+Test(router_share, an_old_list_gets_no_empty_reply_beside_an_older_release)
+{
+    fill("-s");
+    listed_ask(0, "CLUSTER SLOTS");
+    cr_assert_not_null(strstr(ask_anew("os", "DBSIZE"), "-CLUSTERDOWN"));
+    cr_assert_eq(keys_in(ask_slowly("SCAN 0 COUNT 1000")), ALL);
+}
+
 Test(router_share, a_cursor_keeps_its_slots_on_another_connection)
 {
     fill("as");

@@ -210,9 +210,9 @@ void router_connection_closed(struct router *router, uint32_t slot);
 /* May precede router_drain. The router leaves the list of live routers. Blocked clients get null, and no further
  * blocking command begins. All other commands still run, so a worker can record the job that it has just popped. */
 void router_leave(struct router *router);
-/* Prepares for the end of the process. No further command begins, and those under way are
- * answered. */
-void router_drain(struct router *router);
+/* Prepares for the end of the process. Commands under way are answered. For `finish_ms`, the router also runs
+ * the commands that it has already read. No other command begins. */
+void router_drain(struct router *router, uint64_t finish_ms);
 /* Whether, after router_drain, all replies are written, all published messages sent, and no receipt is held. */
 bool router_drained(const struct router *router);
 

@@ -195,6 +195,7 @@ struct router_connection {
 
     /* Input. */
     bool reading;     /* The driver reads its socket. */
+    bool finishes;    /* The router drains, but still runs the commands that it has read. */
     bool input_ended; /* The client has closed its sending side, and may still read. */
     /* For departure.c: the answer of router_has_departed at advanced_us, when the client's oldest command last
      * ended or stopped waiting. */
@@ -314,7 +315,9 @@ struct router {
     uint64_t now_us, started_us;
     uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
     bool is_leaving;  /* No command blocks any more. */
-    bool draining;    /* No further command is run. */
+    bool draining;    /* No further pipeline begins. */
+    uint64_t
+        finish_until_us; /* Until then, a draining router finishes the pipelines that have begun. */
     enum router_pause pause;
     uint64_t pause_until_us;   /* BASE_NEVER: until CLIENT UNPAUSE. */
     struct router_list paused; /* Items: the connections that it holds back. */

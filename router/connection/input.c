@@ -46,7 +46,9 @@ static bool has_enough_under_way(const struct router_connection *connection)
 bool router_input_may_run(const struct router *router, const struct router_connection *connection)
 {
     return connection->state == ROUTER_CONNECTION_OPEN && connection->wait == ROUTER_WAIT_NOTHING &&
-           !router_runs_alone(connection) && !router->draining &&
+           !router_runs_alone(connection) &&
+           (!router->draining ||
+            (connection->finishes && router->now_us < router->finish_until_us)) &&
            !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
            !expects_large_replies(router, connection) && !has_enough_under_way(connection) &&
@@ -169,6 +171,9 @@ void router_input_run(struct router *router, struct router_connection *connectio
         input_run(router, connection);
     if (connection->backlog.size > 0)
         backlog_run(router, connection);
+    if (connection->finishes && connection->backlog.size == 0)
+        connection->finishes =
+            connection->input.size > 0 && !router_input_may_run(router, connection);
     /* All complete commands were run. The rest is half a command that the client will not
      * complete. */
     if (connection->input_ended && connection->backlog.size == 0 &&

@@ -235,17 +235,24 @@ void router_leave(struct router *router)
         router_connection_touch(router, at);
 }
 
-void router_drain(struct router *router)
+/* A client such as redis-py repeats all of a pipeline that was cut, also the commands that have replies. But a client
+ * that tracks keys must read no more of them. */
+void router_drain(struct router *router, uint64_t finish_ms)
 {
     router_tracking_forget(router); /* No invalidation goes out from now on. */
     router->draining = true;
+    router->finish_until_us = router->now_us + finish_ms * 1000;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
+        at->finishes = at->input.size > 0 && !at->tracker.is_on;
     router_leave(router);
 }
 
 bool router_drained(const struct router *router)
 {
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->first_call != NULL || at->output.size > 0 || at->is_writing)
+        bool awaits_turn = at->finishes && at->wait == ROUTER_WAIT_THROTTLE &&
+                           router->now_us < router->finish_until_us;
+        if (at->first_call != NULL || at->output.size > 0 || at->is_writing || awaits_turn)
             return false;
     }
     return router->draining && router_relay_is_drained(router->relay) &&

@@ -339,7 +339,8 @@ static void on_left(uv_timer_t *timer)
 {
     struct host *host = timer->data;
     on_event(host);
-    router_drain(host->router);
+    /* The last commands that begin need the rest of the time. */
+    router_drain(host->router, host->config->drain_timeout_ms / 5);
     uv_timer_start(&host->drain, on_drain_timeout, host->config->drain_timeout_ms, 0);
 }
 

@@ -730,7 +730,7 @@ static void play(struct player *player, char *line)
     } else if (strncmp(line, "lost ", 5) == 0) {
         router_peer_lost(player->router, (uint32_t)strtoul(line + 5, NULL, 10) - 1);
     } else if (strcmp(line, "drain") == 0) {
-        router_drain(player->router);
+        router_drain(player->router, 1000 /* finish_ms */);
         printf("  drained: %s\n", router_drained(player->router) ? "yes" : "no");
     } else if (strcmp(line, "drained") == 0) {
         printf("  drained: %s\n", router_drained(player->router) ? "yes" : "no");

@@ -216,6 +216,7 @@ cc_library(
         "connection/waits_test",
         "courier/split_read_test",
         "courier/waits_test",
+        "dispatch/drain_test",
     ]
 ]
 

@@ -68,7 +68,7 @@ TEST(a_read_in_flight_is_named_before_all_is_forgotten)
 TEST(clients_forget_when_the_router_stops)
 {
     with_shard_expect(1, "CLIENT TRACKING ON|GET k|", "+OK|_|");
-    router_drain(with_shard.router);
+    router_drain(with_shard.router, 1000 /* finish_ms */);
     with_shard_expect(1, "", ">2|$10|invalidate|_|");
 }
 

@@ -109,7 +109,7 @@ TEST(all_readers_of_a_stream_get_its_next_entry)
 TEST(a_router_that_stops_ends_all_waits)
 {
     with_shard_expect(1, "BLPOP k 0|", "");
-    router_drain(with_shard.router);
+    router_drain(with_shard.router, 1000 /* finish_ms */);
     with_shard_expect(1, "", "*-1|");
     cr_assert(router_drained(with_shard.router));
 }
@@ -187,6 +187,6 @@ TEST(a_router_that_leaves_runs_all_but_blocking_commands)
     with_shard_expect(0, "RPUSH k a|", ":1|");
     with_shard_expect(1, "BLPOP k 0|", "");
     with_shard_expect(0, "LLEN k|", ":1|");
-    router_drain(with_shard.router);
+    router_drain(with_shard.router, 1000 /* finish_ms */);
     cr_assert(router_drained(with_shard.router));
 }

@@ -202,7 +202,7 @@ TEST(a_client_that_leaves_during_the_commit_takes_nothing)
 TEST(a_router_that_stops_drops_its_receipts)
 {
     pop();
-    router_drain(with_shard.router);
+    router_drain(with_shard.router, 1000 /* finish_ms */);
     cr_assert_not(router_drained(with_shard.router));
     with_shard_wait(0);
     cr_assert(router_drained(with_shard.router));

@@ -19,7 +19,7 @@ enum {
 };
 
 struct wire_router_list {
-    uint64_t hash; /* Of the addresses, in any order. */
+    uint64_t hash; /* It covers the addresses, but not their order. */
     uint64_t count, highest_rank;
 };
 

@@ -57,6 +57,8 @@ class Timeline:
 
     def chart(self, title: str, lines: dict[str, Points]) -> None:
         most = max((value for points in lines.values() for _, value in points), default=0)
+        # A line over the time in which a process did not run would look like growth.
+        gap_seconds = max(15, 3 * (self.ended - self.began) / BUCKETS_MAX)
         self.top += 10
         self.label(title, CHART // 2 + 4)
         self.label(f"{most:,.0f}" if most >= 100 else f"{most:.3g}", 9, GREY)
@@ -64,9 +66,12 @@ class Timeline:
         self.top += CHART
         self.parts.append(f'<path d="M{LEFT} {self.top}H{WIDTH - RIGHT}" stroke="#ccc"/>')
         for index, (name, points) in enumerate(lines.items()):
-            path = " ".join(f"{self.x(at)},{self.top - CHART * value / (most or 1):.1f}" for at, value in points)
-            self.parts.append(f'<polyline points="{path}" fill="none" stroke="{COLOURS[index % len(COLOURS)]}">'
-                              f"<title>{escape(name)}</title></polyline>")
+            path, last = "", -math.inf
+            for at, value in points:
+                pen = "M" if at - last > gap_seconds else "L"
+                path, last = f"{path}{pen}{self.x(at)},{self.top - CHART * value / (most or 1):.1f}", at
+            self.parts.append(f'<path d="{path}" fill="none" stroke="{COLOURS[index % len(COLOURS)]}">'
+                              f"<title>{escape(name)}</title></path>")
 
     def svg(self) -> str:
         seconds, grid = self.ended - self.began, []

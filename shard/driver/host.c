@@ -654,6 +654,7 @@ static void write_metrics(void *context, struct monitor_page *page)
     monitor_page_add_by(page, MONITOR_cache_lookups_total, "hit", cache.hits);
     monitor_page_add_by(page, MONITOR_cache_lookups_total, "miss", cache.misses);
     monitor_page_add_by(page, MONITOR_memory_bytes, "blocks", usage.blocks_bytes);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "rows", cache.bytes);
     monitor_page_add_by(page, MONITOR_memory_bytes, "unflushed", usage.unflushed_bytes);
     monitor_page_add_by(page, MONITOR_memory_bytes, "entries",
                         storage->pool.bytes_used + storage->leader_pool.bytes_used);

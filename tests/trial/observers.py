@@ -27,7 +27,7 @@ METRICS = {
     "torc_transaction_oldest_seconds": ("oldest transaction, s", 1),
 }
 # Under a light load these parts take many minutes to reach their limits. The setting `memory` bounds them.
-CACHES = [f'torc_memory_bytes{{part="{part}"}}' for part in ("blocks", "unflushed", "cache")]
+CACHES = [f'torc_memory_bytes{{part="{part}"}}' for part in ("blocks", "rows", "unflushed", "cache")]
 
 
 def metrics_of(machine: Machine, port: int) -> dict[str, float]:

@@ -516,5 +516,6 @@ void store_cache_stats(const struct store_kv *kv, struct store_cache_stats *ret_
     const struct cache *cache = (const struct cache *)kv;
     TORC_ASSERT(kv->table == &cache_table);
     *ret_stats = (struct store_cache_stats){cache->hits, cache->misses,
-                                            cache->table.count + cache->pieces.table.count};
+                                            cache->table.count + cache->pieces.table.count,
+                                            cache->head - cache->tail + cache->pieces.size};
 }

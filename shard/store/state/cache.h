@@ -60,7 +60,8 @@ void store_cache_keep_written(struct store_kv *kv,
 #define STORE_CACHE_STATS(X)                                                                       \
     X(hits, NULL, TOTAL, "reads", "Reads of the newest state that the cache answered.")            \
     X(misses, NULL, TOTAL, "reads", "Reads of the newest state that it did not answer.")           \
-    X(rows, NULL, GAUGE, "rows", "Rows in the cache.")
+    X(rows, NULL, GAUGE, "rows", "Rows in the cache.")                                             \
+    X(bytes, NULL, GAUGE, "bytes", "Memory of its rows, also of outdated ones, without its index.")
 /* clang-format on */
 
 struct store_cache_stats {

@@ -36,6 +36,7 @@ Test(store, cache_agrees_with_the_model)
         kv_trace_free(trace);
         store_cache_stats(kv, &stats);
         hits += stats.hits;
+        cr_assert(stats.bytes >= 16 * stats.rows && stats.bytes <= sizes[seed % SIZES]);
         store_kv_close(kv);
         store_kv_close(below);
         counting_fini(&counting);

@@ -136,7 +136,8 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         welcome.delay_ms = node_present_delay_ms(core, core->turn.delay);
     }
     if (hello->group == 0)
-        welcome.bulk_ms = wire_bulk_ms(&core->sends.answers, core->now_ms);
+        welcome.bulk_ms = wire_bulk_ms(
+            &core->sends.answers[envelope->incarnation % NODE_BULK_PLACES], core->now_ms);
     /* A probe's padding returns, since a link may lose large packets in one direction only. */
     struct base_bytes padding = envelope->payload;
     padding.size = base_earlier(padding.size, WIRE_PATH_PADDING_SIZE);

@@ -71,6 +71,8 @@ struct node_requester {
     char address[SHARD_CALLER_ADDRESS_SIZE];
 };
 
+enum { NODE_BULK_PLACES = 256 };
+
 struct node_requesters {
     struct node_requester *list; /* Ascending by route. */
     size_t count, capacity;
@@ -171,7 +173,9 @@ struct node_sends {
     size_t trailer_size;
     uint8_t *body; /* Scratch: a body with the trailer. */
     size_t body_capacity;
-    struct wire_bulk answers;                        /* The large ones, to any requester. */
+    /* The large answers, by the requester's incarnation, which is the same on all its paths. Requesters that share a
+     * place only wait longer before they take a proxy. */
+    struct wire_bulk answers[NODE_BULK_PLACES];
     struct base_builder bundle_body, bundle_payload; /* Scratch: the replies to one requester. */
 };
 

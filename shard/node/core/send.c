@@ -33,6 +33,16 @@ static uint8_t *begin_message(struct node_core *node, uint32_t to, size_t size)
     return sends->bytes + sends->size;
 }
 
+/* A large answer explains the silence of its own connection only. Those to a recorder or a backup must not keep a
+ * router on a broken link. */
+static void note_large_answer(struct node_core *node, uint64_t route, size_t size)
+{
+    const struct node_requester *requester = node_find_requester(node, route);
+    if (requester != NULL)
+        wire_bulk_note(&node->sends.answers[requester->window.incarnation % NODE_BULK_PLACES], size,
+                       node->now_ms);
+}
+
 static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64_t route,
                         enum wire_type type, struct base_bytes body, struct base_bytes payload)
 {
@@ -63,7 +73,7 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     if (peer != NULL && !is_beacon)
         shard_link_sent(&peer->link, envelope.number, size, node->now_ms);
     if (size >= WIRE_BULK_SIZE_MIN && to == 0)
-        wire_bulk_note(&sends->answers, size, node->now_ms);
+        note_large_answer(node, route, size);
     sends->list = base_array_reserve(node->allocator, sends->list, &sends->capacity,
                                      sends->count + 1, sizeof(*sends->list));
     /* Later messages may move the shared buffer, so node_finish_sends fills in addresses there. */
@@ -94,6 +104,8 @@ static void answer_origin(struct node_core *node, uint64_t route, const struct w
     Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_TARGET, inner);
     body.route = origin->route_at_proxy;
     send_directly(node, 0, origin->proxy_route, WIRE_TYPE_FORWARD, &body.base, inner->payload);
+    if (wire_envelope_size(inner) >= WIRE_BULK_SIZE_MIN)
+        note_large_answer(node, route, wire_envelope_size(inner));
     struct node_peer *proxy = node_find_peer(node, origin->proxy);
     if (proxy != NULL)
         shard_link_answered(&proxy->link, wire_envelope_size(inner), node->now_ms);

@@ -103,6 +103,36 @@ static enum wire_type ask(const struct wire_envelope *inner)
     return answer.inner.type;
 }
 
+/* Probes the target through the proxy. */
+static uint32_t excused_ms(uint32_t incarnation)
+{
+    const struct wire_envelope probe = {.type = WIRE_TYPE_HELLO, .to_node = TARGET};
+    const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, &probe);
+    struct wire_forwarded answer;
+    cr_assert_eq(give(PROXY, &body, (struct wire_envelope){.incarnation = incarnation}), TORC_OK);
+    trio_run(trio, 10);
+    cr_assert_eq(wire_forward_read(trio_node(trio, PROXY)->arena, trio_take_message(trio), &answer),
+                 TORC_OK);
+    Torc__Wire__Welcome *welcome =
+        torc__wire__welcome__unpack(NULL, answer.inner.body.size, answer.inner.body.data);
+    uint32_t ms = welcome->bulk_ms;
+    torc__wire__welcome__free_unpacked(welcome, NULL);
+    return ms;
+}
+
+Test(node_forward, a_large_answer_delays_the_proxy_of_its_own_requester_only)
+{
+    static const uint8_t value[256 << 10];
+    const Torc__Wire__Welcome large = TORC__WIRE__WELCOME__INIT;
+    transact(1);
+    uint32_t incarnation = node_find_requester(core(TARGET), TRIO_CLIENT_ROUTE)->window.incarnation;
+    node_send(core(TARGET), 0, TRIO_CLIENT_ROUTE, WIRE_TYPE_WELCOME, &large.base,
+              base_bytes_of(value, sizeof(value)));
+    trio_run(trio, 10);
+    cr_assert_geq(excused_ms(incarnation), 500);
+    cr_assert_eq(excused_ms(incarnation + 1), 0);
+}
+
 Test(node_forward, the_record_of_the_target_decides_what_the_origin_may_do)
 {
     struct access_key key = {.key = {1}, .role = ACCESS_ROLE_READER, .name = "reader"};

@@ -3,6 +3,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
 # Debian's Chromium drives the console of a real cluster.
 torc_python_test(
     name = "browser_test",
+    size = "large",
     script = "incident.py",
     data = ["large.js"],
 )

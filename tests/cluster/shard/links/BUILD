@@ -1,11 +1,12 @@
 load("//tests/cluster:defs.bzl", "torc_python_test")
 
-# A network of 100 Mbit/s.
+# A network of 100 Mbit/s. Any election fails these tests, and a stall of a second causes one.
 [
     torc_python_test(
         name = name,
         size = "large" if tags else "medium",
         script = "slow.py",
+        alone = True,
         args = cases,
         env = env,
         tags = tags,
@@ -13,7 +14,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     for name, cases, env, tags in [
         ("paxos_test", ["paxos_writes"], {}, []),
         ("raft_test", ["raft_writes"], {}, ["long"]),
-        ("defaults_test", [], {"TORC_TEST_DEFAULTS": "1"}, ["exclusive", "long"]),
+        ("defaults_test", [], {"TORC_TEST_DEFAULTS": "1"}, ["long"]),
     ]
 ]
 

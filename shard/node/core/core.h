@@ -8,6 +8,7 @@
 #ifndef TORC_SHARD_NODE_CORE_CORE_H
 #define TORC_SHARD_NODE_CORE_CORE_H
 
+#include "lib/base/search.h"
 #include "lib/base/builder.h"
 #include "lib/base/deadline.h"
 #include "ring/cluster/addresses.h"
@@ -500,7 +501,14 @@ struct node_requester *node_requester_heard(struct node_core *node, uint64_t rou
 /* Whether the replies of several groups to this requester may share a message. */
 bool node_requester_takes_bundles(const struct node_core *node, uint64_t route);
 /* NULL: the route has no place. */
-const struct node_requester *node_find_requester(const struct node_core *node, uint64_t route);
+static inline const struct node_requester *node_find_requester(const struct node_core *node,
+                                                               uint64_t route)
+{
+    const struct node_requesters *all = &node->requesters;
+    size_t at = BASE_LOWER_BOUND(i, all->count, all->list[i].route < route);
+    return at < all->count && all->list[at].route == route ? &all->list[at] : NULL;
+}
+
 /* Gives up the place of a requester whose connection has ended. */
 void node_route_closed(struct node_core *node, uint64_t route);
 /* Has the requester get each map after the present one, if the node has a place for it. */

@@ -39,12 +39,6 @@ bool node_requester_takes_bundles(const struct node_core *node, uint64_t route)
     return is_at(&node->requesters, at, route) && node->requesters.list[at].takes_bundles;
 }
 
-const struct node_requester *node_find_requester(const struct node_core *node, uint64_t route)
-{
-    size_t at = position_of(&node->requesters, route);
-    return is_at(&node->requesters, at, route) ? &node->requesters.list[at] : NULL;
-}
-
 void node_route_closed(struct node_core *node, uint64_t route)
 {
     struct node_requesters *requesters = &node->requesters;

@@ -75,7 +75,8 @@ static bool is_too_slow(const struct shard_clocks *clocks, int64_t offset_ms)
 }
 
 /* Two clocks give the time if they agree, or if the clocks of groups prove the slower one wrong. The
- * peer's clock may look slower than it is by `age_ms`. */
+ * peer's clock may look slower than it is by `age_ms`. The proof needs a further margin, because the faster
+ * machine may itself have put a group ahead by twice SHARD_CLOCK_ERROR_MS. */
 static void decide_between_two(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
                                int64_t age_ms)
 {
@@ -83,7 +84,8 @@ static void decide_between_two(struct shard_clocks *clocks, const struct shard_c
     if (faster_ms - slower_ms + age_ms <= AGREE_MS) {
         clocks->offset_ms = slower_ms + (faster_ms - slower_ms) / 2;
         clocks->is_known = true;
-    } else if (is_too_slow(clocks, slower_ms + age_ms) && !is_too_slow(clocks, faster_ms)) {
+    } else if (is_too_slow(clocks, slower_ms + age_ms + AGREE_MS) &&
+               !is_too_slow(clocks, faster_ms)) {
         clocks->offset_ms = faster_ms;
         clocks->is_known = true;
     }

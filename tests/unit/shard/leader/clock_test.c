@@ -164,6 +164,15 @@ Test(clock, the_newest_entry_proves_a_slow_clock_wrong)
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
+/* The wrong machine may have stamped that entry itself. */
+Test(clock, an_entry_that_is_a_little_ahead_proves_nothing)
+{
+    shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS + 4000), now_ms);
+    RUN(10000, 0, MINUTE_MS, AWAY);
+    pulse(100);
+    cr_assert(shard_clocks_lack_time(&clocks, now_ms));
+}
+
 /* The peer's clock is right, but looks slow because its message has waited. */
 Test(clock, a_message_that_has_waited_sets_no_time)
 {

@@ -190,7 +190,7 @@ static void holds_end(struct router *router, struct router_keeper *keeper)
                router_receipt_new(router->allocator, ROUTER_RECEIPT_RENEW, at->index, at->entry),
                0 /* at once */);
     }
-    /* A router that drains runs no further command, so it has nothing to wait for. */
+    /* A router that drains begins no new pipeline, so it has nothing to wait for. */
     for (const struct router_link *at = keeper->held.first, *next; router->draining && at != NULL;
          at = next) {
         next = at->next;

@@ -213,6 +213,12 @@ cc_library(
 )
 
 cc_library(
+    name = "slowdown",
+    testonly = True,
+    hdrs = ["slowdown.h"],
+)
+
+cc_library(
     name = "logged",
     testonly = True,
     srcs = ["logged.c"],

@@ -14,6 +14,7 @@ torc_unit_test(
         "//ring/cluster",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
+        "//tests/lib:slowdown",
     ],
 )
 

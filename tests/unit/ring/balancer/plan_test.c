@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "tests/lib/simple_map.h"
+#include "tests/lib/slowdown.h"
 #include "tests/unit/ring/balancer/rig.h"
 
 static struct rig rig;
@@ -204,8 +205,7 @@ static void report_large(uint32_t shard)
     balancer_take_report(rig.balancer, &rig.map, rig.facts.now_ms, 1 + shard % RIG_NODES, &message);
 }
 
-/* With 65,536 vnodes and 1,024 shards, the step that plans is far shorter than an election's timeout. The bound
- * leaves room for the sanitizers. */
+/* With 65,536 vnodes and 1,024 shards, the step that plans is far shorter than an election's timeout. */
 Test(balancer, a_step_is_short)
 {
     rig_init(&rig, CLUSTER_BY_LOAD);
@@ -227,7 +227,7 @@ Test(balancer, a_step_is_short)
     cr_log_info("%llu ms with the plan, %llu ms without; %zu MiB", (unsigned long long)last_ms,
                 (unsigned long long)longest_ms, rig.counting.bytes_peak >> 20);
     cr_assert_eq(rig.verdict.state, BALANCER_ORDERS);
-    cr_assert_lt(last_ms, 500);
+    cr_assert_lt(last_ms, 500 * TEST_SLOWDOWN);
     cr_assert_lt(rig.counting.bytes_peak, 64 * RIG_MIB);
     rig_fini(&rig);
 }

@@ -15,6 +15,7 @@ torc_unit_test(
             "//shard/move",
             "//shard/move:pace",
             "//tests/lib:counting",
+            "//tests/lib:slowdown",
         ],
     )
     for name in [

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "lib/base/prng.h"
+#include "tests/lib/slowdown.h"
 
 /*
  * Times the movers of two groups with the preset configuration, on simulated time. Group 1 gives
@@ -459,7 +460,8 @@ Test(mover_speed, thousands_of_postponed_comparisons_do_not_stall_the_leader)
     while (world.from.history.counters.compared < VNODES_MAX && world.now_ms < 60000)
         step();
     cr_assert_eq(world.from.history.counters.compared, VNODES_MAX);
-    cr_assert_lt(world.turn_max, CLOCKS_PER_SEC / 10, "%ld us", (long)world.turn_max);
+    cr_assert_lt(world.turn_max, CLOCKS_PER_SEC / 10 * TEST_SLOWDOWN, "%ld us",
+                 (long)world.turn_max);
     world_end();
 }
 

@@ -39,6 +39,7 @@ torc_unit_test(
         "//ring/plan/vnodes",
         "//tests/lib:counting",
         "//tests/lib:long",
+        "//tests/lib:slowdown",
     ],
 )
 

@@ -5,6 +5,7 @@
 
 #include "lib/base/prng.h"
 #include "tests/lib/long.h"
+#include "tests/lib/slowdown.h"
 #include "tests/unit/ring/plan/vnodes/balancer_fixture.h"
 
 static struct base_prng prng;
@@ -411,11 +412,6 @@ Test(balancer_property, heavy_tails_move_little_more_than_by_a_search)
 /* The largest ring takes less than a second of CPU time, whatever its figures are. */
 Test(balancer_property, the_largest_ring_takes_under_a_second)
 {
-#ifdef __SANITIZE_ADDRESS__
-    const double seconds_max = 10;
-#else
-    const double seconds_max = 1;
-#endif
     double worst = 0;
     for (seed = 0; seed < (test_is_long() ? 24 : 8); seed++) {
         prng = base_prng_seeded(seed);
@@ -427,7 +423,7 @@ Test(balancer_property, the_largest_ring_takes_under_a_second)
         plan();
         double seconds = (double)(clock() - from) / CLOCKS_PER_SEC;
         worst = seconds > worst ? seconds : worst;
-        cr_assert_lt(seconds, seconds_max, "seed %lu", seed);
+        cr_assert_lt(seconds, 1.0 * TEST_SLOWDOWN, "seed %lu", seed);
         order(false /* arrive */);
         plan();
         cr_assert_eq(result.changes, 0, "seed %lu", seed);

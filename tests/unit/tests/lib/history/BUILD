@@ -20,6 +20,7 @@ torc_unit_test(
     deps = [
         ":register",
         "//tests/lib:counting",
+        "//tests/lib:slowdown",
         "//tests/lib/history",
     ],
 )

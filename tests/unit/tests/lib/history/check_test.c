@@ -6,6 +6,7 @@
 
 #include "tests/lib/history/text.h"
 #include "tests/lib/counting.h"
+#include "tests/lib/slowdown.h"
 #include "tests/unit/tests/lib/history/register.h"
 
 static struct history_verdict check(const struct base_allocator *allocator, struct history *history)
@@ -319,7 +320,7 @@ Test(history_check, agrees_with_trying_every_order)
 static double now_s(void)
 {
     struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
@@ -406,7 +407,7 @@ static void expect_large(enum register_mix mix, uint64_t seed, void (*spoil)(str
     double took_s = now_s() - began_s;
     enum history_answer expected = spoil == NULL ? HISTORY_LINEARIZABLE : HISTORY_VIOLATION;
     cr_assert_eq(verdict.answer, expected, "mix %d seed %lu: %d", mix, seed, verdict.answer);
-    cr_assert_lt(took_s, 10.0);
+    cr_assert_lt(took_s, 10.0 * TEST_SLOWDOWN);
     if (spoil == NULL)
         expect_witness(&history, &verdict);
     history_verdict_fini(&verdict, base_allocator_system());

@@ -251,6 +251,7 @@ struct router_courier_request {
     struct base_bytes ops; /* Encoded, as wire_request_read takes them. */
     uint16_t op_count;
     uint8_t flags;         /* WIRE_REQUEST_*. */
+    bool has_reservations; /* Its transaction has reserved keys, so other writes may wait for it. */
     uint32_t staleness_ms; /* With WIRE_REQUEST_STALE. */
     uint64_t deadline_us;  /* By the clock of router_courier_turn. */
     uint32_t

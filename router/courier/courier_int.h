@@ -68,6 +68,7 @@ struct router_request {
      * the outcome. has_questions: the request waits for such questions (full_disk.c). */
     bool is_question, has_questions;
     bool is_light;          /* See router_lanes_set_light. */
+    bool has_reservations;  /* As in router_courier_request. */
     uint8_t queue;          /* enum router_queue, while it is THROTTLED. */
     uint8_t lane_kind;      /* enum router_lane_kind, by its operations alone. */
     bool writes;            /* An operation may change something. */
@@ -481,6 +482,9 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
 /* Whether a request with so much work may enter the window now. router_lane_pass makes it WAITING. */
 bool router_lane_lets_pass(const struct router_courier *courier, const struct router_lane *lane,
                            size_t work);
+/* Whether an overloaded shard is unlikely to answer the request before its deadline. */
+bool router_lane_is_too_late(const struct router_courier *courier,
+                             const struct router_request *request);
 void router_lane_pass(struct router_courier *courier, struct router_request *request);
 /* Returns a small request that may overtake a large one in the queue now, or NULL. router_lane_bypass makes
  * a request WAITING in the room of light clients. */

@@ -218,6 +218,26 @@ static void enqueue(struct router_courier *courier, struct router_request *reque
     watch(courier, request->lane);
 }
 
+/* The first request of a long queue is always close to its deadline. If it were sent, the shard would spend its
+ * capacity on requests whose outcomes nobody learns. So a request needs twice the present latency, and a quarter
+ * of its time as a margin. Half of its time is always enough. The time without a leader is no sign of overload. */
+bool router_lane_is_too_late(const struct router_courier *courier,
+                             const struct router_request *request)
+{
+    const struct router_lane *lane = request->lane;
+    uint64_t led_us = lane->group->led_us;
+    uint64_t began_us = router_request_began_us(request),
+             since_us = led_us > began_us ? led_us : began_us;
+    if (lane->group->leader == ROUTER_NO_LEADER || lane->answered_us <= began_us ||
+        (request->in_doubt && request->writes) || lane->window.full_us < since_us ||
+        lane->answered_sent_us < since_us || TORC_MUTANT(OVERLOAD_LATE_SENT))
+        return false;
+    uint64_t waited_us = courier->now_us - since_us;
+    uint64_t needed_us = 2 * (lane->answered_us - lane->answered_sent_us);
+    needed_us = base_earlier(needed_us > waited_us / 3 ? needed_us : waited_us / 3, waited_us);
+    return courier->now_us + needed_us > request->deadline_us;
+}
+
 /* An open stage holds locks, and the requests that fill the window may wait for those locks. A stage has only
  * one part under way, so its first part's wait for room limits the load. */
 static bool continues_stage(const struct router_request *request)
@@ -226,6 +246,13 @@ static bool continues_stage(const struct router_request *request)
     struct wire_op op;
     return request->whole && wire_request_is_staged(&ops) &&
            wire_op_next(&ops, &(size_t){0}, &op) && op.a > 0;
+}
+
+/* The same holds for reserved keys. Behind such requests, the commit would wait until its reservations have expired. */
+static bool holds_keys(const struct router_courier *courier, const struct router_request *request)
+{
+    return continues_stage(request) || (request->has_reservations && request->writes &&
+                                        !router_lane_is_too_late(courier, request));
 }
 
 void router_lane_add(struct router_courier *courier, struct router_lane *lane,
@@ -249,7 +276,7 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
     if (has_passed ||
         (!is_late && lane->queued_work == 0 && !(is_light && lane->group->has_full_lane) &&
          router_lane_lets_pass(courier, lane, request->work)) ||
-        continues_stage(request)) {
+        holds_keys(courier, request)) {
         router_lane_pass(courier, request);
     } else if (is_light) {
         router_lane_bypass(courier, request);

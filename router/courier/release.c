@@ -4,27 +4,7 @@
  */
 #include "router/courier/courier_int.h"
 
-#include "lib/base/mutant.h"
 #include "router/courier/waits.h"
-
-/* The first request of a long queue is always close to its deadline. If it were sent, the shard would spend its
- * capacity on requests whose outcomes nobody learns. So a request needs twice the present latency, and a quarter
- * of its time as a margin. Half of its time is always enough. The time without a leader is no sign of overload. */
-static bool is_too_late(const struct router_courier *courier, const struct router_request *request)
-{
-    const struct router_lane *lane = request->lane;
-    uint64_t led_us = request->group->led_us;
-    uint64_t began_us = router_request_began_us(request),
-             since_us = led_us > began_us ? led_us : began_us;
-    if (request->group->leader == ROUTER_NO_LEADER || lane->answered_us <= began_us ||
-        (request->in_doubt && request->writes) || lane->window.full_us < since_us ||
-        lane->answered_sent_us < since_us || TORC_MUTANT(OVERLOAD_LATE_SENT))
-        return false;
-    uint64_t waited_us = courier->now_us - since_us;
-    uint64_t needed_us = 2 * (lane->answered_us - lane->answered_sent_us);
-    needed_us = base_earlier(needed_us > waited_us / 3 ? needed_us : waited_us / 3, waited_us);
-    return courier->now_us + needed_us > request->deadline_us;
-}
 
 static void lane_release(struct router_courier *courier, struct router_lane *lane)
 {
@@ -34,7 +14,7 @@ static void lane_release(struct router_courier *courier, struct router_lane *lan
         if (next == NULL)
             return;
         router_trace_throttled(courier, next);
-        if (is_too_late(courier, next)) {
+        if (router_lane_is_too_late(courier, next)) {
             next->reason = NULL; /* An earlier copy is not why it fails. */
             router_request_fail(courier, next);
             /* The caller has an outcome to act on, and room for more. */

@@ -261,6 +261,7 @@ struct router_request *router_request_new_whole(struct router_courier *courier,
     struct router_request *request = router_request_new(courier, added->deadline_us, added->flags);
     request->whole = true;
     request->spent_us = added->spent_us;
+    request->has_reservations = added->has_reservations;
     request->keyed = true;
     request->stale = (added->flags & WIRE_REQUEST_STALE) != 0;
     request->op_count = added->op_count;

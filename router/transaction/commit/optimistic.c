@@ -118,9 +118,9 @@ bool router_optimistic_reserve_next(struct router_batch *batch)
     }
     if (count == 0)
         return false;
-    batch->reserved_group = next;
     batch->router->stats.reservations++;
     router_batch_send(batch, count, 0 /* part */);
+    batch->reserved_group = next; /* Only now, so that the first reservation waits for room. */
     return true;
 }
 

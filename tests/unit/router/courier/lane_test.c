@@ -103,22 +103,39 @@ Test(lane, writes_that_wait_for_a_lock_leave_the_window)
     cr_assert_eq(count + sent(0), 99);
 }
 
-Test(lane, a_commit_is_not_sent_in_the_last_moment_of_its_transaction)
+/* Adds the commit of a transaction that began a second ago. */
+static void commit(uint64_t left_ms, bool has_reservations)
 {
     struct base_builder ops = base_builder_empty(base_allocator_system());
     router_ops_append(&ops, &(struct wire_op){.type = WIRE_OP_PUT, .key = base_bytes_text("k")});
+    const struct router_courier_request request = {.ops = base_builder_bytes(&ops),
+                                                   .op_count = 1,
+                                                   .has_reservations = has_reservations,
+                                                   .deadline_us = rig.now_us + left_ms * 1000,
+                                                   .spent_us = 1000000};
+    router_courier_add_request(rig.courier, &request);
+    base_builder_fini(&ops);
+}
+
+Test(lane, a_commit_passes_the_writes_that_wait_for_its_reservation)
+{
+    put(IN_WINDOW, LARGE);
+    commit(4000, false /* has_reservations */);
+    cr_assert_eq(sent(1), IN_WINDOW);
+    commit(4000, true /* has_reservations */);
+    cr_assert_eq(sent(0), 1);
+}
+
+Test(lane, a_commit_is_not_sent_in_the_last_moment_of_its_transaction)
+{
     put(IN_WINDOW, LARGE);
     for (uint64_t number = sent(400); number > 0; number--)
         answer(WIRE_DONE, number);
-    router_courier_add_request(rig.courier,
-                               &(struct router_courier_request){.ops = base_builder_bytes(&ops),
-                                                                .op_count = 1,
-                                                                .deadline_us = rig.now_us + 70000,
-                                                                .spent_us = 1000000});
-    base_builder_fini(&ops);
+    commit(70, false /* has_reservations */);
+    commit(70, true /* has_reservations */);
     cr_assert_eq(sent(0), 0);
     cr_assert_eq(rig.outcome, ROUTER_NOTHING_DONE);
-    cr_assert_eq(router_courier_counters(rig.courier)->overload_refusals, 1);
+    cr_assert_eq(router_courier_counters(rig.courier)->overload_refusals, 2);
 }
 
 /* The leader does ten writes per second, so it would need 20 seconds. */

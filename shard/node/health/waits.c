@@ -97,7 +97,8 @@ static void sync_note(struct node_health *health, uint64_t ms)
         shard_delays_add(&health->waits.syncs, ms);
 }
 
-/* A sync that hangs raises the median, so the result need not say that the wait continues. */
+/* A sync that hangs also raises the median. But a flush or bulk excuses the median at first, and its time to hold
+ * would begin only then. */
 static struct node_wait measure_syncs(struct node_health *health)
 {
     struct node_waits *waits = &health->waits;
@@ -109,11 +110,13 @@ static struct node_wait measure_syncs(struct node_health *health)
         sync_note(health, waits->stored_ms / waits->stored);
     else if (ms > waits->disk_ms)
         sync_note(health, ms); /* A disk that hangs reports nothing. */
-    if (waits->stored_ms_max > ms)
+    bool continues = ms > waits->stored_ms_max;
+    if (!continues)
         ms = waits->stored_ms_max;
     waits->stored = waits->stored_ms = waits->stored_ms_max = 0;
     waits->disk_ms = shard_median(waits->syncs.ms, SHARD_DELAYS_KEPT);
-    return (struct node_wait){.cause = SHARD_SLOW_SYNC, .ms = beyond_ms(ms, 0)};
+    return (struct node_wait){
+        .cause = SHARD_SLOW_SYNC, .ms = beyond_ms(ms, 0), .continues = continues};
 }
 
 /* While bulk fills all logs, even an equal disk never works off a backlog that it once had. And a handover would stop

@@ -130,6 +130,41 @@ Test(node_progress, a_follower_with_a_backlog_is_slow_only_once_its_log_stops)
     cr_assert(speed(3).is_slow);
 }
 
+/* Node 1 flushes amid many writes, which excuses its slow syncs for the next seconds. */
+static void run_flush(void)
+{
+    static const uint8_t value[40 << 10];
+    const struct store_intake_facts facts = {
+        .is_flushing = true, .unflushed_bytes_max = 1 << 30, .file_size = 64 << 20};
+    const struct wire_op op = {.type = WIRE_OP_PUT,
+                               .key = base_bytes_text(keys.names[1]),
+                               .value = {value, sizeof(value)}};
+    writes = true;
+    for (int i = 0; i < 40; i++) {
+        trio_request_burst(trio, 2, 2, ++number, &op, 1);
+        shard_node_store_facts(trio_node(trio, 1), &facts, trio_now_ms(trio));
+        run(STEP_MS);
+    }
+}
+
+Test(node_progress, a_flush_excuses_a_sync_only_until_it_counts_as_hanging)
+{
+    run_flush();
+    trio_disk_hold(trio, 1, true);
+    run(1900);
+    cr_assert_not(was_any_slow);
+    expect_handover(700, "sync");
+}
+
+Test(node_progress, followers_whose_syncs_hang_too_get_no_shard)
+{
+    writes = true;
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        trio_disk_hold(trio, id, true);
+    run(10000);
+    cr_assert_not(was_any_slow);
+}
+
 Test(node_progress, reads_that_hang_end_the_leadership)
 {
     machines[1] = (struct machine){.read_ms = 60000, .readers = 1};

@@ -1,3 +1,18 @@
+MODELS = [
+    "//docs/models:confirm.pml",
+    "//docs/models:install.pml",
+    "//docs/models:lease.pml",
+    "//docs/models:log.pml",
+    "//docs/models:points.pml",
+    "//docs/models:recover_log.pml",
+    "//docs/models:recover_moves.pml",
+    "//docs/models:recover_nodes.pml",
+    "//docs/models:recover_txns.pml",
+    "//docs/models:stages.pml",
+    "//docs/models:standby.pml",
+    "//docs/models:switch.pml",
+]
+
 # Searches the models of docs/models completely, without and with planted bugs.
 [sh_test(
     name = name,
@@ -7,30 +22,8 @@
         "$(location //docs/models:check.sh)",
         part,
     ],
-    data = [
-        "//docs/models:README.md",
-        "//docs/models:check.sh",
-        "//docs/models:confirm.pml",
-        "//docs/models:install.pml",
-        "//docs/models:lease.pml",
-        "//docs/models:log.pml",
-        "//docs/models:points.pml",
-        "//docs/models:recover_log.pml",
-        "//docs/models:recover_moves.pml",
-        "//docs/models:recover_nodes.pml",
-        "//docs/models:recover_txns.pml",
-        "//docs/models:stages.pml",
-        "//docs/models:standby.pml",
-        "//docs/models:switch.pml",
-        "//paxos:sources",
-        "//shard/move:sources",
-        "//shard/node:sources",
-        "//shard/snapshot:sources",
-        "//shard/store/driver:sources",
-        "//shard/store/state:sources",
-        "//shard/txn:sources",
-    ],
-    # Each takes up to two minutes. The result can only change with a model, or with a function that it names.
+    data = MODELS + ["//docs/models:check.sh"],
+    # Each takes up to two minutes. The result can only change with a model.
     tags = [
         "harness",
         "long",
@@ -42,3 +35,20 @@
     ("confirm_test", "confirm"),
     ("history_test", "history"),
 ]]
+
+sh_test(
+    name = "names_test",
+    size = "small",
+    srcs = ["names_test.sh"],
+    data = MODELS + [
+        "//docs/models:README.md",
+        "//paxos:sources",
+        "//shard/move:sources",
+        "//shard/node:sources",
+        "//shard/snapshot:sources",
+        "//shard/store/driver:sources",
+        "//shard/store/state:sources",
+        "//shard/txn:sources",
+    ],
+    tags = ["harness"],
+)

@@ -135,7 +135,9 @@ enum torc_status raft_on_appended(struct replica *replica, uint32_t from,
         raft_wait_begin(replica, progress);
     } else if (progress->flow == RAFT_BLOCKED) {
         raft_rewind(progress, progress->base, RAFT_STREAMING);
-    } else if (progress->match + 1 == progress->base) {
+    } else if (progress->match >= progress->burst_first) {
+        /* Only the probe's own entries end the probing. Otherwise each pair of a late MISMATCH and a late
+         * APPENDED would send the whole window again, whose answers make many new pairs. */
         progress->flow = RAFT_STREAMING;
     }
     commit(replica);

@@ -26,7 +26,7 @@ struct raft_progress {
     uint64_t sent_round;  /* Heartbeats of later rounds were sent after slot `base`. */
     uint32_t timeouts;    /* Timeouts since the member's last answer of any kind. */
     /* A stream is cut into bursts, and at most two are under way. */
-    uint64_t burst_first; /* The first slot of the newest burst. */
+    uint64_t burst_first; /* The first slot of the newest burst, or of the probe. */
     size_t burst_bytes;
 };
 

@@ -155,6 +155,25 @@ RAFT_RULE(a_lost_message_is_repeated_once, NONE)
     return appends_to(rig, 3) == 1 && append->first == 2 && append->last == 4;
 }
 
+/* Late answers say nothing about the probe. If they caused repeats, the answers to those would cause more. */
+RAFT_RULE(late_answers_cause_no_further_repeats, NONE)
+{
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_serve(rig);
+    for (int i = 0; i < 3; i++)
+        rig_propose(rig, "a");
+    rig_forget(rig);
+    for (int i = 0; i < 5; i++) {
+        (void)mismatch(rig, generation, 3, 1);
+        rig_accepted(rig, 3, generation, 1, 1);
+    }
+    cr_assert_eq(appends_to(rig, 3), 1);
+    rig_accepted(rig, 3, generation, 2, 4);
+    rig_propose(rig, "a");
+    rig_propose(rig, "a");
+    return appends_to(rig, 3) == 3;
+}
+
 /* The last message is lost, so no refusal comes. A member that only waits for its disk is left alone. */
 RAFT_RULE(a_heartbeat_reveals_a_lost_message, NONE)
 {

@@ -92,6 +92,7 @@ class Client:
         self.worker = self.start("work")
 
     def has_done(self, goal):
+        assert self.producer.poll() is None, f"{self.name}: the producer has exited:\n{self.log.read_text()[-20000:]}"
         # Celery's worker exits at an error reply, and any of its commands may get -TIMEOUT on an overloaded machine.
         if self.name == "celery" and self.worker.poll() is not None:
             print("  celery: the worker has exited, and starts again", flush=True)

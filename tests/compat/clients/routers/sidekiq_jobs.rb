@@ -38,11 +38,12 @@ class Job
   end
 end
 
+# redis-rb 4 does not wrap the errors of a TLS handshake that the death of a server breaks off.
 def add(number)
   Job.perform_async(number)
   note("acknowledged", number)
   sleep 0.1
-rescue Redis::BaseError => error
+rescue Redis::BaseError, Errno::ECONNRESET, OpenSSL::SSL::SSLError => error
   warn error.message
   sleep 0.1
   retry

@@ -482,10 +482,10 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
 /* Whether a request with so much work may enter the window now. router_lane_pass makes it WAITING. */
 bool router_lane_lets_pass(const struct router_courier *courier, const struct router_lane *lane,
                            size_t work);
+void router_lane_pass(struct router_courier *courier, struct router_request *request);
 /* Whether an overloaded shard is unlikely to answer the request before its deadline. */
 bool router_lane_is_too_late(const struct router_courier *courier,
                              const struct router_request *request);
-void router_lane_pass(struct router_courier *courier, struct router_request *request);
 /* Returns a small request that may overtake a large one in the queue now, or NULL. router_lane_bypass makes
  * a request WAITING in the room of light clients. */
 struct router_request *router_lane_overtaker(const struct router_courier *courier,

@@ -248,7 +248,8 @@ static bool continues_stage(const struct router_request *request)
            wire_op_next(&ops, &(size_t){0}, &op) && op.a > 0;
 }
 
-/* The same holds for reserved keys. Behind such requests, the commit would wait until its reservations have expired. */
+/* The requests in the window may also wait for reserved keys. If the commit queued behind these requests, it would
+ * wait until its own reservations have expired. */
 static bool holds_keys(const struct router_courier *courier, const struct router_request *request)
 {
     return continues_stage(request) || (request->has_reservations && request->writes &&

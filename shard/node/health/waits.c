@@ -97,8 +97,8 @@ static void sync_note(struct node_health *health, uint64_t ms)
         shard_delays_add(&health->waits.syncs, ms);
 }
 
-/* A sync that hangs also raises the median. But a flush or bulk excuses the median at first, and its time to hold
- * would begin only then. */
+/* The result says whether the sync still waits, so that a single hang counts. The median alone would show a hang
+ * late: during a flush the comparison ignores it up to CONTENDED_MS_MAX, and then waits for SHARD_SLOW_HOLD_MS. */
 static struct node_wait measure_syncs(struct node_health *health)
 {
     struct node_waits *waits = &health->waits;

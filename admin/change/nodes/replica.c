@@ -32,6 +32,16 @@ static int check_rule(const struct admin_order *order, const struct cluster_map_
     return 0;
 }
 
+/* Whether the node's replica of shard 0 is on the side of a contradiction that has no leader. Such a node deletes no
+ * other replica (docs/adr/0080-contradicted-logs.md), so a replacement in the same place would wait forever. */
+static bool keeps_its_replicas(const struct admin_view *view, uint32_t node)
+{
+    const struct cluster_map_replica *own =
+        cluster_map_replica_on(cluster_map_find_group(&view->map, CLUSTER_PLACEMENT_GROUP), node);
+    const Torc__Wire__ReplicaStatus *status = own == NULL ? NULL : admin_view_replica(view, own);
+    return status != NULL && status->contradicted_by != 0 && status->leader == 0;
+}
+
 static int replace(struct admin_order *order)
 {
     static const char result[] = "The replacement votes.";
@@ -43,6 +53,11 @@ static int replace(struct admin_order *order)
         from == NULL || order->text == NULL ? from : admin_view_named_node(view, order->text);
     if (to == NULL)
         return 2;
+    if (to == from && group->id != CLUSTER_PLACEMENT_GROUP && keeps_its_replicas(view, to->id))
+        return admin_fail(
+            "node %u deletes no replica while other nodes contradict its replica of shard 0. Copy "
+            "its data directory, and run `torc-admin replica replace 0 %u` first",
+            to->id, to->id);
     struct admin_goal goal = {.joiner = to->id};
     const struct cluster_map_replica *old = cluster_map_replica_on(group, from->id);
     const struct cluster_map_replica *there = cluster_map_replica_on(group, to->id);

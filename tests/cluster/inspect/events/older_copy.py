@@ -13,15 +13,32 @@ INTACT, OLD, THIRD = 1, 2, 3
 KEYS = [f"paid{i}" for i in range(30)]
 
 
-def roll_back_after_writes(cluster):
-    """Leaves only INTACT running. No other disk has KEYS."""
+def wait_for_leaders(cluster):
+    wait_until(lambda: all(group["leader"] for group in cluster.status()["groups"]), "both shards have leaders")
+
+
+def elect_with(cluster, voter):
+    cluster.stop(INTACT)
+    cluster.start(INTACT, INTACT)
+    cluster.start(voter, voter)
+    wait_for_leaders(cluster)
+
+
+def roll_back_after_writes(cluster, elections=False):
+    """Leaves only INTACT running. No other disk has KEYS. With `elections`, shard 0 loses an entry too."""
     cluster.settings = {"slow_handover": False}
     cluster.create(shards=1)
     wait_until(cluster.is_healthy, "all replicas run")
     cluster.stop(OLD, THIRD)
     data, copy = cluster.dir / f"data{OLD}", cluster.dir / "copy"
     subprocess.check_call(["cp", "-a", "--sparse=always", data, copy])
-    cluster.start(OLD, OLD)
+    if elections:
+        # OLD lags behind both peers and wins no election, so its copy cannot repeat one.
+        elect_with(cluster, THIRD)
+        cluster.stop(THIRD, number=signal.SIGTERM)
+        elect_with(cluster, OLD)
+    else:
+        cluster.start(OLD, OLD)
     wait_until(cluster.serves, "two nodes serve")
     for key in KEYS:
         cluster.client().set(key, 1)
@@ -52,14 +69,15 @@ def a_late_peer_stops_the_node_for_good(cluster):
     assert cluster.client().exists(*KEYS) == len(KEYS)
 
 
-def contradict(cluster):
-    roll_back_after_writes(cluster)
+def contradict(cluster, elections=False):
+    roll_back_after_writes(cluster, elections)
     cluster.stop(INTACT, number=signal.SIGTERM)
     cluster.start(THIRD, THIRD)
     cluster.start(OLD, OLD)
     cluster.stop(OLD)  # The copy's first start repeats an incarnation.
     cluster.start(OLD, OLD)
     serve(cluster)
+    wait_for_leaders(cluster)
     assert cluster.client().exists(*KEYS) == 0
     cluster.start(INTACT, INTACT)
     cluster.wait_logged(INTACT, "event=log_contradicted node=1 group=1")
@@ -68,18 +86,30 @@ def contradict(cluster):
     wait_until(cluster.serves, "the majority still serves")
 
 
-def the_operator_keeps_the_majority(cluster):
-    contradict(cluster)
-    for problem in cluster.status()["problem_details"]:
-        if (problem["code"], problem["node"]) == ("log_contradicted", INTACT):
-            cluster.admin("replica", "replace", problem["group"], INTACT, "--yes", expect=0)
+def keep_the_majority(cluster):
+    problems = cluster.status()["problem_details"]
+    for group in sorted({problem["group"] for problem in problems if problem["code"] == "log_contradicted"}):
+        cluster.admin("replica", "replace", group, INTACT, "--yes", expect=0)
     cluster.wait_problem_ends("log_contradicted")
     wait_until(cluster.is_healthy, "the replica is rebuilt")
     cluster.admin("verify", expect=0)
 
 
-def the_operator_keeps_the_contradicted_replica(cluster):
+def the_operator_keeps_the_majority(cluster):
     contradict(cluster)
+    keep_the_majority(cluster)
+
+
+def shard_0_is_replaced_first(cluster):
+    contradict(cluster, elections=True)
+    cluster.wait_logged(INTACT, "event=log_contradicted node=1 group=0")
+    said = cluster.admin("replica", "replace", 1, INTACT, "--yes", expect=1)[1]
+    assert "torc-admin replica replace 0 1" in said, said
+    keep_the_majority(cluster)
+
+
+def the_operator_keeps_the_contradicted_replica(cluster):
+    contradict(cluster, elections=True)
     cluster.stop(OLD, THIRD, "router")
     recover = ["recover", "--lost", f"{OLD},{THIRD}", "--silence", 3]
     wait_until(lambda: cluster.admin(*recover)[0] == 0, "there is a plan")
@@ -88,4 +118,9 @@ def the_operator_keeps_the_contradicted_replica(cluster):
     assert cluster.client().exists(*KEYS) == len(KEYS)
 
 
-run(a_late_peer_stops_the_node_for_good, the_operator_keeps_the_majority, the_operator_keeps_the_contradicted_replica)
+run(
+    a_late_peer_stops_the_node_for_good,
+    the_operator_keeps_the_majority,
+    shard_0_is_replaced_first,
+    the_operator_keeps_the_contradicted_replica,
+)

@@ -1,5 +1,6 @@
 """Nodes and a router that a test starts one by one, as docs/run/first-cluster.md does."""
 
+import faulthandler
 import json
 import os
 import random
@@ -175,12 +176,13 @@ class Cluster:
 
 def run(*cases, kind=Cluster):
     """Runs the cases that the command line names, or all, each with a cluster of its own."""
+    faulthandler.register(signal.SIGTERM, chain=True)  # Shows where a test hangs, when Bazel's timeout ends it.
     by_name = {case.__name__: case for case in cases}
     for name in sys.argv[1:] or by_name:
         cluster, began = kind(), time.monotonic()
         try:
             by_name[name](cluster)
-            print(f"{name}: passed in {time.monotonic() - began:.0f} s")
+            print(f"{name}: passed in {time.monotonic() - began:.0f} s", flush=True)
         except BaseException:
             for log in sorted(cluster.dir.glob("*.log")):
                 print(f"--- {log.name}", *log.read_text().splitlines()[-15:], sep="\n")

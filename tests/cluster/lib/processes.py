@@ -133,6 +133,14 @@ class Cluster:
                 break
         return status
 
+    def leader_of(self, shard):
+        """Returns the node that leads the shard. Waits out an election, which any stall of the machine can cause."""
+
+        def leader():
+            return next((group["leader"] for group in self.status()["groups"] if group["group"] == shard), None)
+
+        return wait_until(leader, f"shard {shard} has a leader")
+
     def chosen(self):
         """Returns the last chosen slot of each shard."""
         return [max(replica["chosen"] for replica in group["replicas"]) for group in self.status()["groups"][1:]]

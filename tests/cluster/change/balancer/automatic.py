@@ -64,7 +64,7 @@ def a_skewed_cluster(cluster):
     cluster.admin("balance", "recommend", "--after", "1s", "--throttle", "20MiB", expect=0)
     tags, data = skew(cluster)
 
-    down, witness = sorted({1, 2, 3} - {cluster.status()["groups"][0]["leader"]})[:2]
+    down, witness = sorted({1, 2, 3} - {cluster.leader_of(0)})[:2]
     cluster.stop(down)
     wait_state(cluster, "degraded")
     cluster.admin("balance", "on", "--yes", expect=0)

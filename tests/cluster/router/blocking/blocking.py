@@ -64,7 +64,11 @@ def first_replies(clients, count):
 
 
 def place(cluster, key):
-    return json.loads(cluster.admin("key", key, "--json", expect=0)[1])
+    def with_leader():
+        found = json.loads(cluster.admin("key", key, "--json")[1])
+        return found.get("leader") and found
+
+    return wait_until(with_leader, f"the shard of {key} has a leader")
 
 
 def keys_apart(cluster):

@@ -40,7 +40,7 @@ def nodes_die(cluster, choose):
 
 
 def a_leader_dies(cluster):
-    nodes_die(cluster, lambda: [json.loads(cluster.admin("key", "k1", "--json")[1])["leader"]])
+    nodes_die(cluster, lambda: [cluster.leader_of(json.loads(cluster.admin("key", "k1", "--json")[1])["group"])])
 
 
 def all_nodes_die(cluster):

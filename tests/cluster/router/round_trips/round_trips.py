@@ -131,7 +131,7 @@ def reads_outlive_a_voter(cluster):
     """The long silence gives confirmations a second, so that a busy machine does not make them late."""
     cluster.begin(shards=1, confirm_reads="always", silence_timeout_ms=30000)
     wait_until(cluster.confirms_all, "all reads are confirmed")
-    leader = cluster.status()["groups"][1]["leader"]
+    leader = cluster.leader_of(1)
     for voter in {1, 2, 3} - {leader}:
         cluster.running[voter].send_signal(signal.SIGSTOP)
         wait_until(cluster.confirms_all, "the other voter confirms all reads")

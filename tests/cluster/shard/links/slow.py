@@ -145,7 +145,7 @@ def copies(cluster, consensus):
 def failover(cluster, consensus):
     """A leader dies while its large entry is on the way, and catches up later."""
     cluster.begin(consensus, shards=1)
-    value, leader = os.urandom(4 * MIB), cluster.shards()[1]["leader"]
+    value, leader = os.urandom(4 * MIB), cluster.leader_of(1)
     cluster.slow_down()
     carried = cluster.carried()
     with ThreadPoolExecutor(1) as pool:

@@ -67,7 +67,7 @@ def damage_twice(cluster):
     cluster.settings = {"flush_bytes": "1MiB", "state.free_size_min": "64MiB", "scrub_interval": "0s",
                         "replace_after": "1s"}
     cluster.create(shards=1)
-    leader = next(group["leader"] for group in cluster.status()["groups"] if group["group"] == 1)
+    leader = cluster.leader_of(1)
     replace_meets_damage(cluster, leader)
     peers_have_moved(cluster, leader)
     wait_until(cluster.serves, "the router finds the nodes")

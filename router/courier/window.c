@@ -145,14 +145,16 @@ void router_window_answer(struct router_window *window, const struct router_wind
     if (window->drain_at_us == 0 && answer->sent_us <= window->full_us &&
         took_us > window->queue_us && window->limit < ROUTER_WINDOW_MAX)
         drain_plan(window, answer);
+    /* A request that is larger than the window still is only one round trip. */
+    size_t counted = answer->work < window->limit ? answer->work : window->limit;
     if (took_us > target_us) {
-        router_window_shrink(window, answer->work * (took_us - target_us) / took_us);
+        router_window_shrink(window, counted * (took_us - target_us) / took_us);
         window->has_met_limit = true;
         if (took_us > 2 * target_us)
             window->late_us = answer->now_us;
     } else if (may_grow(window, answer)) {
         size_t growth = answer->work * (target_us - took_us) / (took_us + 1);
-        size_t most = GROWTH_MAX * (answer->work < window->limit ? answer->work : window->limit);
+        size_t most = GROWTH_MAX * counted;
         /* Near the target the growth is slow, which would cost a distant shard many round trips. */
         bool starts = !window->has_met_limit && took_us < answer->timeout_us / 32 &&
                       took_us < 2 * base_us(window);

@@ -302,7 +302,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
     bool knows_code = transaction->code_needs == 0 || router_catalog_admits(router, transaction);
     bool alone = transaction->is_slow || transaction->room > 0 || transaction->code_needs != 0 ||
                  router_transaction_lacks_leader(router, transaction);
-    size_t count_max = alone ? 1 : transaction->batch_count_max,
+    size_t count_max = alone ? 1 : router_transaction_batch_max(transaction),
            size = transaction->statements.bytes.size;
     struct router_batch *batch;
     struct places places;

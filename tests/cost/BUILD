@@ -85,6 +85,7 @@ counted_binary(
     )
     for name, args in [
         ("cost_test", []),
+        ("cold_pipeline_test", ["'EXISTS * / repetitions / pipelined / cold'"]),
         ("fairness_test", ["--fairness"]),
         ("planted_test", ["--planted"]),
     ]

@@ -322,12 +322,21 @@ static void exec_show(struct router *router, const struct router_transaction *tr
     }
 }
 
-static void batch_count_limit(struct router_transaction *transaction)
+static size_t count_in_window(const struct router_booking *booking)
 {
-    const struct router_booking *booking = &transaction->call->booking;
     size_t most = booking->lane != NULL ? router_lane_batch_max(booking->lane) : SIZE_MAX;
-    if (most < (size_t)ROUTER_BATCH_COUNT_MAX * booking->work)
-        transaction->batch_count_max = (uint16_t)(1 + most / booking->work);
+    return most < (size_t)ROUTER_BATCH_COUNT_MAX * booking->work ? 1 + most / booking->work
+                                                                 : ROUTER_BATCH_COUNT_MAX;
+}
+
+/* Batches grow with the window. They do not shrink with it, since the transaction's deadline runs already. */
+size_t router_transaction_batch_max(const struct router_transaction *transaction)
+{
+    size_t first = transaction->first_window_count;
+    if (first >= transaction->batch_count_max)
+        return transaction->batch_count_max;
+    size_t present = count_in_window(&transaction->call->booking);
+    return base_earlier(present > first ? present : first, transaction->batch_count_max);
 }
 
 void router_transaction_new(struct router *router, struct router_connection *connection,
@@ -363,7 +372,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
                                 transaction->statements.list_size + transaction->watches.capacity;
     connection->transactions_size += transaction->counted_size;
     router->stats.transactions++;
-    batch_count_limit(transaction);
+    transaction->first_window_count = count_in_window(&transaction->call->booking);
     if (is_exec && transaction->user != NULL)
         exec_check(router, transaction);
     analyse(router, transaction);

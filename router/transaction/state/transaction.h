@@ -93,6 +93,7 @@ struct router_transaction {
     size_t claim_count;
     bool takes_turns; /* If not, the claims only tell which groups it needs. */
     size_t batch_count_max;
+    size_t first_window_count; /* The largest batch that the window allowed at its beginning. */
     bool is_slow; /* It runs alone, and others do not wait for it. */
     size_t
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
@@ -224,6 +225,8 @@ bool router_transaction_has_claimed(const struct router_transaction *transaction
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
 bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction);
+/* Returns how many transactions a batch may have that this one joins now. */
+size_t router_transaction_batch_max(const struct router_transaction *transaction);
 /* Publishes the messages and notifications of a transaction that has taken effect. */
 void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction);
 /* Both end a transaction that is in no batch, and free it. */

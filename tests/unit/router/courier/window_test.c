@@ -37,6 +37,16 @@ Test(courier_window, late_answers_shrink_it_to_the_minimum)
     cr_assert_eq(window.limit, ROUTER_WINDOW_MIN);
 }
 
+Test(courier_window, a_request_above_the_limit_counts_as_one_round_trip)
+{
+    struct router_window window = router_window_new(QUEUE_US);
+    round_trip(&window, 1000, false);
+    uint64_t end_us = now_us + 2 * router_window_target_us(&window, TIMEOUT_US);
+    router_window_answer(&window, &(struct router_window_answer){2 * window.limit, now_us, end_us,
+                                                                 end_us, TIMEOUT_US});
+    cr_assert_eq(window.limit, ROUTER_WINDOW_FIRST / 2);
+}
+
 /* The shard does 5 bytes in a microsecond. */
 Test(courier_window, a_lasting_queue_does_not_become_the_base)
 {

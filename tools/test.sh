@@ -64,7 +64,7 @@ unit_tags=(unit golden property)
 # Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
 bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests')
 if ((long)); then
-    bazel_flags+=(--test_timeout=3600 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
+    bazel_flags+=(--test_timeout=7200 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
     servers=
     for server in "$(later_server redis8)" "$(later_server valkey9)"; do

@@ -93,8 +93,8 @@ struct router_transaction {
     size_t claim_count;
     bool takes_turns; /* If not, the claims only tell which groups it needs. */
     size_t batch_count_max;
-    size_t first_window_count; /* The largest batch that the window allowed at its beginning. */
-    bool is_slow; /* It runs alone, and others do not wait for it. */
+    size_t first_window_count; /* The largest batch that the window allowed at first. */
+    bool is_slow;              /* It runs alone, and others do not wait for it. */
     size_t
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
     bool was_displaced;      /* Its script has lost its place once (eval.c). */

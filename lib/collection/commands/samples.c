@@ -57,6 +57,26 @@ static uint64_t rank_by_share(struct collection_run *run, uint64_t count)
     return (uint64_t)(product * count >> 64);
 }
 
+/* A run that lacks pages draws on to name them, and is repeated for each level of the tree. Millions of draws
+ * would so use up the deadline. They hit nearly all pages anyway, so they begin only once all pages are there.
+ * No shard pops so many elements. */
+static bool needs_all_pages(struct collection *collection, uint64_t count)
+{
+    enum { COUNT_MIN = 64 << 10, DRAWS_PER_PAGE = 4 };
+    return count >= COUNT_MIN &&
+           count / DRAWS_PER_PAGE >= collection_size(collection) / collection->head.page_size;
+}
+
+/* False: the sample is too large, or must wait for pages. */
+static bool sample_may_begin(struct collection_run *run, struct collection *collection,
+                             uint64_t count)
+{
+    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    return !run->is_too_large &&
+           (!needs_all_pages(collection, count) ||
+            collection_tree_want(collection_first_tree(collection), 0, UINT64_MAX));
+}
+
 /* Floyd's algorithm draws once for each element, however many of all are wanted. */
 void collection_reply_sample(struct collection_run *run, struct collection *collection,
                              uint64_t count, unsigned shown, bool removes)
@@ -65,7 +85,8 @@ void collection_reply_sample(struct collection_run *run, struct collection *coll
     uint64_t total = collection_count(collection);
     struct collection_element element;
     struct base_bytes name;
-    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    if (!sample_may_begin(run, collection, count))
+        return;
     struct ranks ranks = ranks_make(run, count, total);
     for (uint64_t last = total - count;
          last < total && !run->is_too_large &&
@@ -94,7 +115,8 @@ static void draws_reply(struct collection_run *run, struct collection *collectio
                         unsigned shown)
 {
     struct collection_element element;
-    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    if (!sample_may_begin(run, collection, count))
+        return;
     for (uint64_t i = 0; i < count && collection_goes_on(run, COLLECTION_WORK_ITEM); i++) {
         uint64_t rank = base_prng_range(&run->prng, 0, collection_count(collection) - 1);
         if (collection_element_at(collection, rank, &element))
@@ -159,6 +181,8 @@ static void live_sample_reply(struct collection_run *run, struct collection *has
                               uint64_t live, bool repeats, unsigned shown)
 {
     run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    if (!run->is_too_large && needs_all_pages(hash, count) && !collection_fields_want(hash))
+        return;
     if (!repeats && count == live)
         collection_reply_live(run, hash, shown);
     else if ((live - (repeats ? 0 : count)) * DRAWS_PER_HIT >= collection_count(hash))

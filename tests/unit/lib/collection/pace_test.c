@@ -58,6 +58,26 @@ Test(collection_pace, a_stopped_command_leaves_no_trace)
     stored_fini(&paced);
 }
 
+/* A router runs the command once for each level of pages that it lacks. */
+Test(collection_pace, runs_that_lack_pages_do_not_draw_a_large_sample)
+{
+    struct collection_pace pace = {.work_max = COLLECTION_PIECE_SIZE, .pause = count};
+    struct stored stored;
+    stored_init(&stored, PAGE_SIZE);
+    (void)stored_run(&stored, "SADD a 1..1000:m#");
+    stored.config.pace = &pace;
+    stored.reply_size_max = 64 << 20;
+    (void)stored_run(&stored, "SRANDMEMBER a -100000");
+    unsigned warm = pauses;
+    stored.is_cold = true;
+    (void)stored_run(&stored, "SRANDMEMBER a -100000");
+    cr_assert_eq(stored.trouble, TORC_OK);
+    cr_assert_geq(stored.rounds, 3);
+    cr_assert_lt(pauses - warm, warm * 11 / 10, "%u pauses, and %u with all pages", pauses - warm,
+                 warm);
+    stored_fini(&stored);
+}
+
 /* Both the new bytes and the old ones, which must move, go in pieces. */
 Test(collection_pace, a_large_buffer_grows_in_pieces)
 {

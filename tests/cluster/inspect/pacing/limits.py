@@ -86,8 +86,9 @@ def compactions_are_named(cluster):
     cluster.volumes(20)
     cluster.create(count=1, shards=1)
     with load(cluster, sets(32, 16384)):
-        # Compactions keep up with the first gigabyte, which takes about three minutes. Until then the disk is the limit.
-        wait_until(lambda: scrape(cluster.http(1))["torc_state_level0_files"] >= 24, "compactions are behind", 600, pause_s=1)
+        # Compactions keep up with the first gigabyte, for about three minutes. Until then the disk is the limit.
+        wait_until(lambda: scrape(cluster.http(1))["torc_state_level0_files"] >= 24, "compactions are behind", 600,
+                   pause_s=1)
         wait_pacing(cluster, node=1, limit="compactions")
         wait_until(lambda: "paced" in slowlog_causes(cluster), "SLOWLOG names the pacing")
         cluster.wait_logged(1, "event=state_behind")

@@ -13,6 +13,7 @@
 enum { NODES_MAX = 256, SHARDS_MAX = 1024, PER_NODE_MAX = 16, ROUTERS_MAX = 100, ZONES = 3 };
 
 static struct cluster_map map;
+static Torc__Wire__Map *small, large;
 static struct admin_status status;
 static Torc__Wire__StatusReply replies[NODES_MAX];
 static Torc__Wire__ReplicaStatus replicas[NODES_MAX][PER_NODE_MAX],
@@ -26,7 +27,7 @@ static void map_make(uint32_t nodes, uint32_t shards)
     simple_map_init(&map, ZONES, shards, 12 /* vnode_bits */);
     map.version = 2;
     map.feature_level = CLUSTER_LEVEL_CONFIG;
-    Torc__Wire__Map *small = simple_map_message(&map);
+    small = simple_map_message(&map);
     cluster_map_fini(&map);
     /* A simple map has a replica of each shard on each node, so the nodes are added to its message. */
     static Torc__Wire__Node list[NODES_MAX], *pointers[NODES_MAX];
@@ -46,10 +47,18 @@ static void map_make(uint32_t nodes, uint32_t shards)
             small->groups[g]->replicas[i]->node =
                 ZONES * (g % ((nodes + ZONES - 1 - i) / ZONES)) + i + 1;
     }
-    small->nodes = pointers;
-    small->n_nodes = nodes;
-    status.map = small;
+    large = *small;
+    large.nodes = pointers;
+    large.n_nodes = nodes;
+    status.map = &large;
 }
+
+static void map_free(void)
+{
+    torc__wire__map__free_unpacked(small, NULL);
+}
+
+TestSuite(summary, .fini = map_free);
 
 static void routers_make(uint32_t count)
 {

@@ -21,7 +21,7 @@ ETCD_CLIENTS_PER_NODE, ETCD_KEYS = 2, 3000
 # mistake a long turn for a failure, and heartbeats would use much of the quota. So the timers of all stores are ten
 # times as long. The default `memory` depends on the number of nodes.
 NODE_SETTINGS = ["election_timeout_ms=3s", "heartbeat_interval_ms=500ms", "retransmit_timeout_ms=2s", "memory=512MiB"]
-ROUTER_SETTINGS = ["silence_timeout_ms=1500ms"]
+ROUTER_SETTINGS = ["silence_timeout_ms=1500ms", "request_timeout_ms=50s"]
 REDIS_SETTINGS = ["hz", "1", "cluster-node-timeout", "150000"]
 ETCD_FLAGS = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
 OPS = {"set": "SET", "get": "GET", "plain": "plain SET", "multi": "two-shard MULTI"}

@@ -70,7 +70,8 @@ def tables_in(printed: str) -> list[str]:
 
 def origin(commit: str, machine: Found, was_busy: bool) -> str:
     file_system = machine["file_system"].partition(" ")[0]
-    return (f"commit `{commit}`, on {machine['cpus']} CPUs ({machine['cpu']}), {machine['memory_mib'] / 1024:.0f} GiB"
+    cpu = re.sub(r"\((R|TM)\)| Processor", "", machine["cpu"])
+    return (f"commit `{commit}`, on {machine['cpus']} CPUs ({cpu}), {machine['memory_mib'] / 1024:.0f} GiB"
             f" of memory and {file_system}." + (" **Other programs loaded the machine.**" if was_busy else ""))
 
 
@@ -194,6 +195,7 @@ def renew_all(options: argparse.Namespace) -> bool:
             raise
         except Failure as failure:
             failures.append(f"figures: {block.name} keeps its old tables: {failure}")
+            say(failures[-1])  # An interrupted run does not reach the list below.
     for line in failures:
         print(line, file=sys.stderr)
     left = [block.name for block in due(all_blocks(), [], commit)]

@@ -207,7 +207,7 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(
         prog="./dev figures", allow_abbrev=False,
         description="Runs the benchmarks behind the tables of both READMEs and the manual, and writes the results there"
-        " with their commit and machine. All of them take about two hours, on a machine that should do nothing else."
+        " with their commit and machine. All of them take about 2.5 hours, on a machine that should do nothing else."
         " Tables that already are from this commit stay, so an interrupted run can be continued.")
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only these; the comments in the pages name them")
     parser.add_argument("--dir", default=".bench", help="as for ./dev bench")

@@ -62,6 +62,7 @@ cc_library(
         "hash_table.h",
         "hlc.h",
         "key.h",
+        "levels.h",
         "long_turns.h",
         "mutant.h",
         "number.h",

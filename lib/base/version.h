@@ -10,12 +10,14 @@
 #ifndef TORC_LIB_BASE_VERSION_H
 #define TORC_LIB_BASE_VERSION_H
 
+#include "lib/base/levels.h"
+
 /* 0.TORC_LEVEL_MAX.PATCH (docs/change/versions.md). Scripts read this line, so it stays one literal. */
-#define TORC_VERSION "0.20.3"
+#define TORC_VERSION "0.21.0"
 
 enum {
     TORC_LEVEL_MIN = 1, /* The level of released versions that do not report one. */
-    TORC_LEVEL_MAX = 20,
+    TORC_LEVEL_MAX = CLUSTER_LEVEL_JOINT,
 };
 
 #endif /* TORC_LIB_BASE_VERSION_H */

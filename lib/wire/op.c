@@ -349,9 +349,6 @@ bool wire_op_answers_value(const struct wire_op *op)
 
 /* ---- Feature levels ---- */
 
-enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11, LEVEL_DRAINS = 12 };
-enum { LEVEL_CODE = 13, LEVEL_FIELDS = 18 };
-
 static bool knows_fields(const struct wire_op *op)
 {
     return op->type == WIRE_OP_CHECK
@@ -363,11 +360,11 @@ bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t lev
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES
-                          : op_drains(&op)                             ? LEVEL_DRAINS
+        uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? CLUSTER_LEVEL_COLLECTIONS
+                          : op_drains(&op)                             ? CLUSTER_LEVEL_STAGES
                                                                        : info_of(op.type)->level;
-        if ((level < LEVEL_CODE && base_key_is_code(op.key)) ||
-            (level < LEVEL_FIELDS && knows_fields(&op)))
+        if ((level < CLUSTER_LEVEL_CACHES && base_key_is_code(op.key)) ||
+            (level < CLUSTER_LEVEL_FIELDS && knows_fields(&op)))
             return false;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
@@ -385,11 +382,12 @@ static bool uses_databases(const struct wire_op *op)
 bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
-    for (size_t cursor = 0; level < LEVEL_WATCH && wire_op_next(request, &cursor, &op);) {
-        if ((op.flags & WIRE_OP_WATCH) != 0 || (level < LEVEL_DATABASES && uses_databases(&op)))
+    for (size_t cursor = 0; level < CLUSTER_LEVEL_GUARDS && wire_op_next(request, &cursor, &op);) {
+        if ((op.flags & WIRE_OP_WATCH) != 0 ||
+            (level < CLUSTER_LEVEL_DATABASES && uses_databases(&op)))
             return false;
     }
-    return (level >= LEVEL_DATABASES || request->op_count <= WIRE_OPS_BASIC_MAX) &&
+    return (level >= CLUSTER_LEVEL_DATABASES || request->op_count <= WIRE_OPS_BASIC_MAX) &&
            wire_request_ops_fit_level(request, level);
 }
 

@@ -45,6 +45,7 @@
 #include <stdint.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/levels.h"
 #include "lib/base/status.h"
 
 enum {
@@ -67,7 +68,8 @@ enum {
     WIRE_CALL_WEIGHT_MAX = 1024, /* Elements that one CALL may touch. */
     WIRE_CALL_WEIGHT_WORK = 32 << 10, /* The work that counts for each: a few paths of pages. */
     WIRE_CALL_AHEAD_SHIFT = 16,       /* See WIRE_OP_SETS_EXPIRY. */
-    WIRE_ENTRY_LEVEL_MIN = 7,         /* Entries of lower feature levels have 0 as their level. */
+    /* Entries of lower feature levels have 0 as their level. */
+    WIRE_ENTRY_LEVEL_MIN = CLUSTER_LEVEL_GUARDS,
 };
 
 /* lib/wire/ops.def is the table of the operations, and says what each does. */

@@ -49,7 +49,7 @@ static void requests_name(struct shard_needs *needs, const struct wire_request *
 
 static bool begins_sweep(const struct shard_machine *machine, const struct wire_entry *entry)
 {
-    return entry->level >= SHARD_LEVEL_STEADY && !shard_is_steady(machine) &&
+    return entry->level >= CLUSTER_LEVEL_STEADY && !shard_is_steady(machine) &&
            machine->state.genesis;
 }
 

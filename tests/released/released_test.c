@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "lib/base/levels.h"
 #include "lib/base/version.h"
 #include "shard/store/driver/directory.h"
 #include "tests/cluster/lib/cluster.h"
@@ -23,15 +24,6 @@ enum {
     OUTPUT_SIZE = 65536,
     WAIT_MS = 60000,
     TURN_MS = 3000000,
-    LEVEL_MOVES = 2,
-    LEVEL_CLOSES = 3,
-    LEVEL_PROTOCOLS = 6,
-    LEVEL_ACCESS = 9,
-    LEVEL_PLACES = 10,
-    LEVEL_BALANCE = 16,
-    LEVEL_CONFIG = 17,
-    LEVEL_HISTORY = 19,
-    LEVEL_ORDERS = 20
 };
 
 struct released {
@@ -124,7 +116,7 @@ static void run(const struct released *released, const char *command, const char
  * the oldest and the newest ones get the restarts and checks in between. */
 static bool gets_all_steps(uint32_t level)
 {
-    return test_is_long() || level <= LEVEL_MOVES || level >= TORC_LEVEL_MAX - 1;
+    return test_is_long() || level <= CLUSTER_LEVEL_MOVES || level >= TORC_LEVEL_MAX - 1;
 }
 
 /* The archive was made while vnodes moved. These moves must end, and each key must always be in
@@ -152,7 +144,7 @@ static void end_removals(struct released *released, uint32_t level)
     while (*line != '\0') {
         uint32_t shard = (uint32_t)strtoul(line, &end, 10);
         CLUSTER_CHECK(shard != 0 && *end == '\n');
-        CLUSTER_CHECK(level >= LEVEL_CLOSES); /* Older versions remove a shard at once. */
+        CLUSTER_CHECK(level >= CLUSTER_LEVEL_CLOSES); /* Older versions remove a shard at once. */
         cluster_wait_removed(&released->cluster, shard, WAIT_MS);
         line = end + 1;
     }
@@ -247,13 +239,14 @@ static void raise_by_command(struct released *released, uint32_t level)
 {
     char shown[32];
     snprintf(shown, sizeof(shown), "\"level\": %u", level);
-    if (level == LEVEL_PLACES)
+    if (level == CLUSTER_LEVEL_PLACES)
         refuses_collections(released);
-    if (gets_all_steps(level) || level == LEVEL_PLACES)
+    if (gets_all_steps(level) || level == CLUSTER_LEVEL_PLACES)
         check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
-    if (level >= LEVEL_MOVES && level < LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
+    if (level >= CLUSTER_LEVEL_MOVES &&
+        level < CLUSTER_LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
         CLUSTER_CHECK(add_raft_shard(released) == 1 && strstr(output, "needs level 6") != NULL);
     CLUSTER_CHECK(opens_at(released, level));
 
@@ -291,22 +284,22 @@ static void open_archive(const char *script_path, const char *archive)
     printf("%s\n", archive);
     start(&released, true);
     uint32_t level = level_of(&released);
-    if (level >= LEVEL_HISTORY)
+    if (level >= CLUSTER_LEVEL_HISTORY)
         script(&released, "history", released.cluster.dir);
-    if (level >= LEVEL_MOVES)
+    if (level >= CLUSTER_LEVEL_MOVES)
         end_moves(&released, level);
     end_removals(&released, level);
-    if (level >= LEVEL_ORDERS)
+    if (level >= CLUSTER_LEVEL_ORDERS)
         end_order(&released);
-    if (level >= LEVEL_ACCESS)
+    if (level >= CLUSTER_LEVEL_ACCESS)
         check_access_keys(&released);
-    if (level >= LEVEL_PLACES) {
+    if (level >= CLUSTER_LEVEL_PLACES) {
         check_zones(&released);
         check_recovery(&released);
     }
-    if (level >= LEVEL_BALANCE)
+    if (level >= CLUSTER_LEVEL_BALANCE)
         check_balancing(&released);
-    if (level >= LEVEL_CONFIG)
+    if (level >= CLUSTER_LEVEL_CONFIG)
         check_config(&released);
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);

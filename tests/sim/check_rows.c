@@ -106,7 +106,7 @@ static bool is_swept(const struct sim_host *host, uint32_t group)
         store_value_release(&row);
         return false;
     }
-    return shard_node_machine_info(host->node, group, &info) && info.level >= SHARD_LEVEL_STEADY;
+    return shard_node_machine_info(host->node, group, &info) && info.level >= CLUSTER_LEVEL_STEADY;
 }
 
 /* Below feature level 14, a write that does not read the old row leaves an index row without a key. It

@@ -9,7 +9,6 @@
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"
 
-enum { LEVEL_MOVES = 2 };
 enum { STATE_RECEIVING = 1, STATE_SEALED = 3, STATE_LEAVING }; /* enum move_state. */
 
 const char *admin_move_step_text(const struct admin_move *move)
@@ -310,11 +309,11 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
     if (moves->paused && moves->differing == 0)
         reason_add(ret_reasons,
                    "moves are paused; `torc-admin rebalance --resume` lets them continue");
-    if (status->map->feature_level < LEVEL_MOVES)
+    if (status->map->feature_level < CLUSTER_LEVEL_MOVES)
         reason_add(ret_reasons,
                    "the cluster runs at feature level %u, and vnodes move from level %u on; "
                    "`torc-admin upgrade` raises it",
-                   status->map->feature_level, LEVEL_MOVES);
+                   status->map->feature_level, CLUSTER_LEVEL_MOVES);
     leaders_add(status, moves, NULL /* only */, ret_reasons);
     disks_add(status, moves, NULL /* only */, ret_reasons);
     obstacles_add(moves, 0 /* any shard */, ret_reasons);

@@ -20,7 +20,6 @@
 #include "ring/cluster/map.h"
 
 enum {
-    LEVEL_MOVES = 2,
     ORDER_TRIES_MAX = 20,
     POLITE_TRIES = 3, /* After so many, the order wins over whatever else changes the map. */
 };
@@ -49,11 +48,11 @@ struct rebalance {
 
 static int level_check(const struct rebalance *run)
 {
-    if (run->status.map->feature_level >= LEVEL_MOVES)
+    if (run->status.map->feature_level >= CLUSTER_LEVEL_MOVES)
         return 0;
     return admin_fail("the cluster runs at feature level %u, and vnodes move from level %d on; "
                       "`torc-admin upgrade` raises it. Nothing was changed",
-                      run->status.map->feature_level, LEVEL_MOVES);
+                      run->status.map->feature_level, CLUSTER_LEVEL_MOVES);
 }
 
 /* ---- Saying ---- */

@@ -13,7 +13,6 @@
 #include "admin/inspect/status/order.h"
 
 enum {
-    LEVEL_CLOSES = 3, /* From this feature level on, the shard itself decides whether it can go. */
     /* Below that level: a leader tells the map in less time that it owns a vnode. */
     PUBLISHED_MS = 1000,
     WATCH_MS = 200,
@@ -50,7 +49,7 @@ const char *admin_shard_needed(const struct admin_status *status, uint32_t shard
                  vnodes.owned, vnodes.wanted, shard);
         return buffer;
     }
-    bool is_asked = map->feature_level >= LEVEL_CLOSES;
+    bool is_asked = map->feature_level >= CLUSTER_LEVEL_CLOSES;
     if (vnodes.owned > 0 || (!is_asked && moves_involve(status, shard))) {
         snprintf(buffer, buffer_size,
                  "vnodes are still moving away from it, %u of them have not left. `torc-admin move "
@@ -101,13 +100,13 @@ struct admin_shard_removal {
     bool agreed, detach;
 };
 
-/* Returns why the shard cannot go, or NULL. Below LEVEL_CLOSES, only the map and the nodes tell, so
+/* Returns why the shard cannot go, or NULL. Below CLUSTER_LEVEL_CLOSES, only the map and the nodes tell, so
  * this takes a second look. From that level on the shard decides by itself. */
 static const char *obstacle(const struct admin_target *target,
                             const struct admin_shard_removal *removal, const Torc__Wire__Map *map,
                             char *text, size_t text_size)
 {
-    if (map->feature_level >= LEVEL_CLOSES ||
+    if (map->feature_level >= CLUSTER_LEVEL_CLOSES ||
         !is_still_needed(target, removal->shard, text, text_size))
         return NULL;
     return text;

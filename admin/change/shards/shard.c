@@ -95,12 +95,11 @@ struct additions {
 
 int admin_shard_level_check(const Torc__Wire__Map *map)
 {
-    enum { LEVEL_MOVES = 2 };
-    if (map->feature_level >= LEVEL_MOVES)
+    if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         return 0;
     return admin_fail("the cluster has feature level %u, and shards come and go from level %d on. "
                       "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
-                      map->feature_level, LEVEL_MOVES);
+                      map->feature_level, CLUSTER_LEVEL_MOVES);
 }
 
 /* Chooses the placement group's protocol, unless one was given. Returns 0, or 1 after it has printed

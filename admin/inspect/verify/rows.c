@@ -10,7 +10,6 @@
 #include "lib/base/assert.h"
 
 enum {
-    LEVEL_WITH_AUDITS = 7, /* A node that can run this level knows the steps. */
     STEP_TIMEOUT_MS = 1000,
     SUM_TIMEOUT_MS = 20000,
     CATCH_UP_MS = 5000, /* A replica gets so long to apply what the others have applied. */
@@ -237,7 +236,7 @@ static void add_replica(struct comparison *run, const struct admin_status *statu
         json_array_append_new(
             run->flaws,
             json_sprintf("shard %u: the replica on node %u is lost: %s", run->shard, id, damage));
-    else if (node->reply->level_max < LEVEL_WITH_AUDITS)
+    else if (node->reply->level_max < CLUSTER_LEVEL_GUARDS)
         leave_out(run, id, "runs an older torc");
     else
         run->replicas[run->count++] = (struct replica){
@@ -291,7 +290,7 @@ enum torc_status admin_rows_read(const struct admin_status *status, uint32_t sha
     snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
     if (asked == NULL)
         return TORC_TIMEOUT;
-    if (asked->reply->level_max < LEVEL_WITH_AUDITS) {
+    if (asked->reply->level_max < CLUSTER_LEVEL_GUARDS) {
         admin_print(out, "Node %u runs an older torc, and cannot check its rows.\n", node);
         return TORC_OK;
     }

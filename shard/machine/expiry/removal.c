@@ -290,7 +290,7 @@ enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t key
                                      size_t capacity, size_t *ret_size)
 {
     uint64_t shares = base_earlier((keys_max - 1) / SHARD_SHARE_LOAD + 1, SHARD_SHARES_MAX);
-    const struct wire_op op = {.a = machine->state.level >= SHARD_LEVEL_FIELDS ? shares - 1 : 0};
+    const struct wire_op op = {.a = machine->state.level >= CLUSTER_LEVEL_FIELDS ? shares - 1 : 0};
     return due_write(machine, SHARD_REMOVAL_KEYS, keys_max, op, at, capacity, ret_size);
 }
 

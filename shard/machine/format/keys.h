@@ -31,11 +31,6 @@ enum {
     SHARD_SPLIT_HEAD_SIZE = 40, /* The whole row of a key whose value is split. */
     SHARD_HEAD_TAIL_SIZE = 8,   /* Behind the head of a collection. */
     SHARD_PAGE_SPACE = 'c',
-    SHARD_LEVEL_COLLECTIONS = 11,
-    SHARD_LEVEL_STEADY = 14,
-    SHARD_LEVEL_BYTES = 16,
-    SHARD_LEVEL_FIELDS = 18,
-    SHARD_LEVEL_HISTORY = 19,
     SHARD_BYTES_LETTER = 'b',        /* The rows of shard/machine/state/bytes.h. */
     SHARD_JOURNAL_HEAD_LETTER = 'j', /* The rows of journal.h. */
     SHARD_JOURNAL_ROW_LETTER = 'k',

@@ -15,7 +15,6 @@
 #include "shard/machine/format/keys.h"
 
 enum {
-    SHARD_LEVEL_PENDING = 19,
     SHARD_PENDING_PIECE_SIZE = 12304, /* Also the size of the value. No other head names it. */
     SHARD_PENDING_BYTES_MAX = 64,
     SHARD_PENDING_ITEM_SIZE = 3,

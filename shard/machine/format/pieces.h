@@ -16,8 +16,6 @@
 #include "shard/store/state/kv.h"
 
 enum {
-    SHARD_LEVEL_PIECES = 8, /* Values are split from the first entry on that names this level. */
-    SHARD_LEVEL_SMALL_PIECES = 15, /* From this one on, values of 2 to 16 KiB are split too. */
     SHARD_PIECE_SPACE = 'b',
     SHARD_PIECE_INDEX_SIZE = 4,
 };

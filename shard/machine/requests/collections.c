@@ -102,7 +102,7 @@ static void opened_begin(struct opened *opened, bool is_live, struct base_bytes 
                                                         : (uint32_t)page_size,
         .now_ms = base_hlc_to_ms(clock),
         .clock = &opened->clock,
-        .cuts_in_order = opened->machine->state.level < SHARD_LEVEL_STEADY,
+        .cuts_in_order = opened->machine->state.level < CLUSTER_LEVEL_STEADY,
     };
     collection_init(&opened->collection, &config);
     /* Outside the log nothing is written, so the row does not move. */

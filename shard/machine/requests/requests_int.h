@@ -105,7 +105,7 @@ bool shard_entry_is_full(const struct shard_run *run);
 /* Returns true if a limit that stops one operation of this run must refuse the whole request. */
 static inline bool shard_wait_runs_whole(const struct shard_run *run)
 {
-    return run->tentative != NULL && run->machine->state.level >= SHARD_LEVEL_STEADY;
+    return run->tentative != NULL && run->machine->state.level >= CLUSTER_LEVEL_STEADY;
 }
 
 enum shard_verdict {

@@ -276,7 +276,7 @@ static bool needs_try(const struct shard_run *run, const struct wire_request *re
                       const struct request_cost *cost)
 {
     const struct shard_machine *machine = run->machine;
-    return machine->state.level >= SHARD_LEVEL_STEADY && run->tentative == NULL &&
+    return machine->state.level >= CLUSTER_LEVEL_STEADY && run->tentative == NULL &&
            request->op_count > 1 && !cost->has_others &&
            (cost->has_calls || cost->values > machine->settings.limits.request_size_max);
 }

@@ -70,7 +70,7 @@ static enum torc_status gone_find(struct shard_machine *machine, uint32_t vnode,
                                   struct shard_merge merge, size_t *ret_size)
 {
     struct shard_vnode_range range;
-    if (page_count(machine, vnode) > 0 || (machine->state.level >= SHARD_LEVEL_COLLECTIONS &&
+    if (page_count(machine, vnode) > 0 || (machine->state.level >= CLUSTER_LEVEL_COLLECTIONS &&
                                            !shard_sums_first_count(machine->sums)->is_done)) {
         enum torc_status status = gone_pages_find(machine, vnode, merge, ret_size);
         if (status != TORC_NOT_FOUND || *ret_size > 0)

@@ -169,7 +169,7 @@ bool shard_pages_may_exist(const struct shard_run *run, uint64_t token)
     /* A move may bring pages before an entry of this group has named their feature level. */
     return !TORC_MUTANT(SET_LEAKS_PAGES) &&
            (run->has_written_pages || shard_sums_of_part(machine->sums, part).rows != 0 ||
-            (machine->state.level >= SHARD_LEVEL_COLLECTIONS &&
+            (machine->state.level >= CLUSTER_LEVEL_COLLECTIONS &&
              !shard_sums_first_count(machine->sums)->is_done));
 }
 

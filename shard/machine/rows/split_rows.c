@@ -48,7 +48,7 @@ bool shard_split_is_small(const struct shard_machine *machine, const struct shar
 
 static uint64_t split_size_min(const struct shard_machine *machine, size_t key_size)
 {
-    if (machine->state.level < SHARD_LEVEL_SMALL_PIECES || key_size > SMALL_KEY_SIZE_MAX)
+    if (machine->state.level < CLUSTER_LEVEL_SPEED || key_size > SMALL_KEY_SIZE_MAX)
         return large_size_min(machine);
     return larger(shard_work_max(machine->config.work_max) / SMALL_SHARE, SMALL_SIZE_MIN);
 }
@@ -56,8 +56,9 @@ static uint64_t split_size_min(const struct shard_machine *machine, size_t key_s
 /* PFADD reads and writes all of such a value, so a second row would only cost time. */
 static bool is_sparse_hll(const struct shard_machine *machine, struct base_bytes value)
 {
-    return machine->state.level >= SHARD_LEVEL_PENDING && value.size <= VALUE_HLL_SPARSE_SIZE_MAX &&
-           value.size < large_size_min(machine) && value_hll_form(value) == VALUE_HLL_SPARSE;
+    return machine->state.level >= CLUSTER_LEVEL_HISTORY &&
+           value.size <= VALUE_HLL_SPARSE_SIZE_MAX && value.size < large_size_min(machine) &&
+           value_hll_form(value) == VALUE_HLL_SPARSE;
 }
 
 /* Only a write that the sums cover reads the row that it replaces, and so finds its pieces. Hence no
@@ -69,7 +70,7 @@ static bool must_split(const struct shard_machine *machine, struct base_bytes st
     struct base_bytes key =
         base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE, state_key.size - SHARD_KEY_DATA_SIZE);
     if (value.size < split_size_min(machine, key.size) ||
-        machine->state.level < SHARD_LEVEL_PIECES || is_sparse_hll(machine, value))
+        machine->state.level < CLUSTER_LEVEL_PIECES || is_sparse_hll(machine, value))
         return false;
     return shard_sums_first_count(machine->sums)->is_done &&
            base_key_read(key).kind != BASE_KEY_TABLE && !base_key_is_page(key);
@@ -499,7 +500,7 @@ static bool may_leave_pending(const struct reader *reader, const struct wire_op 
         return false;
     if (op->type == WIRE_OP_EXPIRE || op->type == WIRE_OP_PERSIST)
         return shard_has_pending(head) && read_bytes(op, head->value.size, UINT64_MAX).count == 0;
-    return op->type == WIRE_OP_HLL_ADD && run->machine->state.level >= SHARD_LEVEL_PENDING &&
+    return op->type == WIRE_OP_HLL_ADD && run->machine->state.level >= CLUSTER_LEVEL_HISTORY &&
            shard_split_is_small(run->machine, head) && value_hll_updates_are_valid(op->value);
 }
 

@@ -116,7 +116,7 @@ void shard_bytes_store(struct shard_run *run)
     struct shard_machine *machine = run->machine;
     struct shard_bytes *bytes = &machine->bytes;
     if (!bytes->has_journal && bytes->stage == SHARD_BYTES_KNOWN &&
-        machine->state.level >= SHARD_LEVEL_BYTES)
+        machine->state.level >= CLUSTER_LEVEL_BALANCE)
         journal_begin(run);
     if (bytes->is_changed)
         segment_put(run);
@@ -168,7 +168,7 @@ static bool journal_load(struct shard_machine *machine)
 void shard_bytes_open(struct shard_machine *machine)
 {
     uint32_t count = 0;
-    if (machine->state.level < SHARD_LEVEL_BYTES || !journal_load(machine))
+    if (machine->state.level < CLUSTER_LEVEL_BALANCE || !journal_load(machine))
         return;
     for (uint32_t vnode = 0; shard_vnode_next_in_memory(machine, &vnode); vnode++) {
         uint64_t size = shard_vnode_usage(machine, vnode)->bytes;

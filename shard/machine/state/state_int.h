@@ -197,7 +197,7 @@ static inline bool shard_is_guarded(const struct shard_machine *machine)
 /* The same for feature level 14. */
 static inline bool shard_is_steady(const struct shard_machine *machine)
 {
-    return machine->state.level >= SHARD_LEVEL_STEADY;
+    return machine->state.level >= CLUSTER_LEVEL_STEADY;
 }
 
 /* An attempt that this group has committed as the coordinator's, and that some participants may not

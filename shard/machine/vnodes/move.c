@@ -17,7 +17,7 @@ static bool rows_fit(const struct shard_machine *machine, const struct move_entr
     unsigned vnode_bits = machine->config.vnode_bits;
     struct move_row row;
     /* A group that keeps expired keys writes rows after their expiries, and these outlast its mark. */
-    bool may_be_late = machine->state.level >= SHARD_LEVEL_HISTORY;
+    bool may_be_late = machine->state.level >= CLUSTER_LEVEL_HISTORY;
     for (size_t cursor = 0; move_row_next(entry->rows, &cursor, &row);) {
         if (ring_vnode(ring_token(row.key, vnode_bits), vnode_bits) != entry->vnode ||
             (shard_expired(row.expiry_ms, row.version) && !may_be_late) ||

@@ -99,7 +99,7 @@ struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machin
         shard_sums_of_part(machine->sums, shard_part_of_pages(vnode, machine->config.vnode_bits));
     scan->range = scan->keys;
     if ((pages.rows > 0 ||
-         (!scan->is_checked && machine->state.level >= SHARD_LEVEL_COLLECTIONS)) &&
+         (!scan->is_checked && machine->state.level >= CLUSTER_LEVEL_COLLECTIONS)) &&
         !TORC_MUTANT(MOVE_SKIPS_PAGES)) {
         shard_vnode_page_range(machine, vnode, &scan->range);
         shard_sum_add(&scan->unread, pages);

@@ -48,7 +48,7 @@ static void start(void)
         snprintf(names[i], sizeof(names[i]), "k%u", i);
     fixture_count_rows(&fixture);
     for (unsigned i = 0; i < LARGE_KEYS; i++) {
-        fixture.level = i < WHOLE_KEYS ? WIRE_ENTRY_LEVEL_MIN : SHARD_LEVEL_PIECES;
+        fixture.level = i < WHOLE_KEYS ? WIRE_ENTRY_LEVEL_MIN : CLUSTER_LEVEL_PIECES;
         fixture_do_op(&fixture, op_set_range(names[i], FIXTURE_LARGE_SIZE - 1, "x"));
     }
     store_kv_flush(fixture.kv);

@@ -18,7 +18,7 @@ static uint64_t now_ms, key_count;
 static void set_up(void)
 {
     on_machine_init(&fixture, COLLECTION_PAGE_SIZE);
-    fixture.level = SHARD_LEVEL_STEADY;
+    fixture.level = CLUSTER_LEVEL_STEADY;
     remover = (struct shard_remover){
         .allocator = fixture.allocator, .machine = fixture.machine, .request_size_max = 1 << 20};
     shard_remover_reset(&remover);

@@ -106,7 +106,7 @@ static uint64_t get(const char *key, size_t first, size_t size)
 Test(values, a_hot_get_asks_the_disk_nothing_and_sees_every_write)
 {
     static const size_t sizes[] = {2 * KIB, 4 * KIB, 16400, 64 * KIB, 64 * KIB + 1, 100 * KIB, MIB};
-    begin(SHARD_LEVEL_SMALL_PIECES);
+    begin(CLUSTER_LEVEL_SPEED);
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         size_t size = sizes[i];
         set("k", 0, size);
@@ -144,7 +144,7 @@ static size_t scan_all(void)
 Test(values, large_values_leave_hot_rows_in_the_cache)
 {
     enum { SMALL = 4000, LARGE = 24 };
-    begin(SHARD_LEVEL_SMALL_PIECES);
+    begin(CLUSTER_LEVEL_SPEED);
     for (size_t i = 0; i < SMALL; i++) {
         set(key_of(i), 0, KIB);
         (void)get(key_of(i), 0, KIB);
@@ -174,9 +174,9 @@ Test(values, level_15_splits_from_2_kib_when_a_value_is_written)
 {
     char long_key[258] = {0};
     memset(long_key, 'k', sizeof(long_key) - 1);
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     set("old", 0, 4 * KIB);
-    fixture.level = SHARD_LEVEL_SMALL_PIECES;
+    fixture.level = CLUSTER_LEVEL_SPEED;
     set("short", 0, 2 * KIB - 1);
     set(long_key, 0, 4 * KIB);
     (void)get("old", 0, 4 * KIB);
@@ -208,7 +208,7 @@ static bool passes(struct wire_op op, size_t count, size_t keys)
 Test(values, level_15_refuses_no_request_that_level_14_runs, .timeout = 240)
 {
     enum { SIZE = 16 * KIB - 1, MOST = WIRE_OPS_MAX - 1 };
-    begin(SHARD_LEVEL_SMALL_PIECES);
+    begin(CLUSTER_LEVEL_SPEED);
     for (size_t i = 0; i < KEYS; i++)
         set(key_of(i), 0, SIZE);
     cr_assert(passes(op_get_range("", -1, -1), KEYS, KEYS));
@@ -222,7 +222,7 @@ Test(values, level_15_refuses_no_request_that_level_14_runs, .timeout = 240)
 Test(values, a_move_joins_the_values_of_keys_with_one_token)
 {
     enum { NAMES = 40, DATABASES = 3 };
-    begin(SHARD_LEVEL_SMALL_PIECES);
+    begin(CLUSTER_LEVEL_SPEED);
     for (size_t i = 0; i < (size_t)NAMES * DATABASES; i++) {
         uint8_t room[BASE_KEY_HEAD_SIZE + 8];
         struct wire_op op = with_bytes(op_put("", ""), 0, i % 7 == 0 ? 70 * KIB : 2 * KIB + i);
@@ -254,7 +254,7 @@ Test(values, a_cold_get_waits_for_the_disk_once)
 {
     enum { SPLIT = 50, ALL = 60 };
     uint64_t fetched;
-    begin(SHARD_LEVEL_SMALL_PIECES);
+    begin(CLUSTER_LEVEL_SPEED);
     for (size_t i = 0; i < ALL; i++)
         set(key_of(i), 0, i < SPLIT ? 4 * KIB : KIB);
     store_sim_kv_faults_set(disk, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});

@@ -80,13 +80,13 @@ void source_init(struct source *source, struct base_prng *prng, struct wire_limi
                               .head = {.history = 7,
                                        .cluster = {0xA1},
                                        .interval_ms = 1000,
-                                       .feature_level = SHARD_LEVEL_HISTORY,
+                                       .feature_level = CLUSTER_LEVEL_HISTORY,
                                        .vnode_bits = FIXTURE_VNODE_BITS,
                                        .limits = limits}};
     source->dumps[0] = store_batch_new(base_allocator_system());
     admin_history_state_init(&source->state, base_allocator_system());
     on_machine_init(&source->fixture, PAGE_SIZE);
-    source->fixture.level = SHARD_LEVEL_HISTORY;
+    source->fixture.level = CLUSTER_LEVEL_HISTORY;
 }
 
 void source_fini(struct source *source)

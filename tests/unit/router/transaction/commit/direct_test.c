@@ -8,7 +8,7 @@
 static void set_up(void)
 {
     with_shard_begin_code();
-    with_shard.fixture.level = SHARD_LEVEL_STEADY;
+    with_shard.fixture.level = CLUSTER_LEVEL_STEADY;
     on_machine_call(&with_shard.fixture, "HSET files f1 x*60000");
     for (int i = 0; i < 20; i++)
         on_machine_call(&with_shard.fixture, "RPUSH jobs x*60000");

@@ -11,7 +11,7 @@ static uint8_t request[1 << 20];
 static void set_up(void)
 {
     on_machine_init(&fixture, 2048);
-    fixture.level = SHARD_LEVEL_FIELDS;
+    fixture.level = CLUSTER_LEVEL_FIELDS;
 }
 
 static void tear_down(void)

@@ -42,7 +42,7 @@ static void tick(void)
 
 static void upgrade(void)
 {
-    fixture.level = SHARD_LEVEL_STEADY;
+    fixture.level = CLUSTER_LEVEL_STEADY;
     tick();
 }
 

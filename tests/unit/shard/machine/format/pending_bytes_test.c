@@ -131,7 +131,7 @@ static uint64_t work_at(uint32_t level)
         registers[index] = (uint8_t)(1 + i % VALUE_HLL_RANK_MAX);
         cr_assert_eq(raise_one(&fixture, index, registers[index]), 1);
         fixture_do_op(&fixture, op_expire(keys[0], WIRE_IF_ALWAYS, 100000));
-        cr_assert(level >= SHARD_LEVEL_PENDING || heads_check(&fixture) == 0);
+        cr_assert(level >= CLUSTER_LEVEL_HISTORY || heads_check(&fixture) == 0);
     }
     uint64_t work = shard_machine_take_work(fixture.machine) / COUNT;
     value_hll_write(base_bytes_of(outdated, SIZE), registers, false /* may be sparse */, wanted);
@@ -143,14 +143,14 @@ static uint64_t work_at(uint32_t level)
 
 Test(pending_bytes, most_changes_write_only_the_head)
 {
-    cr_assert_gt(work_at(SHARD_LEVEL_PENDING - 1), 3 * SIZE);
-    cr_assert_lt(work_at(SHARD_LEVEL_PENDING), SIZE / 4);
+    cr_assert_gt(work_at(CLUSTER_LEVEL_HISTORY - 1), 3 * SIZE);
+    cr_assert_lt(work_at(CLUSTER_LEVEL_HISTORY), SIZE / 4);
 }
 
 /* Replicas of level 18 must still split it. */
 Test(pending_bytes, a_sparse_value_stays_whole)
 {
-    for (uint32_t level = SHARD_LEVEL_PENDING - 1; level <= SHARD_LEVEL_PENDING; level++) {
+    for (uint32_t level = CLUSTER_LEVEL_HISTORY - 1; level <= CLUSTER_LEVEL_HISTORY; level++) {
         struct fixture fixture;
         start(&fixture, level);
         fixture_do_op(&fixture, op_delete(keys[0]));
@@ -159,7 +159,7 @@ Test(pending_bytes, a_sparse_value_stays_whole)
         size_t size = fixture_do_op(&fixture, op_get(keys[0])).bytes.size;
         cr_assert(size > 2048 && size <= VALUE_HLL_SPARSE_SIZE_MAX);
         cr_assert_eq(fixture_space_count(&fixture, SHARD_PIECE_SPACE),
-                     KEYS - (level == SHARD_LEVEL_PENDING));
+                     KEYS - (level == CLUSTER_LEVEL_HISTORY));
         cr_assert_eq(heads_check(&fixture), 0);
         fixture_fini(&fixture);
     }
@@ -172,7 +172,7 @@ Test(pending_bytes, an_entry_waits_for_its_rows_without_blocking)
                                   op_append(keys[0], "x"), op_delete(keys[0])};
     for (size_t i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
         struct fixture fixture;
-        start(&fixture, SHARD_LEVEL_PENDING);
+        start(&fixture, CLUSTER_LEVEL_HISTORY);
         cr_assert_eq(raise_one(&fixture, 7, 7), 1);
         const struct wire_op request[] = {ops[i], op_put(keys[1], "")};
         fixture_request(&fixture, request, 2);
@@ -189,7 +189,7 @@ Test(pending_bytes, a_prepared_pfadd_changes_the_key_only_at_its_commit)
     struct fixture fixture;
     struct move_row row;
     struct store_value held;
-    start(&fixture, SHARD_LEVEL_PENDING);
+    start(&fixture, CLUSTER_LEVEL_HISTORY);
     cr_assert_eq(raise_one(&fixture, 0, 7), 1);
     for (int commits = 0; commits < 2; commits++) {
         if (commits)
@@ -327,8 +327,8 @@ Test(pending_bytes, they_change_no_answer, .timeout = 120)
     static struct fixture fixtures[2];
     struct base_prng prng = base_prng_seeded(19);
     size_t heads = 0;
-    start(&fixtures[0], SHARD_LEVEL_PENDING - 1);
-    start(&fixtures[1], SHARD_LEVEL_PENDING);
+    start(&fixtures[0], CLUSTER_LEVEL_HISTORY - 1);
+    start(&fixtures[1], CLUSTER_LEVEL_HISTORY);
     for (int round = 0; round < ROUNDS; round++) {
         uint64_t ms = draw(&prng, 3);
         entries_draw(&prng, fixtures);
@@ -361,7 +361,7 @@ Test(pending_bytes, an_older_backup_tool_gets_the_whole_value)
 {
     struct fixture fixture;
     uint8_t first[SHARD_KEY_DATA_SIZE + 2] = {0}, end[SHARD_KEY_SPACE_SIZE];
-    start(&fixture, SHARD_LEVEL_PENDING);
+    start(&fixture, CLUSTER_LEVEL_HISTORY);
     fixture_do_op(&fixture, op_delete(keys[1]));
     fixture_do_op(&fixture, op_delete(keys[2]));
     fixture_do_op(&fixture, op_expire(keys[0], WIRE_IF_ALWAYS, 100000));

@@ -103,7 +103,7 @@ static void assert_refused_whole(void)
 
 Test(collections, a_request_that_passes_the_limit_of_work_changes_nothing)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     add_too_much_work();
     assert_refused_whole();
     end();
@@ -112,7 +112,7 @@ Test(collections, a_request_that_passes_the_limit_of_work_changes_nothing)
 /* Replicas of older versions apply the same entries, so the old result must stay. */
 Test(collections, below_level_14_the_limit_of_work_stops_only_the_later_operations)
 {
-    begin(SHARD_LEVEL_STEADY - 1);
+    begin(CLUSTER_LEVEL_STEADY - 1);
     add_too_much_work();
     struct wire_answer answer = fixture_do(&fixture, ops, op_count);
     cr_assert_eq(fixture_result(&answer, op_count - 1).error, WIRE_ERROR_TOO_LARGE);
@@ -122,7 +122,7 @@ Test(collections, below_level_14_the_limit_of_work_stops_only_the_later_operatio
 
 Test(collections, a_refusal_for_the_limit_is_recorded)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     add_too_much_work();
     cr_assert(is_costly(fixture_do(&fixture, ops, op_count)));
     uint64_t number = fixture.number;
@@ -136,7 +136,7 @@ Test(collections, a_refusal_for_the_limit_is_recorded)
 
 Test(collections, pages_that_the_request_has_written_count_as_work)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     add("HSET marks first 1");
     add("HSET files f0 x*4000000");
     for (int i = 0; i < 100; i++)
@@ -147,7 +147,7 @@ Test(collections, pages_that_the_request_has_written_count_as_work)
 
 Test(collections, the_limit_of_one_command_refuses_its_whole_request)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fill("HSET files f", 20, " x*4000000");
     add("HSET marks first 1");
     add("HDEL files 0..19:f#");
@@ -157,7 +157,7 @@ Test(collections, the_limit_of_one_command_refuses_its_whole_request)
 
 Test(collections, popped_elements_that_do_not_fit_into_the_answer_refuse_the_request)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fill("RPUSH jobs j", 3, "x*4000000");
     add("HSET marks first 1");
     for (int i = 0; i < 3; i++)
@@ -168,7 +168,7 @@ Test(collections, popped_elements_that_do_not_fit_into_the_answer_refuse_the_req
 
 Test(collections, values_that_do_not_fit_into_the_answer_refuse_the_request)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fixture_do_op(&fixture, op_set_range("large", (uint64_t)5 * MIB, "x"));
     ops[op_count++] = op_put("first", "1");
     ops[op_count++] = op_get("large");
@@ -181,7 +181,7 @@ Test(collections, values_that_do_not_fit_into_the_answer_refuse_the_request)
 /* The bound before the run cannot know that the condition fails. */
 Test(collections, a_request_is_not_refused_for_values_that_it_only_might_answer)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     ops[op_count] = op_set_range("large", (uint64_t)5 * MIB, "x");
     ops[++op_count] = op_put("large", "small");
     ops[op_count++].condition = WIRE_IF_PRESENT;
@@ -197,7 +197,7 @@ Test(collections, a_part_of_a_transaction_that_passes_a_limit_is_not_prepared)
 {
     const struct txn_attempt attempt = {FIXTURE_GROUP + 1, {1, 1, 1}, 1};
     struct shard_outcome outcome;
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     add_too_much_work();
     fixture_prepare(&fixture, &attempt, ops, op_count);
     fixture_apply(&fixture);
@@ -211,7 +211,7 @@ Test(collections, a_part_of_a_transaction_that_passes_a_limit_is_not_prepared)
 /* The earlier request's large value is still in its draft when the refused one begins. */
 Test(collections, a_refused_request_keeps_the_changes_of_earlier_ones_in_its_entry)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     add_too_much_work();
     struct wire_op patch = op_set_range("draft", 10000, "x");
     fixture_request(&fixture, &patch, 1);
@@ -250,8 +250,8 @@ static uint64_t random_requests_hash(uint32_t level, uint64_t seed)
 Test(collections, a_tried_request_within_the_limits_gives_the_same_as_a_plain_run)
 {
     for (uint64_t seed = 1; seed <= 3; seed++)
-        cr_assert_eq(random_requests_hash(SHARD_LEVEL_STEADY, seed),
-                     random_requests_hash(SHARD_LEVEL_STEADY - 1, seed), "seed %d", (int)seed);
+        cr_assert_eq(random_requests_hash(CLUSTER_LEVEL_STEADY, seed),
+                     random_requests_hash(CLUSTER_LEVEL_STEADY - 1, seed), "seed %d", (int)seed);
 }
 
 /* ---- Cold pages ---- */
@@ -289,7 +289,7 @@ static unsigned cold_read_rounds(void)
 
 Test(collections, a_cold_read_of_many_small_elements_runs_a_few_times)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fill("HSET users u", 15000, " v*500");
     add_each("HGET users u", 15000, "");
     cr_assert_leq(cold_read_rounds(), 12);
@@ -298,7 +298,7 @@ Test(collections, a_cold_read_of_many_small_elements_runs_a_few_times)
 
 Test(collections, a_cold_read_of_many_large_elements_runs_a_few_times)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fill("HSET files f", 1000, " x*100000");
     add_each("HEXISTS files f", 1000, "");
     cr_assert_leq(cold_read_rounds(), 12);
@@ -308,7 +308,7 @@ Test(collections, a_cold_read_of_many_large_elements_runs_a_few_times)
 Test(collections, a_cold_read_of_many_split_values_runs_a_few_times)
 {
     static char keys[200][8];
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     for (size_t i = 0; i < 200; i++) {
         snprintf(keys[i], sizeof(keys[i]), "k%zu", i);
         fixture_do_op(&fixture, op_set_range(keys[i], 400000, "x"));
@@ -320,7 +320,7 @@ Test(collections, a_cold_read_of_many_split_values_runs_a_few_times)
 
 Test(collections, a_cold_write_of_many_large_elements_never_waits_for_the_disk)
 {
-    begin(SHARD_LEVEL_STEADY);
+    begin(CLUSTER_LEVEL_STEADY);
     fill("HSET files f", 600, " x*100000");
     add_each("HSETNX files f", 600, " y");
     fixture_request(&fixture, ops, op_count);

@@ -34,7 +34,7 @@ static void mark(bool is_loading, enum wire_mark kind)
 static void set_up(void)
 {
     fixture_init_large(&fixture);
-    fixture.level = SHARD_LEVEL_HISTORY;
+    fixture.level = CLUSTER_LEVEL_HISTORY;
     fixture_count_rows(&fixture);
     items = base_builder_empty(fixture.allocator);
     settings = (struct shard_settings){.limits = fixture.config.limits};

@@ -29,7 +29,7 @@ static void apply(struct fixture *fixture)
 /* Raises the level, and ends the first count, before which no value is split. */
 static void upgrade(struct fixture *fixture)
 {
-    fixture->level = SHARD_LEVEL_PIECES;
+    fixture->level = CLUSTER_LEVEL_PIECES;
     fixture_count_rows(fixture);
 }
 
@@ -114,7 +114,7 @@ Test(split_rows, an_older_value_is_split_when_it_is_written)
 {
     struct fixture fixture;
     fixture_init_large(&fixture);
-    fixture.level = SHARD_LEVEL_PIECES;
+    fixture.level = CLUSTER_LEVEL_PIECES;
     fixture_do_op(&fixture, op_set_range("k", 2 * PIECE, "x"));
     upgrade(&fixture);
     cr_assert_eq(fixture_do_op(&fixture, op_get("k")).bytes.size, 2 * PIECE + 1);
@@ -306,7 +306,7 @@ static void assert_same_answers(uint32_t level, uint32_t later_level, uint64_t w
             (void)shard_machine_take_work(fixtures[i].machine);
             statuses[i] = fixture_read(&fixtures[i], ops, count, &answers[i]);
         }
-        cr_assert(later_level < SHARD_LEVEL_SMALL_PIECES ||
+        cr_assert(later_level < CLUSTER_LEVEL_SPEED ||
                   shard_machine_take_work(fixtures[1].machine) <=
                       shard_machine_take_work(fixtures[0].machine));
         cr_assert_eq(statuses[0], statuses[1]);
@@ -322,11 +322,11 @@ static void assert_same_answers(uint32_t level, uint32_t later_level, uint64_t w
 
 Test(split_rows, pieces_change_no_answer, .timeout = 120)
 {
-    assert_same_answers(WIRE_ENTRY_LEVEL_MIN, SHARD_LEVEL_PIECES, UINT64_C(512) * SMALL_PIECE);
+    assert_same_answers(WIRE_ENTRY_LEVEL_MIN, CLUSTER_LEVEL_PIECES, UINT64_C(512) * SMALL_PIECE);
 }
 
 /* Values are small from 128 to 1,023 bytes here. No read counts more work for their pieces. */
 Test(split_rows, pieces_of_small_values_change_no_answer, .timeout = 120)
 {
-    assert_same_answers(SHARD_LEVEL_STEADY, SHARD_LEVEL_SMALL_PIECES, 2 * MIB);
+    assert_same_answers(CLUSTER_LEVEL_STEADY, CLUSTER_LEVEL_SPEED, 2 * MIB);
 }

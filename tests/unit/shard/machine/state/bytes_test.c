@@ -155,7 +155,7 @@ static unsigned recount(void)
 /* The numbers are exact after all kinds of writes and after a crash at any batch, and the journal stays short. */
 Test(shard_bytes, every_write_keeps_them)
 {
-    start_at(&fixture, SHARD_LEVEL_BYTES);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE);
     cr_assert_eq(expect_bytes_of_rows(), 0);
     fill(&fixture);
     for (unsigned round = 0; round < 30; round++) {
@@ -179,7 +179,7 @@ Test(shard_bytes, every_write_keeps_them)
 /* Older versions must still read the state. So below level 16 each start needs a recount, and then no start does. */
 Test(shard_bytes, older_data_is_counted_between_writes)
 {
-    start_at(&fixture, SHARD_LEVEL_BYTES - 1);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE - 1);
     fill(&fixture);
     (void)expect_bytes_of_rows();
     for (int starts = 0; starts < 2; starts++) {
@@ -191,7 +191,7 @@ Test(shard_bytes, older_data_is_counted_between_writes)
         cr_assert_geq(recount(), 2);
         (void)expect_bytes_of_rows();
     }
-    fixture.level = SHARD_LEVEL_BYTES;
+    fixture.level = CLUSTER_LEVEL_BALANCE;
     (void)fixture_do_op(&fixture, op_put("key", "value"));
     fixture_reopen(&fixture);
     (void)expect_bytes_of_rows();
@@ -215,7 +215,7 @@ static void put_many(unsigned count)
 Test(shard_bytes, a_long_count_renews_its_snapshot)
 {
     uint8_t key[SHARD_KEY_DATA_SIZE + 3], row[SHARD_DATA_HEAD_SIZE];
-    start_at(&fixture, SHARD_LEVEL_BYTES - 1);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE - 1);
     fill(&fixture);
     put_many(75000);
     fixture_reopen(&fixture);
@@ -241,7 +241,7 @@ Test(shard_bytes, a_recount_waits_for_the_sums)
     (void)fixture_do_op(&fixture, op_put("key", "value"));
     cr_assert(!shard_bytes_are_known(fixture.machine) &&
               !shard_bytes_need_recount(fixture.machine));
-    fixture.level = SHARD_LEVEL_BYTES;
+    fixture.level = CLUSTER_LEVEL_BALANCE;
     fixture_count_rows(&fixture);
     const struct wire_op op = op_put("other", "value");
     (void)fixture_request(&fixture, &op, 1);
@@ -276,7 +276,7 @@ Test(shard_bytes, a_flawed_journal_is_replaced)
 {
     /* No row; another format; too many items; bytes below zero; a vnode beyond the ring. */
     static const uint8_t flaws[][2] = {{0, 0}, {0, 2}, {1, 33}, {13, 0xFF}, {15, 0xFF}};
-    start_at(&fixture, SHARD_LEVEL_BYTES);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE);
     (void)fixture_do_op(&fixture, op_put("key", "value"));
     for (size_t i = 0; i < sizeof(flaws) / sizeof(flaws[0]); i++) {
         spoil(flaws[i][0], flaws[i][1]);
@@ -292,7 +292,7 @@ Test(shard_bytes, a_flawed_journal_is_replaced)
 /* Rows that cannot be read end the recount, and the replica goes on without the numbers. */
 Test(shard_bytes, damage_only_ends_the_recount)
 {
-    start_at(&fixture, SHARD_LEVEL_BYTES - 1);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE - 1);
     (void)fixture_do_op(&fixture, op_put("key", "value"));
     fixture_reopen(&fixture);
     store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){.iterator_end_ppm = 1000000});
@@ -307,10 +307,10 @@ Test(shard_bytes, damage_only_ends_the_recount)
 Test(shard_bytes, they_are_no_part_of_the_replicated_state)
 {
     struct fixture other;
-    start_at(&other, SHARD_LEVEL_BYTES);
+    start_at(&other, CLUSTER_LEVEL_BALANCE);
     for (int i = 0; i < 300; i++)
         write_something(&other);
-    start_at(&fixture, SHARD_LEVEL_BYTES);
+    start_at(&fixture, CLUSTER_LEVEL_BALANCE);
     spoil(0, 0);
     fixture_reopen(&fixture);
     for (int i = 0; i < 300; i++)

@@ -87,7 +87,7 @@ static void delete_every(struct replica *replica, uint32_t step, uint32_t end)
 Test(shard_empty_ranges, new_keys_of_empty_vnodes_cost_no_gets)
 {
     struct replica replica;
-    begin(&replica, FIXTURE_VNODE_BITS, SHARD_LEVEL_STEADY, true /* has_filter */);
+    begin(&replica, FIXTURE_VNODE_BITS, CLUSTER_LEVEL_STEADY, true /* has_filter */);
     cr_assert_eq(load(&replica, 0), 0);
     restart(&replica, true /* has_filter */);
     cr_assert_geq(load(&replica, KEYS), KEYS);
@@ -103,7 +103,7 @@ Test(shard_empty_ranges, the_index_of_expiries_is_empty_beside_garbage)
     struct wire_op far = op_put("far", "value");
     far.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
     far.b = SHARD_GARBAGE_MS + 1;
-    begin(&replica, 12 /* vnode_bits */, SHARD_LEVEL_STEADY, true /* has_filter */);
+    begin(&replica, 12 /* vnode_bits */, CLUSTER_LEVEL_STEADY, true /* has_filter */);
     (void)fixture_do_op(&replica.fixture, far);
     (void)load(&replica, 0);
     delete_every(&replica, 1, KEYS);
@@ -122,7 +122,7 @@ Test(shard_empty_ranges, cover_waits_for_the_first_count)
     (void)fixture_do_op(&replica.fixture, op_put("old", "value"));
     (void)fixture_do_op(&replica.fixture, op_get("none"));
     cr_assert_eq(store_filter_stats(replica.fixture.kv).absent, 0);
-    replica.fixture.level = SHARD_LEVEL_STEADY;
+    replica.fixture.level = CLUSTER_LEVEL_STEADY;
     fixture_count_rows(&replica.fixture);
     cr_assert(bytes_are(fixture_do_op(&replica.fixture, op_get("old")).bytes, "value"));
     cr_assert_lt(load(&replica, 0), KEYS / 10);
@@ -138,7 +138,7 @@ Test(shard_empty_ranges, replicas_with_and_without_a_filter_agree)
         struct replica replicas[2];
         for (int has_filter = 0; has_filter < 2; has_filter++) {
             struct replica *replica = &replicas[has_filter];
-            begin(replica, all_bits[i], SHARD_LEVEL_STEADY, has_filter);
+            begin(replica, all_bits[i], CLUSTER_LEVEL_STEADY, has_filter);
             (void)load(replica, 0);
             delete_every(replica, 3, KEYS);
             restart(replica, has_filter);

@@ -19,7 +19,7 @@ static struct base_builder stream;
 static void start(void)
 {
     fixture_init_large(&fixture);
-    fixture.level = SHARD_LEVEL_HISTORY;
+    fixture.level = CLUSTER_LEVEL_HISTORY;
     fixture_count_rows(&fixture);
     stream = base_builder_empty(base_allocator_system());
 }
@@ -384,7 +384,7 @@ Test(shard_journal, a_new_shard_is_covered_from_its_birth)
     struct move_entry chunk = entry, seal = entry;
     fixture_fini(&fixture);
     fixture_init_bare(&fixture);
-    fixture.level = SHARD_LEVEL_HISTORY;
+    fixture.level = CLUSTER_LEVEL_HISTORY;
     apply(request, shard_genesis_write(NULL, 0, request, sizeof(request)));
     set_history(ID, LARGE);
     move_row_write(&row, rows);

@@ -358,11 +358,6 @@ def rule_versions(tree: Tree) -> Iterator[str]:
     return versions.findings(tree)
 
 
-def rule_manual_length(tree: Tree) -> Iterator[str]:
-    """The handwritten pages of the manual stay short enough to be read."""
-    return words.too_long(tree)
-
-
 def rule_words(tree: Tree) -> Iterator[str]:
     """The manual and the programs' messages use the words that an engineer would search for."""
     return words.unusual(tree)

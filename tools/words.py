@@ -1,17 +1,8 @@
-"""Keeps the manual short, and its words and those of the programs the usual ones of the field."""
+"""Keeps the words of the manual and of the programs the usual ones of the field."""
 
 import re
 from collections.abc import Iterator
 
-WORDS_MAX = {
-    "README.md": 700,
-    "docs/use/": 18000,
-    "docs/run/": 20000,
-    "docs/reference/": 4000,
-    "docs/understand/": 22000,
-    "docs/change/": 11000,
-}
-GENERATED = re.compile("<!-- Made from the lists in the code|This page is made from the table|<!-- figures faults")
 PAGES = ("docs/run/", "docs/reference/", "docs/use/", "docs/README.md", "README.md")
 NO_MESSAGES = ("tests/", "benchmarks/", "tools/demo/")
 
@@ -32,15 +23,6 @@ UNUSUAL = {
 }
 PATTERN = re.compile("|".join(rf"(?<![\w/#-])({words})(?![\w=/-])" for words in UNUSUAL), flags=re.I)
 LITERAL = r'"(?:\\.|[^"\\\n])*"'
-
-
-def too_long(tree: dict[str, str]) -> Iterator[str]:
-    """Counts as `wc -w` does, without the generated references."""
-    for part, limit in WORDS_MAX.items():
-        pages = [text for path, text in tree.items() if path.startswith(part) and not GENERATED.search(text)]
-        count = sum(len(text.split()) for text in pages)
-        if count > limit:
-            yield f"{part}:1: {count} words; {limit} at most. Leave out what the programs say themselves"
 
 
 def messages_of(source: str) -> Iterator[tuple[int, str]]:

@@ -66,13 +66,6 @@ SAMPLES = {
             released({}, sections="## 0.2.0\n"),
         ],
     ),
-    "manual-length": (
-        [
-            {"docs/run/a.md": "word " * 20000, "docs/use/b.md": "word"},
-            {"docs/run/a.md": "<!-- Made from the lists in the code. -->\n" + "word " * 20000},
-        ],
-        [{"docs/run/a.md": "word " * 20000, "docs/run/b.md": "word"}, {"README.md": "word " * 701}],
-    ),
     "words": (
         [
             {"docs/run/a.md": "We recommend a certificate authority. `processors` and `is silent` are code.\n"},

@@ -1,7 +1,8 @@
 """Finds code in the product that exists only for a planted bug. The house rule `planted-bugs` uses it.
 
 In the product each switch is false. So this module takes the condition around a switch, and works out whether
-that condition is constant then. Code that a constant condition keeps from running is there for the bug alone.
+that condition, or a part of it, is constant then. Code that a constant condition keeps from running is there for the
+bug alone. So are the other operands of a constant part, such as `b` in `a || (TORC_MUTANT(X) && b)`.
 """
 
 import re
@@ -11,6 +12,22 @@ SWITCH = "<switch>"
 TOKEN = re.compile(r"(?:TORC|PAXOS)_MUTANT\(\w+\)|\w+|&&|\|\||[=!<>]=|->|[^\s\"]")
 CONDITION_ENDS = {";", "{", "}", ",", "=", "?", ":", "return", "else"}
 DEPTH = {"(": 1, "[": 1, ")": -1, "]": -1}
+
+# Older bugs that still have a condition of their own. The list may only shrink.
+OLDER = """
+ABSENT_BUT_STORED APPEND_REFUSED APPLIED_APART CHOSEN_BLIND COMMIT_CHECKS_WRITTEN_ONLY COMMIT_SKIPS_ABSENT
+COMMIT_SKIPS_DELETES CONFLICT_KEPT DELETE_IN_BATCH_UNSEEN EXPIRED_TREE_LEAKS EXPIRING_PUT_SKIPPED FETCH_MIXES_VERSIONS
+FIELD_KEEPS_EXPIRY FIELD_NOT_INDEXED FIELD_REMOVED_EARLY FILTER_MISSES_INDEX FLOOR_WITHOUT_LEARNERS
+FLOOR_WITHOUT_SILENT FOLLOWER_READS HISTORY_NO_GAP_AFTER_RECOVER HISTORY_OWNERS_JOURNAL_ONLY INDEX_ROW_MISSING
+INSTALL_FORGETS_ABOVE INSTALL_KEEPS_MEMBERS LEARNED_UNLOGGED LEASE_BACK_AFTER_TRANSFER MEMBER_DELETED_EARLY
+MISS_OUTLIVES_CHANGE MOVE_EPOCH_FORGOTTEN MOVE_ON_REMAINS MOVE_ROW_LOST MOVE_SEALED_SERVES NEW_LEADER_TRUSTED
+OLDEST_RECORD_COUNTS OLD_MAP_TAKEN PIECE_NOT_COMMITTED PREPARE_WRITES_PAGES PREVIOUS_TERM_IGNORED
+PROMISE_FORGETS_CHOSEN PROMISE_ONE_TOO_FAR QUORUM_OFF_BY_ONE READ_CONFIRMS_ONE_GROUP RECOVER_CLAIM_STAYS
+RECOVER_FORCE_UNFLUSHED REFUSED_BATCH_FORGOTTEN SCORE_NOT_INDEXED SECOND_READ_TRUSTED SLOWER_OF_TWO_CLOCKS
+SNAPSHOT_ITERATION_SKIPS SNAPSHOT_WITHOUT_EXPIRY SNAPSHOT_WITHOUT_LOCKS SNAPSHOT_WITHOUT_RECORDS STAGE_RELEASES_EARLY
+SUM_KEEPS_OLD_ROW SWAP_NOT_MOVED TXN_ABORT_SAID_EARLY TXN_HALF VALUE_OF_EXPIRING_WRONG VERSION_SHARED
+WATCH_ABSENT_BY_STATE
+""".split()
 
 
 class Refused(Exception):
@@ -69,6 +86,8 @@ def value_in_product(tokens: list[str]) -> bool | None:
         values = [value_in_product(part) for part in parts]
         if deciding in values and has_call(tokens):
             raise Refused("a call is there only for a planted bug")
+        if deciding in values and None in values:
+            raise Refused("a condition is there only for a planted bug")
         return deciding if deciding in values else None if None in values else not deciding
     if tokens[0] == "!":
         value = value_in_product(tokens[1:])
@@ -105,7 +124,7 @@ def findings(path: str, code: str) -> Iterator[str]:
     tokens = [SWITCH if "_MUTANT(" in match.group(0) else match.group(0) for match in matches] + [";"]
     for at, match in enumerate(matches):
         try:
-            if tokens[at] == SWITCH:
+            if tokens[at] == SWITCH and match.group(0).partition("(")[2][:-1] not in OLDER:
                 check_switch(tokens, at)
         except Refused as reason:
             line = code.count("\n", 0, match.start()) + 1

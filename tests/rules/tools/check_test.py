@@ -167,7 +167,9 @@ SAMPLES = {
             for statement in (
                 "if (is_old(x) && !TORC_MUTANT(A)) return",
                 "if (!TORC_MUTANT(A)) { sync(); }",
-                "if (full() || (PAXOS_MUTANT(A) && x->n % 3 == 0)) refuse(); else take()",
+                "if (full() || PAXOS_MUTANT(A)) refuse(); else take()",
+                "if (x->n > 0 && (is_old(x) || TORC_MUTANT(A) || TORC_MUTANT(B))) return",
+                "if (x && !(TORC_MUTANT(A) || TORC_MUTANT(B))) return",
                 "x = a > b && !TORC_MUTANT(A) ? a : b",
                 "for (i = 0; next(&i) && !TORC_MUTANT(A);) n++",
                 "return f(x, y /* a comment */ || TORC_MUTANT(A))",
@@ -189,6 +191,11 @@ SAMPLES = {
                 "x = y + TORC_MUTANT(A)",
                 "bool forgets = TORC_MUTANT(A)",
                 "if (x || (TORC_MUTANT(A) && is_old(x))) return",
+                "if (full() || (PAXOS_MUTANT(A) && x->n % 3 == 0)) refuse()",
+                "return x && !(y && TORC_MUTANT(A))",
+                "if (!TORC_MUTANT(A) || slot % 2 == 0) store()",
+                "if (x && (is_new || !TORC_MUTANT(A))) store()",
+                "return is_start(key) || (!TORC_MUTANT(B) && y) || (TORC_MUTANT(A) && key[0] == 1)",
             )
         ],
     ),

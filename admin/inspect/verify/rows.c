@@ -8,6 +8,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
+#include "lib/base/levels.h"
 
 enum {
     STEP_TIMEOUT_MS = 1000,

@@ -67,6 +67,7 @@ struct consensus_config {
     const struct consensus_member *members;
     uint32_t member_count; /* 0: a new replica, whose snapshot will bring them. */
     uint64_t members_order;
+    struct consensus_swap members_swap; /* As consensus_members_read has returned it. */
 
     uint32_t heartbeat_interval_ms;
     /* A follower that hears no leader for one to two times this long starts an election. The exact
@@ -304,7 +305,8 @@ struct consensus_read {
 };
 
 struct consensus_ready {
-    uint64_t persist_seq; /* 0: nothing to persist. Rises by one with each batch of records. */
+    /* 0: nothing to persist. Rises by one with each batch. A batch may have only a new mark. */
+    uint64_t persist_seq;
     const struct consensus_record *records;
     uint32_t record_count;
     /* The decided slot. The driver stores it in the log batch that holds these records, or in a
@@ -372,6 +374,7 @@ struct consensus_progress {
     uint64_t decided;
     bool answers; /* It has answered this leader recently. */
     bool amnesiac, installing;
+    bool has_members; /* `durable` covers the newest decided change of members. */
 };
 
 /* Counters of rare events, for coverage tables and metrics. They never influence behaviour. */
@@ -456,8 +459,8 @@ void consensus_free(struct consensus *machine);
  *   TORC_MALFORMED   receive: no correct peer sends such a message; ignored
  *   TORC_NOT_FOUND   transfer: there is no such voter, or none that has answered recently
  *   TORC_BUSY        change, install: not now; try again later
- *   TORC_INVALID     change: it is more than one step, or removes the leader
- *   TORC_CONDITION   change: the voters that answer are no majority before it, or after it
+ *   TORC_INVALID     change: it is more than one step, or takes the leader's vote
+ *   TORC_CONDITION   change: the voters that answer are no quorum before it, or after it
  */
 enum torc_status consensus_step(struct consensus *machine,
                                 const struct consensus_event *event) TORC_MUST_CHECK;

@@ -63,6 +63,11 @@
     X(LEARNER_COUNTED, "a learner counts for a majority")                                          \
     X(CHANGE_AMID_UNCHOSEN, "a change is proposed with undecided slots before it")                 \
     X(CHANGE_BY_OLD_MEMBERS, "a change is counted among the members before it")                    \
+    X(JOINT_OLD_ONLY, "during a swap, a majority of the old voters is enough")                     \
+    X(JOINT_NEW_ONLY, "during a swap, a majority of the new voters is enough")                     \
+    X(JOINT_AS_ONE_SET, "during a swap, a quorum is a majority of all voters together")            \
+    X(JOINT_FORGOTTEN_AT_BOOT, "a restarted replica takes the two sets of a swap for one")         \
+    X(SNAPSHOT_PROVES_LOG, "a learner reports its snapshot as durable before its log has synced")  \
     X(LEASE_SURVIVES_CHANGE, "a leader keeps its lease when it proposes a change")                 \
     X(SUCCESSOR_REUSES_ROUNDS, "a successor uses the generations of its predecessor again")        \
     X(INSTALL_FORGETS_ABOVE, "a replica forgets the entries above its snapshot")                   \

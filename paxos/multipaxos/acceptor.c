@@ -148,7 +148,7 @@ void paxos_send_reply(struct replica *replica, uint32_t member,
     message->first = reply->first;
     message->last = reply->last;
     message->decided = replica->decided;
-    message->durable = replica_durable(replica);
+    message->durable = replica_durable_reported(replica);
 }
 
 /* Extends an acknowledgement that is still queued to cover the next slots. False: they do not fit

@@ -26,11 +26,11 @@ void paxos_prepare_send(struct replica *replica, uint32_t member)
 
 bool paxos_has_won(const struct replica *replica)
 {
-    bool majority = replica_quorum_reached(replica->yes_votes, replica->voters);
+    bool majority = replica_quorum_reached(replica->yes_votes, replica->quorum);
     /* Only the promises tell whether a change that is not chosen will stay, so either majority will
      * do for a canvass. */
     if (replica->stage == REPLICA_CANVASSING)
-        return majority || replica_quorum_reached(replica->yes_votes, replica->decided_voters);
+        return majority || replica_quorum_reached(replica->yes_votes, replica->decided_quorum);
     return majority && (replica->voters & replica_mask_of(replica->self)) != 0;
 }
 

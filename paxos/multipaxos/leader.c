@@ -7,7 +7,7 @@ static void count_accepts(struct replica *replica)
     for (;;) {
         const struct replica_slot *slot =
             replica_window_get(&replica->window, replica->decided + 1);
-        if (slot == NULL || !replica_quorum_reached(slot->acks, replica->voters))
+        if (slot == NULL || !replica_quorum_reached(slot->acks, replica->quorum))
             break;
         replica_decided_advance(replica);
     }

@@ -72,7 +72,7 @@ void raft_send_reply(struct replica *replica, uint32_t member,
         return;
     message->last = reply->last;
     message->decided = replica->decided;
-    message->durable = replica_durable(replica);
+    message->durable = replica_durable_reported(replica);
     message->flags =
         (raft_of(replica)->full ? RAFT_FULL : 0) | (replica->amnesiac ? REPLICA_AMNESIAC : 0);
 }

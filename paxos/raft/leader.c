@@ -29,7 +29,7 @@ static void commit(struct replica *replica)
     uint64_t match[REPLICA_PEERS_MAX];
     for (uint32_t i = 0; i < replica->peer_count; i++)
         match[i] = i == replica->self ? raft->own_match : raft->progress[i].match;
-    uint64_t slot = replica_quorum_value(match, replica->voters);
+    uint64_t slot = replica_quorum_value(match, replica->quorum);
     if (slot < replica->barrier_slot && !PAXOS_MUTANT(OLD_TERM_COMMITTED))
         return;
     while (replica->decided < slot)

@@ -53,7 +53,7 @@ void raft_request_vote(struct replica *replica, uint32_t member)
 /* The newest members in the own log count, even if they do not include this replica. */
 bool raft_has_won(const struct replica *replica)
 {
-    return replica_quorum_reached(replica->yes_votes, replica->voters);
+    return replica_quorum_reached(replica->yes_votes, replica->quorum);
 }
 
 enum torc_status raft_on_vote(struct replica *replica, uint32_t from,

@@ -4,6 +4,9 @@
  * A change is proposed and stored only directly behind the decided entries. So a log has at most
  * one that is not decided, and a replica that has it has everything before it. The members after
  * that change count from the moment it is in the log.
+ *
+ * A swap of voters is two such changes (paxos/members.h). It needs no rule of its own here, because
+ * everything that counts votes does so with `replica->quorum`.
  */
 #include "paxos/shared/replica_int.h"
 
@@ -13,16 +16,23 @@ bool replica_entry_members(const struct consensus_entry *entry, struct consensus
            consensus_members_read(base_buffer_bytes(entry->value), members) == TORC_OK;
 }
 
-static uint32_t mask_of_members(struct replica *replica, const struct consensus_members *members,
-                                bool voters_only)
+static uint32_t mask_of_member(struct replica *replica, const struct consensus_member *member)
 {
-    uint32_t mask = 0;
+    return replica_mask_of(replica_peer_add(replica, member->replica, member->node));
+}
+
+static struct replica_quorum quorum_of(struct replica *replica,
+                                       const struct consensus_members *members)
+{
+    struct replica_quorum quorum = {0, 0};
     for (uint32_t i = 0; i < members->count; i++) {
-        uint32_t at = replica_peer_add(replica, members->list[i].replica, members->list[i].node);
-        if (members->list[i].voter || !voters_only)
-            mask |= replica_mask_of(at);
+        uint32_t mask = mask_of_member(replica, &members->list[i]);
+        if (consensus_members_votes_in(members, i, CONSENSUS_OLD_VOTERS))
+            quorum.old_voters |= mask;
+        if (consensus_members_votes_in(members, i, CONSENSUS_NEW_VOTERS))
+            quorum.new_voters |= mask;
     }
-    return mask;
+    return quorum;
 }
 
 void replica_members_update(struct replica *replica)
@@ -35,10 +45,20 @@ void replica_members_update(struct replica *replica)
     replica->members = replica->decided_members;
     replica->change_pending =
         next != NULL && replica_entry_members(&next->entry, &replica->members);
+    replica->decided_quorum = quorum_of(replica, &replica->decided_members);
     replica->decided_voters =
-        mask_of_members(replica, &replica->decided_members, true /* voters_only */);
-    replica->member_mask = mask_of_members(replica, &replica->members, false /* voters_only */);
-    replica->voters = mask_of_members(replica, &replica->members, true /* voters_only */);
+        replica->decided_quorum.old_voters | replica->decided_quorum.new_voters;
+    replica->quorum = quorum_of(replica, &replica->members);
+    replica->voters = replica->quorum.old_voters | replica->quorum.new_voters;
+    replica->member_mask = 0;
+    for (uint32_t i = 0; i < replica->members.count; i++)
+        replica->member_mask |= mask_of_member(replica, &replica->members.list[i]);
+}
+
+bool replica_is_new(const struct replica *replica)
+{
+    return (replica->member_mask & ~replica->quorum.old_voters & replica_mask_of(replica->self)) !=
+           0;
 }
 
 /* A voter whose removal is not decided still stands: the change may be dropped, and the group may
@@ -51,28 +71,30 @@ bool replica_stands(const struct replica *replica)
 
 /* ---- The leader ---- */
 
-static bool majority_answers(const struct replica *replica, const struct consensus_members *members)
+static bool quorum_answers(const struct replica *replica, const struct consensus_members *members)
 {
-    uint32_t voters = 0, answering = 0;
+    uint32_t answering = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         if (!members->list[i].voter)
             continue;
         uint32_t at = replica_member_of(replica, members->list[i].replica);
-        voters++;
-        answering += replica_peer_answers(replica, at) && !replica->peers[at].installing;
+        if (replica_peer_answers(replica, at) && !replica->peers[at].installing)
+            answering |= UINT32_C(1) << i;
     }
-    return answering >= replica_quorum_size(voters);
+    return consensus_members_have_quorum(members, answering);
 }
 
-/* Until a change is decided, the group needs a majority before it and one after it. */
+/* Until a change is decided, the group needs a quorum before it and one after it. */
 static enum torc_status check_change(const struct replica *replica, const struct base_buffer *value)
 {
     struct consensus_members after;
     if (consensus_members_read(base_buffer_bytes(value), &after) != TORC_OK ||
-        !consensus_members_follow(&replica->members, &after) ||
-        consensus_members_find(&after, replica->config.replica) == NULL)
+        !consensus_members_follow(&replica->members, &after))
         return TORC_INVALID;
-    return majority_answers(replica, &replica->members) && majority_answers(replica, &after)
+    const struct consensus_member *leader = consensus_members_find(&after, replica->config.replica);
+    if (leader == NULL || !leader->voter)
+        return TORC_INVALID;
+    return quorum_answers(replica, &replica->members) && quorum_answers(replica, &after)
                ? TORC_OK
                : TORC_CONDITION;
 }

@@ -9,6 +9,15 @@ uint64_t replica_durable(const struct replica *replica)
     return replica->installing && !PAXOS_MUTANT(INSTALLING_IS_DURABLE) ? 0 : replica->durable;
 }
 
+/* A snapshot is durable without any write to the log. But a voter is of use only if its log takes writes, so a new
+ * replica reports nothing that its log has not stored. */
+uint64_t replica_durable_reported(const struct replica *replica)
+{
+    uint64_t durable = replica_durable(replica);
+    bool needs_log = replica_is_new(replica) && !PAXOS_MUTANT(SNAPSHOT_PROVES_LOG);
+    return needs_log && replica->marked < durable ? replica->marked : durable;
+}
+
 enum torc_status replica_install(struct replica *replica)
 {
     if (replica->role == CONSENSUS_LEADER || replica->handed_out > replica->applied)

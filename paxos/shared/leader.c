@@ -89,7 +89,7 @@ static uint64_t majority_silence_ms(const struct replica *replica, bool counts_c
         if (counts_canvasses && peer->canvassed_ms > heard[i])
             heard[i] = peer->canvassed_ms;
     }
-    return replica->now_ms - replica_quorum_value(heard, replica->voters);
+    return replica->now_ms - replica_quorum_value(heard, replica->quorum);
 }
 
 /* Canvasses cannot keep a leader in office, since they do not show that its messages arrive. */

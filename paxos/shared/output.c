@@ -205,6 +205,14 @@ static uint64_t wake_at(const struct replica *replica)
     return at;
 }
 
+/* A voter stores its mark only with later records. But the leader waits for the mark of a new replica, and an idle
+ * group has no later records. */
+static bool mark_is_awaited(const struct replica *replica)
+{
+    return replica->marked < replica->decided && replica_is_new(replica) &&
+           replica->mark_count == 0 && !replica->installing && !replica->amnesiac;
+}
+
 /* Makes the queued records the next batch. The batch's mark covers only slots whose records are in
  * this batch or an earlier one, because a record is queued in the same step that stores the entry.
  * Recovery reads a batch whole or not at all, and only with all batches before it. So a recovered
@@ -215,7 +223,7 @@ static void seal_batch(struct replica *replica, struct consensus_ready *ready)
     ready->mark = replica->decided;
     ready->records = out->records;
     ready->record_count = out->record_count;
-    if (out->record_count == 0)
+    if (out->record_count == 0 && !mark_is_awaited(replica))
         return;
     ready->persist_seq = ++replica->seq_last;
     RESERVE(replica, replica->marks, replica->mark_capacity, replica->mark_count + 1);

@@ -1,7 +1,6 @@
 #include "paxos/shared/quorum.h"
 
 #include "lib/base/assert.h"
-#include "paxos/mutant.h"
 
 uint32_t replica_quorum_count(uint32_t mask)
 {
@@ -17,15 +16,20 @@ uint32_t replica_quorum_size(uint32_t voter_count)
     return voter_count / 2 + 1;
 }
 
-bool replica_quorum_reached(uint32_t mask, uint32_t voters)
+static bool is_majority(uint32_t mask, uint32_t voters)
 {
-    uint32_t count = replica_quorum_count(mask & voters);
-    uint32_t needed = replica_quorum_size(replica_quorum_count(voters));
-    return count >= needed || (PAXOS_MUTANT(QUORUM_OFF_BY_ONE) && count > 0 && count + 1 == needed);
+    return replica_quorum_count(mask & voters) >= replica_quorum_size(replica_quorum_count(voters));
 }
 
-uint64_t replica_quorum_value(const uint64_t *values, uint32_t voters)
+bool replica_quorum_reached(uint32_t mask, struct replica_quorum quorum)
 {
+    return is_majority(mask, quorum.old_voters) &&
+           (quorum.new_voters == quorum.old_voters || is_majority(mask, quorum.new_voters));
+}
+
+uint64_t replica_quorum_value(const uint64_t *values, struct replica_quorum quorum)
+{
+    uint32_t voters = quorum.old_voters | quorum.new_voters;
     TORC_ASSERT(voters != 0);
     /* A majority has reached a value if enough voters are at it or above it. There are few
      * voters, so comparing all pairs is cheaper than sorting. */
@@ -37,7 +41,7 @@ uint64_t replica_quorum_value(const uint64_t *values, uint32_t voters)
                 reached |= UINT32_C(1) << j;
         }
         bool candidate = (voters >> i & 1) != 0 && values[i] > best;
-        if (candidate && replica_quorum_reached(reached, voters))
+        if (candidate && replica_quorum_reached(reached, quorum))
             best = values[i];
     }
     return best;

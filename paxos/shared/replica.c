@@ -13,6 +13,8 @@ static void configure(struct replica *replica, const struct consensus_config *co
     replica->config = *config;
     replica->config.members = NULL;
     replica->applied_members.order = config->members_order;
+    if (!PAXOS_MUTANT(JOINT_FORGOTTEN_AT_BOOT))
+        replica->applied_members.swap = config->members_swap;
     replica->applied_members.count = config->member_count;
     for (uint32_t i = 0; i < config->member_count; i++) {
         replica->applied_members.list[i] = config->members[i];
@@ -57,7 +59,7 @@ static void recover(struct replica *replica, const struct consensus_boot *boot)
     while (replica->decided < mark &&
            replica_window_get(&replica->window, replica->decided + 1) != NULL)
         replica_decided_advance(replica);
-    replica->durable = replica->decided;
+    replica->durable = replica->marked = replica->decided;
     replica->followed = replica->highest;
     replica->round_max = replica->highest.round;
     if (replica->round_max < boot->round_min && !PAXOS_MUTANT(SUCCESSOR_REUSES_ROUNDS))
@@ -115,7 +117,8 @@ static void persisted(struct replica *replica, uint64_t seq)
     replica->seq_persisted = seq;
     uint32_t done = 0;
     for (; done < replica->mark_count && replica->marks[done].seq <= seq; done++)
-        replica_durable_raise(replica, replica->marks[done].decided);
+        replica->marked = replica->marks[done].decided;
+    replica_durable_raise(replica, replica->marked);
     replica->mark_count -= done;
     if (replica->mark_count > 0)
         memmove(replica->marks, replica->marks + done,
@@ -238,9 +241,12 @@ uint32_t replica_progress(const struct consensus *machine, struct consensus_prog
         uint32_t at = replica_member_of(replica, replica->members.list[i].replica);
         const struct replica_peer *peer = &replica->peers[at];
         bool self = at == replica->self;
+        uint64_t durable = self ? replica->durable : peer->durable;
         ret_progress[i] = (struct consensus_progress){
             .replica = peer->replica,
-            .durable = self ? replica->durable : peer->durable,
+            .durable = durable,
+            /* A change that came with the state has no known slot, but it lies before the barrier. */
+            .has_members = durable >= replica->change_slot && durable >= replica->barrier_slot,
             .heard_ms = self ? replica->now_ms : peer->heard_ms,
             .decided = self ? replica->decided : peer->decided,
             .answers = replica_peer_answers(replica, at),

@@ -125,6 +125,7 @@ struct replica {
     uint64_t change_slot;         /* The newest change that is decided. */
     uint32_t member_mask, voters; /* The peers in `members`, and the voters among them. */
     uint32_t decided_voters;
+    struct replica_quorum quorum, decided_quorum; /* The same voters, as majorities count them. */
     struct base_buffer *kept_change; /* The leader proposes it when all its entries are decided. */
 
     /* Resting. */
@@ -158,6 +159,7 @@ struct replica {
     uint64_t announced;  /* The highest `decided` of any message that this replica has sent. */
     uint64_t applied;
     uint64_t durable;
+    uint64_t marked; /* As `durable`, but only a synced batch of the log raises it. */
     uint64_t floor, majority_floor;
     uint64_t compacted;
     struct base_generation barrier;     /* The newest barrier up to `handed_out`. */
@@ -316,6 +318,8 @@ bool replica_entry_members(const struct consensus_entry *entry, struct consensus
 void replica_members_update(struct replica *replica);
 /* Whether this replica stands for election. */
 bool replica_stands(const struct replica *replica);
+/* Whether this replica is a learner or a joining voter, and so still has to show that its log works. */
+bool replica_is_new(const struct replica *replica);
 enum torc_status replica_change(struct replica *replica, struct base_buffer *value);
 /* Proposes the kept change if all earlier slots are decided. */
 void replica_change_try(struct replica *replica);
@@ -336,8 +340,10 @@ uint32_t replica_contradicted_by(const struct replica *replica);
 
 enum torc_status replica_install(struct replica *replica);
 void replica_installed(struct replica *replica, const struct consensus_event *event);
-/* The slot that this replica may report as durable. */
+/* The slot up to which this replica has the decided entries durably. */
 uint64_t replica_durable(const struct replica *replica);
+/* The slot that this replica reports to its leader as durable. */
+uint64_t replica_durable_reported(const struct replica *replica);
 
 /* ---- rest.c ---- */
 
@@ -424,11 +430,11 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 void replica_lead(struct replica *replica);
 /* A member has asked this leader for its vote. So the member can be reached, but misses the heartbeats. */
 void replica_leader_canvassed(struct replica *replica, uint32_t member);
-/* Whether this replica leads and is a member. Raft can elect a voter whose removal is not decided
- * yet. Such a leader takes no requests. */
+/* Whether this replica leads and is a voter. Raft can elect a voter whose removal is not decided
+ * yet, or whose swap is being undone. Such a leader takes no requests. */
 static inline bool replica_leads(const struct replica *replica)
 {
-    return replica->role == CONSENSUS_LEADER && (replica->member_mask >> replica->self & 1) != 0;
+    return replica->role == CONSENSUS_LEADER && (replica->voters >> replica->self & 1) != 0;
 }
 
 bool replica_serving(const struct replica *replica);

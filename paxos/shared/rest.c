@@ -44,7 +44,7 @@ static bool members_are_ready(const struct replica *replica, uint64_t round)
             return false;
         answering |= replica_mask_of(i);
     }
-    return replica_quorum_reached(answering, replica->voters);
+    return replica_quorum_reached(answering, replica->quorum);
 }
 
 void replica_rest_plan(struct replica *replica)

@@ -57,7 +57,7 @@ static void floor_update(struct replica *replica)
     }
     if (least > replica->floor)
         replica->floor = least;
-    uint64_t of_majority = replica_quorum_value(durable, replica->voters);
+    uint64_t of_majority = replica_quorum_value(durable, replica->quorum);
     if (of_majority > replica->majority_floor)
         replica->majority_floor = of_majority;
 }
@@ -67,7 +67,7 @@ static void update_confirmed(struct replica *replica)
     uint64_t rounds[REPLICA_PEERS_MAX] = {0};
     for (uint32_t i = 0; i < replica->peer_count; i++)
         rounds[i] = i == replica->self ? replica->round : replica->peers[i].round;
-    uint64_t confirmed = replica_quorum_value(rounds, replica->voters);
+    uint64_t confirmed = replica_quorum_value(rounds, replica->quorum);
     if (confirmed <= replica->confirmed)
         return;
     replica->confirmed = confirmed;
@@ -150,7 +150,7 @@ static uint32_t most_responsive(const struct replica *replica)
 void replica_round_for_reads(struct replica *replica)
 {
     round_begin(replica);
-    while (!replica_quorum_reached(replica->round_asked, replica->voters)) {
+    while (!replica_quorum_reached(replica->round_asked, replica->quorum)) {
         uint32_t member = most_responsive(replica);
         if (member == REPLICA_PEERS_MAX)
             break;
@@ -186,7 +186,7 @@ static void heartbeat_answer(struct replica *replica, uint32_t from,
     reply->echo = message->round;
     reply->round = replica->now_ms;
     reply->decided = replica->decided;
-    reply->durable = replica_durable(replica);
+    reply->durable = replica_durable_reported(replica);
     reply->flags =
         (replica->amnesiac ? REPLICA_AMNESIAC : 0) | (replica->installing ? REPLICA_INSTALLING : 0);
     if (replica->protocol->describe_match != NULL)

@@ -83,7 +83,7 @@ static bool waits_for_own_log(const struct replica *replica)
     }
     return replica->seq_persisted < replica->transfer_seq &&
            replica->decided < replica->window.last &&
-           !replica_quorum_reached(others, replica->voters);
+           !replica_quorum_reached(others, replica->quorum);
 }
 
 void replica_transfer_expire(struct replica *replica)

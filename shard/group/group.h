@@ -39,6 +39,7 @@ struct shard_group_config {
     const struct consensus_member *members; /* The applied members. Borrowed for the call. */
     uint32_t member_count;
     uint64_t members_order;
+    struct consensus_swap members_swap;
     struct shard_timing timing;
     size_t apply_bytes_max; /* Entries of about this size share one write to the state store. */
     uint64_t seed;

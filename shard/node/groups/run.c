@@ -38,6 +38,7 @@ static struct shard_group_config group_config(const struct node_core *node,
         .members = members->list,
         .member_count = members->count,
         .members_order = members->order,
+        .members_swap = members->swap,
         .timing = timing,
         .apply_bytes_max = node->config.apply_bytes_max,
         .seed = node->config.seed ^ replica->replica * UINT64_C(0x9E3779B97F4A7C15)};

@@ -10,6 +10,8 @@ WRAPPED_IN_PAXOS = [
     "raft_on_append",
     "replica_lease_renew",
     "replica_members_update",
+    "replica_quorum_reached",
+    "replica_quorum_value",
     "replica_read",
     "replica_send_after",
     "replica_step",

@@ -60,16 +60,63 @@ void wrapped_replica_lease_renew(struct replica *replica, uint64_t sent_ms)
     real_replica_lease_renew(replica, PAXOS_MUTANT(LEASE_FROM_ANSWER) ? replica->now_ms : sent_ms);
 }
 
+static struct replica_quorum one_set(uint32_t voters)
+{
+    return (struct replica_quorum){voters, voters};
+}
+
 WRAP(replica_members_update);
 void wrapped_replica_members_update(struct replica *replica)
 {
     real_replica_members_update(replica);
-    if (PAXOS_MUTANT(LEARNER_COUNTED))
-        replica->voters = replica->member_mask;
+    if (PAXOS_MUTANT(LEARNER_COUNTED)) {
+        uint32_t learners = replica->member_mask & ~replica->voters;
+        replica->voters |= learners;
+        replica->quorum.old_voters |= learners;
+        replica->quorum.new_voters |= learners;
+    }
     if (PAXOS_MUTANT(CHANGE_BY_OLD_MEMBERS)) {
         replica->voters = replica->decided_voters;
+        replica->quorum = replica->decided_quorum;
         replica->member_mask |= replica->voters;
     }
+}
+
+static struct replica_quorum as_planted(struct replica_quorum quorum)
+{
+    if (PAXOS_MUTANT(JOINT_OLD_ONLY))
+        return one_set(quorum.old_voters);
+    if (PAXOS_MUTANT(JOINT_NEW_ONLY))
+        return one_set(quorum.new_voters);
+    return PAXOS_MUTANT(JOINT_AS_ONE_SET) ? one_set(quorum.old_voters | quorum.new_voters) : quorum;
+}
+
+WRAP(replica_quorum_reached);
+bool wrapped_replica_quorum_reached(uint32_t mask, struct replica_quorum quorum)
+{
+    uint32_t absent = quorum.old_voters & ~mask;
+    if (PAXOS_MUTANT(QUORUM_OFF_BY_ONE) && absent != quorum.old_voters)
+        mask |= absent & -absent;
+    return real_replica_quorum_reached(mask, as_planted(quorum));
+}
+
+WRAP(replica_quorum_value);
+uint64_t wrapped_replica_quorum_value(const uint64_t *values, struct replica_quorum quorum)
+{
+    if (!PAXOS_MUTANT(QUORUM_OFF_BY_ONE))
+        return real_replica_quorum_value(values, as_planted(quorum));
+    /* One vote more is as if the voter that lags most had the highest value. */
+    uint64_t raised[REPLICA_PEERS_MAX] = {0}, highest = 0;
+    uint32_t voters = quorum.old_voters | quorum.new_voters,
+             lowest = (uint32_t)__builtin_ctz(voters);
+    for (uint32_t i = lowest; voters >> i != 0; i++) {
+        raised[i] = (voters >> i & 1) != 0 ? values[i] : 0;
+        highest = raised[i] > highest ? raised[i] : highest;
+        if ((voters >> i & 1) != 0 && raised[i] < raised[lowest])
+            lowest = i;
+    }
+    raised[lowest] = highest;
+    return real_replica_quorum_value(raised, quorum);
 }
 
 /* ---- Multi-Paxos ---- */
@@ -83,7 +130,7 @@ enum torc_status wrapped_paxos_on_accepted(struct replica *replica, uint32_t fro
         return status;
     const struct replica_slot *last = replica_window_get(&replica->window, replica->window.last);
     while (replica->decided < replica->window.last &&
-           replica_quorum_reached(last->acks, replica->voters))
+           replica_quorum_reached(last->acks, replica->quorum))
         replica_decided_advance(replica);
     return status;
 }

@@ -6,6 +6,11 @@
 
 enum { MASKS = 1 << CONSENSUS_MEMBERS_MAX };
 
+static struct replica_quorum one_set(uint32_t voters)
+{
+    return (struct replica_quorum){voters, voters};
+}
+
 /* The size of a majority for every allowed number of voters. */
 Test(replica_quorum, size_is_more_than_half)
 {
@@ -21,11 +26,11 @@ Test(replica_quorum, any_two_quorums_meet)
     for (size_t v = 0; v < sizeof(voter_masks) / sizeof(*voter_masks); v++) {
         uint32_t voters = voter_masks[v];
         for (uint32_t a = 0; a < MASKS; a++) {
-            cr_assert_eq(replica_quorum_reached(a, voters),
-                         replica_quorum_reached(a & voters, voters));
+            cr_assert_eq(replica_quorum_reached(a, one_set(voters)),
+                         replica_quorum_reached(a & voters, one_set(voters)));
             /* The members outside a majority are not a majority. */
-            if (replica_quorum_reached(a, voters))
-                cr_assert_not(replica_quorum_reached(~a, voters));
+            if (replica_quorum_reached(a, one_set(voters)))
+                cr_assert_not(replica_quorum_reached(~a, one_set(voters)));
         }
     }
 }
@@ -35,7 +40,7 @@ Test(replica_quorum, truth_table_of_three)
 {
     static const bool reached[] = {false, false, false, true, false, true, true, true};
     for (uint32_t mask = 0; mask < 8; mask++)
-        cr_assert_eq(replica_quorum_reached(mask, 7), reached[mask], "mask %u", mask);
+        cr_assert_eq(replica_quorum_reached(mask, one_set(7)), reached[mask], "mask %u", mask);
 }
 
 /* Compares replica_quorum_value with a simple search, for all values of five members. */
@@ -55,7 +60,7 @@ Test(replica_quorum, value_matches_a_simple_search)
                 if (2 * at > replica_quorum_count(voters))
                     expected = value;
             }
-            cr_assert_eq(replica_quorum_value(values, voters), expected);
+            cr_assert_eq(replica_quorum_value(values, one_set(voters)), expected);
         }
     }
 }
@@ -65,4 +70,17 @@ Test(replica_quorum, count_is_the_number_of_bits)
     cr_assert_eq(replica_quorum_count(0), 0);
     cr_assert_eq(replica_quorum_count(0x15), 3);
     cr_assert_eq(replica_quorum_count(UINT32_MAX), 32);
+}
+
+/* Members 0 and 1 stay, member 2 leaves and member 3 joins. */
+Test(replica_quorum, a_swap_needs_both_majorities)
+{
+    const struct replica_quorum swap = {.old_voters = 0x7, .new_voters = 0xB};
+    for (uint32_t mask = 0; mask < 16; mask++) {
+        bool is_quorum = (mask & 0x3) == 0x3 || ((mask & 0x3) != 0 && (mask & 0xC) == 0xC);
+        cr_assert_eq(replica_quorum_reached(mask, swap), is_quorum, "mask %u", mask);
+    }
+    cr_assert_eq(replica_quorum_value((const uint64_t[]){9, 1, 8, 5}, swap), 5);
+    cr_assert_eq(replica_quorum_value((const uint64_t[]){9, 1, 5, 8}, swap), 5);
+    cr_assert_eq(replica_quorum_value((const uint64_t[]){9, 7, 0, 0}, swap), 7);
 }

@@ -144,12 +144,15 @@
     X(TRIM_BY_OWN_STATE, "a large log drops entries that no majority has")                         \
     X(MEMBERS_UNSTORED, "a replica applies a change of members without storing it")                \
     X(MEMBERS_OF_OLD_MAP, "a leader changes the members by an outdated map")                       \
+    X(JOINT_ENDS_UNPROVEN, "a swap is finished before the new voter's log has stored it")          \
     X(MEMBERS_FROM_BIRTH, "a new replica takes the members in the map for the first ones")         \
     X(MEMBER_DELETED_EARLY, "a node deletes a replica that its group has not removed")             \
     X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")    \
     X(HOSTS_UNCOUNTED, "planners do not count the replicas of a group on a host")                  \
     X(ZONES_UNCOUNTED, "planners do not count the replicas of a group in a zone")                  \
     X(REPAIR_ANYWHERE, "a repair takes a node without regard to hosts and zones")                  \
+    X(JOINT_SKIPPED, "a successor is promoted beside its predecessor, without a swap")             \
+    X(JOINT_IGNORES_PLACES, "a successor replaces a voter of another host or zone")                \
     X(HEIR_TAKES_ALL, "a node that replaces another one gets replicas that do not fit there")      \
     X(RECOVER_NOTE_FORGOTTEN, "a node forgets the note of its fence when it starts")               \
     X(RECOVER_RETIRED_FORGOTTEN, "a lost node forgets that it has retired")                        \

@@ -210,6 +210,15 @@ enum cluster_spread_move cluster_spread_judge(const struct cluster_spread *sprea
                : CLUSTER_SPREAD_KEEPS;
 }
 
+uint32_t cluster_spread_nearness(const struct cluster_map *map, uint32_t id, uint32_t other_id)
+{
+    const struct cluster_map_node *node = cluster_map_find_node(map, id),
+                                  *other = cluster_map_find_node(map, other_id);
+    if (node == NULL || other == NULL)
+        return 0;
+    return (uint32_t)is_same(node->host, other->host) + (uint32_t)is_same(node->zone, other->zone);
+}
+
 bool cluster_spread_choose(const struct cluster_spread *spread, const uint32_t *costs,
                            uint32_t size, struct cluster_spread_set *ret_set)
 {

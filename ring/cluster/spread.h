@@ -66,6 +66,10 @@ enum cluster_spread_move cluster_spread_judge(const struct cluster_spread *sprea
                                               const struct cluster_spread_set *set, uint32_t from,
                                               uint32_t to);
 
+/* Counts the labels, host and zone, that the nodes with these ids share. So a higher result means that the nodes are
+ * more likely to fail together. A node that the map lacks shares none. */
+uint32_t cluster_spread_nearness(const struct cluster_map *map, uint32_t id, uint32_t other_id);
+
 #define CLUSTER_SPREAD_UNUSABLE UINT32_MAX
 /* Chooses `size` nodes within the rule whose `costs` have the lowest sum, the cheapest first. A tie goes to
  * the earlier node. False: too many nodes have the cost CLUSTER_SPREAD_UNUSABLE. */

@@ -132,23 +132,23 @@ static bool lacks_majority(const struct shard_events *events, uint32_t id,
                            const struct consensus_members *members, char ret_text[TEXT_SIZE])
 {
     char silent[CONSENSUS_MEMBERS_MAX * sizeof(", 4294967295")] = "";
-    unsigned voters = 0, heard = 0;
+    uint32_t heard = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct consensus_member *replica = &members->list[i];
         size_t size = strlen(silent);
-        voters += replica->voter;
         if (replica->voter && is_silent(events, replica->node))
             (void)snprintf(silent + size, sizeof(silent) - size, "%s%u", size > 0 ? ", " : "",
                            replica->node);
         else
-            heard += replica->voter;
+            heard |= UINT32_C(1) << i;
     }
-    if (heard > voters / 2)
+    if (consensus_members_have_quorum(members, heard))
         return false;
+    struct consensus_tally tally = consensus_members_tally(members, heard);
     (void)snprintf(
         ret_text, TEXT_SIZE,
         "no majority: this node reaches %u of the %u voters of shard %u; unreachable nodes: %s",
-        heard, voters, id, silent);
+        tally.present, tally.voters, id, silent);
     return true;
 }
 

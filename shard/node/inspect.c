@@ -61,8 +61,8 @@ static bool is_degraded(const struct cluster_map_group *group, const struct node
     for (uint32_t i = 0; i < group->replica_count; i++)
         wanted += group->replicas[i].fate != CLUSTER_LEAVES;
     for (uint32_t i = 0; i < members->count; i++)
-        answering += members->list[i].voter && progress[i].answers && !progress[i].installing;
-    return answering < wanted;
+        answering |= (uint32_t)(progress[i].answers && !progress[i].installing) << i;
+    return consensus_members_tally(members, answering).present < wanted;
 }
 
 bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,

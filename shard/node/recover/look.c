@@ -70,15 +70,13 @@ static bool leads_majority(const struct node_replica *replica, const struct cons
 {
     const struct consensus_members *members = shard_group_members(replica->consensus);
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
-    uint32_t voters = 0, answering = 0;
+    uint32_t answering = 0;
     if (!info->serving || info->changing || replica->is_stopped)
         return false;
     shard_group_progress(replica->consensus, progress);
-    for (uint32_t i = 0; i < members->count; i++) {
-        voters += members->list[i].voter;
-        answering += members->list[i].voter && progress[i].answers;
-    }
-    return answering > voters / 2;
+    for (uint32_t i = 0; i < members->count; i++)
+        answering |= (uint32_t)progress[i].answers << i;
+    return consensus_members_have_quorum(members, answering);
 }
 
 struct replica_look {

@@ -1,8 +1,7 @@
 #include "shard/node/repair/member_step.h"
 
-#include <string.h>
-
 #include "lib/base/mutant.h"
+#include "ring/cluster/spread.h"
 
 static bool stays(const struct shard_member_facts *facts, const struct consensus_member *member)
 {
@@ -10,14 +9,100 @@ static bool stays(const struct shard_member_facts *facts, const struct consensus
     return wanted != NULL && wanted->id == member->replica && wanted->fate == CLUSTER_STAYS;
 }
 
-static void remove_member(struct shard_member_step *step, uint32_t at)
+static const struct consensus_progress *progress_of(const struct shard_member_facts *facts,
+                                                    const struct consensus_member *member)
 {
-    struct consensus_members *members = &step->members;
-    members->count--;
-    memmove(&members->list[at], &members->list[at + 1],
-            (members->count - at) * sizeof(members->list[0]));
-    step->action = SHARD_MEMBERS_CHANGE;
+    return &facts->progress[member - facts->members->list];
 }
+
+static bool can_vote(const struct consensus_progress *progress)
+{
+    return progress->answers && !progress->amnesiac && !progress->installing;
+}
+
+static bool can_swap(const struct shard_member_facts *facts)
+{
+    return facts->map->feature_level >= CLUSTER_LEVEL_JOINT;
+}
+
+/* Returns how many more voters the group has than it should have in the end. Negative: it has fewer. */
+static int surplus(const struct shard_member_facts *facts)
+{
+    int count = 0;
+    for (uint32_t i = 0; i < facts->members->count; i++)
+        count += facts->members->list[i].voter;
+    for (uint32_t i = 0; i < facts->wanted->replica_count; i++)
+        count -= facts->wanted->replicas[i].fate != CLUSTER_LEAVES;
+    return count;
+}
+
+/* ---- The voter that leaves next ---- */
+
+/* The map does not say which voter a successor replaces. So the successor takes the vote of the voter that is nearest to
+ * it: otherwise their host or zone would have both votes until the next copy has ended. Without a successor, the voter
+ * in the most crowded place leaves. */
+static uint32_t nearness(const struct shard_member_facts *facts,
+                         const struct consensus_member *voter,
+                         const struct consensus_member *successor)
+{
+    uint32_t sum = 0;
+    for (uint32_t i = 0; i < facts->members->count && !TORC_MUTANT(JOINT_IGNORES_PLACES); i++) {
+        const struct consensus_member *other = &facts->members->list[i];
+        if (successor != NULL ? other == successor : other->voter && other != voter)
+            sum += cluster_spread_nearness(facts->map, voter->node, other->node);
+    }
+    return sum;
+}
+
+/* Whether the other voters would be a majority that works. */
+static bool is_dispensable(const struct shard_member_facts *facts,
+                           const struct consensus_member *voter)
+{
+    uint32_t others = 0, working = 0;
+    for (uint32_t i = 0; i < facts->members->count; i++) {
+        bool remains = facts->members->list[i].voter && &facts->members->list[i] != voter;
+        others += remains;
+        working += remains && can_vote(&facts->progress[i]);
+    }
+    return 2 * working > others;
+}
+
+/* Among voters that are equally near, one that is of no use to a majority goes first, and the leader goes last.
+ * `successor` may be NULL. Returns NULL if no voter can leave. */
+static const struct consensus_member *next_to_leave(const struct shard_member_facts *facts,
+                                                    const struct consensus_member *successor)
+{
+    enum { LEADS = 1, WORKS, IS_USELESS, RANKS };
+    const struct consensus_member *best = NULL;
+    uint32_t best_rank = 0;
+    for (uint32_t i = 0; i < facts->members->count; i++) {
+        const struct consensus_member *member = &facts->members->list[i];
+        if (!member->voter || stays(facts, member) ||
+            (successor == NULL && !is_dispensable(facts, member)))
+            continue;
+        uint32_t rank = member->replica == facts->leader ? LEADS
+                        : can_vote(&facts->progress[i])  ? WORKS
+                                                         : IS_USELESS;
+        rank += RANKS * nearness(facts, member, successor);
+        if (rank > best_rank) {
+            best = member;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+static void remove_voter(const struct shard_member_facts *facts, struct shard_member_step *step)
+{
+    const struct consensus_member *voter = next_to_leave(facts, NULL /* successor */);
+    if (voter == NULL)
+        return;
+    step->action = voter->replica == facts->leader ? SHARD_MEMBERS_HAND_OVER : SHARD_MEMBERS_CHANGE;
+    if (step->action == SHARD_MEMBERS_CHANGE)
+        consensus_members_remove(&step->members, voter->replica);
+}
+
+/* ---- New replicas ---- */
 
 static void add_learner(struct shard_member_step *step, const struct cluster_map_replica *replica)
 {
@@ -29,6 +114,8 @@ static void add_learner(struct shard_member_step *step, const struct cluster_map
     step->action = SHARD_MEMBERS_CHANGE;
 }
 
+static const char awaits_log[] = "the log of a new replica has not synced the latest entries";
+
 static const char *learner_obstacle(const struct shard_member_facts *facts,
                                     const struct consensus_progress *learner)
 {
@@ -38,7 +125,27 @@ static const char *learner_obstacle(const struct shard_member_facts *facts,
         return "a new replica does not answer";
     if (learner->installing)
         return "a new replica gets its snapshot";
-    return learner->decided < facts->caught_up_slot ? "a new replica catches up" : NULL;
+    if (learner->decided < facts->caught_up_slot)
+        return "a new replica catches up";
+    /* A learner whose swap was undone must first store that. Below the level, an idle learner of an earlier version
+     * never reports the newest entry as durable. */
+    bool lacks_members = can_swap(facts) && !learner->has_members;
+    return learner->durable < facts->caught_up_slot || lacks_members ? awaits_log : NULL;
+}
+
+/* A group that lacks voters gets one more, and keeps its predecessors for later successors. */
+static void give_vote(const struct shard_member_facts *facts,
+                      const struct consensus_member *learner, struct shard_member_step *step)
+{
+    bool swaps = can_swap(facts) && surplus(facts) >= 0 && !TORC_MUTANT(JOINT_SKIPPED);
+    const struct consensus_member *predecessor = swaps ? next_to_leave(facts, learner) : NULL;
+    if (predecessor == NULL)
+        step->members.list[learner - facts->members->list].voter = true;
+    else
+        consensus_members_swap_begin(
+            &step->members,
+            (struct consensus_swap){.joining = learner->replica, .leaving = predecessor->replica});
+    step->action = SHARD_MEMBERS_CHANGE;
 }
 
 /* Takes a replica of the map one step towards its vote, or notes what it waits for. */
@@ -47,7 +154,7 @@ static void advance(const struct shard_member_facts *facts,
 {
     const struct consensus_member *member = consensus_members_find(facts->members, replica->id);
     if (replica->fate != CLUSTER_STAYS) {
-        /* The map may answer with a successor, which has to vote before another voter leaves. */
+        /* The map may answer with a successor, which has to vote before the group gives up another copy. */
         if (member == NULL)
             step->obstacle = "the placement group has not taken the last change yet";
     } else if (member == NULL) {
@@ -56,30 +163,60 @@ static void advance(const struct shard_member_facts *facts,
         else
             step->obstacle = "the node of a new replica has not built it yet";
     } else if (!member->voter) {
-        ptrdiff_t at = member - facts->members->list;
-        step->obstacle = learner_obstacle(facts, &facts->progress[at]);
-        if (step->obstacle == NULL) {
-            step->members.list[at].voter = true;
-            step->action = SHARD_MEMBERS_CHANGE;
-        }
+        step->obstacle = learner_obstacle(facts, progress_of(facts, member));
+        if (step->obstacle == NULL)
+            give_vote(facts, member, step);
     }
 }
 
-/* Removes a voter that leaves: first those that are of no use to a majority, and the leader last. */
-static void remove_voter(const struct shard_member_facts *facts, struct shard_member_step *step)
+/* ---- The steps ---- */
+
+/* Joint members survive only what both sets survive. So the swap ends soon, one way or the other. */
+static void end_swap(const struct shard_member_facts *facts, struct shard_member_step *step)
 {
-    uint32_t count = facts->members->count, best = count;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct consensus_member *member = &facts->members->list[i];
-        if (stays(facts, member))
-            continue;
-        if (member->replica == facts->leader)
-            step->action = SHARD_MEMBERS_HAND_OVER;
-        else if (best == count || !facts->progress[i].answers || facts->progress[i].amnesiac)
-            best = i;
+    const struct consensus_swap swap = facts->members->swap;
+    const struct consensus_member *joining = consensus_members_find(facts->members, swap.joining),
+                                  *leaving = consensus_members_find(facts->members, swap.leaving);
+    const struct consensus_progress *progress = progress_of(facts, joining);
+    bool is_wanted = stays(facts, joining) && !stays(facts, leaving) && can_vote(progress);
+    bool is_proven = is_wanted && (progress->has_members || TORC_MUTANT(JOINT_ENDS_UNPROVEN));
+    /* A leader cannot take its own vote away. If the map no longer wants that vote, later steps exchange it again. */
+    if (swap.joining == facts->leader || (is_proven && swap.leaving != facts->leader)) {
+        consensus_members_swap_finish(&step->members);
+        step->action = SHARD_MEMBERS_CHANGE;
+    } else if (!is_wanted || facts->swap_is_overdue) {
+        consensus_members_swap_undo(&step->members);
+        step->action = SHARD_MEMBERS_CHANGE;
+    } else if (is_proven) {
+        step->action = SHARD_MEMBERS_HAND_OVER;
+    } else {
+        step->obstacle = awaits_log;
     }
-    if (best < count)
-        remove_member(step, best);
+}
+
+static void change_one(const struct shard_member_facts *facts, struct shard_member_step *step)
+{
+    const struct consensus_members *members = facts->members;
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (!members->list[i].voter && !stays(facts, &members->list[i])) {
+            consensus_members_remove(&step->members, members->list[i].replica);
+            step->action = SHARD_MEMBERS_CHANGE;
+            return;
+        }
+    }
+    if (surplus(facts) > 0) /* A predecessor does not wait for the copies of other replicas. */
+        remove_voter(facts, step);
+    for (uint32_t i = 0; i < facts->wanted->replica_count && step->action == SHARD_MEMBERS_STAY;
+         i++)
+        advance(facts, &facts->wanted->replicas[i], step);
+    if (step->action != SHARD_MEMBERS_STAY || step->obstacle != NULL)
+        return;
+    /* All replicas that stay are voters. So a voter that is rebuilt on its own node can make room now. */
+    remove_voter(facts, step);
+    for (uint32_t i = 0; i < members->count && step->action == SHARD_MEMBERS_STAY; i++) {
+        if (!stays(facts, &members->list[i]))
+            step->obstacle = SHARD_MEMBERS_NO_QUORUM;
+    }
 }
 
 struct shard_member_step shard_member_step(const struct shard_member_facts *facts)
@@ -92,14 +229,10 @@ struct shard_member_step shard_member_step(const struct shard_member_facts *fact
         return step;
     }
     step.members.order = facts->wanted->order;
-    for (uint32_t i = 0; i < members->count && step.action == SHARD_MEMBERS_STAY; i++) {
-        if (!members->list[i].voter && !stays(facts, &members->list[i]))
-            remove_member(&step, i);
-    }
-    for (uint32_t i = 0; i < facts->wanted->replica_count && step.action == SHARD_MEMBERS_STAY; i++)
-        advance(facts, &facts->wanted->replicas[i], &step);
-    if (step.action == SHARD_MEMBERS_STAY && step.obstacle == NULL)
-        remove_voter(facts, &step);
+    if (consensus_members_are_joint(members))
+        end_swap(facts, &step);
+    else
+        change_one(facts, &step);
     /* The map drops a replica only when the log has the order that made it leave. */
     if (step.action == SHARD_MEMBERS_STAY && members->order != step.members.order &&
         shard_members_are_news(&step.members, facts->wanted))
@@ -110,6 +243,8 @@ struct shard_member_step shard_member_step(const struct shard_member_facts *fact
 bool shard_members_are_news(const struct consensus_members *members,
                             const struct cluster_map_group *wanted)
 {
+    if (consensus_members_are_joint(members))
+        return false;
     for (uint32_t i = 0; i < wanted->replica_count; i++) {
         const struct cluster_map_replica *replica = &wanted->replicas[i];
         const struct consensus_member *member = consensus_members_find(members, replica->id);

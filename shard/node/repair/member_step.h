@@ -2,14 +2,16 @@
  * shard/node/repair/member_step -- finds the next step that takes the members of a group towards those that
  * the map wants. Stateless, so a new leader goes on where the last one stopped.
  *
- *     in the map ──▶ learner ──▶ has caught up ──▶ voter ──▶ its predecessor is removed
+ *     in the map ──▶ learner ──▶ its log has caught up ──▶ swap begins ──▶ its log has the swap ──▶ swap is finished
+ *                       ▲                                      │
+ *                       └─────────── it fails meanwhile ───────┘
  *
- * A voter is removed only when all replicas that stay are voters, so the group is never short of a
- * copy that it could have had.
+ * A successor gets its vote in exchange for a predecessor's, by joint consensus (paxos/members.h). So the group keeps
+ * its number of voters, and no host or zone ever has more of them than it has before or afterwards.
  *
- * That holds for a voter C that seems dead, too. The price is a short time with the voters {A, B, C, D}, in which
- * the death of the new D stops the group until C or D is back. Removing C first is worse: if B then loses its disk,
- * {A, B} never has a majority again, even if C returns.
+ * Below CLUSTER_LEVEL_JOINT the successor is promoted, and the predecessor is removed in the next step. The voters are
+ * {A, B, C, D} in between, and the loss of C and D then stops the group. Removing C first would be worse: if B then
+ * loses its disk, {A, B} never has a majority again, even if C returns.
  */
 #ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 #define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
@@ -19,10 +21,13 @@
 
 struct shard_member_facts { /* The leader's knowledge. */
     uint64_t leader;
+    const struct cluster_map
+        *map; /* For the feature level, and for the hosts and zones of nodes. */
     const struct cluster_map_group *wanted;
     const struct consensus_members *members;
     const struct consensus_progress *progress; /* One for each member, in their order. */
-    uint64_t caught_up_slot;                   /* A learner that has this slot may vote. */
+    uint64_t caught_up_slot; /* A learner whose synced log has this slot may vote. */
+    bool swap_is_overdue;    /* The members have been joint for too long. */
 };
 
 enum shard_member_action {
@@ -30,6 +35,8 @@ enum shard_member_action {
     SHARD_MEMBERS_CHANGE,    /* Propose `members`. */
     SHARD_MEMBERS_HAND_OVER, /* The leader itself is the next to leave. */
 };
+
+#define SHARD_MEMBERS_NO_QUORUM "the voters that answer would be no majority after the change"
 
 struct shard_member_step {
     enum shard_member_action action;
@@ -39,7 +46,8 @@ struct shard_member_step {
 
 struct shard_member_step shard_member_step(const struct shard_member_facts *facts);
 
-/* Whether a report of these applied members would change the map. */
+/* Whether a report of these applied members would change the map. The map never hears of a swap that is
+ * under way, since it has only one set of voters. */
 bool shard_members_are_news(const struct consensus_members *members,
                             const struct cluster_map_group *wanted);
 

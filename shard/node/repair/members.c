@@ -14,6 +14,10 @@ enum {
     REPORTS_MAX = 256, /* Groups in one message. */
     LAG_WINDOW_SHARE =
         4, /* A learner may lag by this part of the window when it becomes a voter. */
+    /* A swap may take so many election timeouts. Each swap that was undone doubles that for the next one, because the
+     * new voter's disk may be slow and not broken. */
+    SWAP_TIMEOUTS = 4,
+    SWAP_DOUBLINGS_MAX = 5,
 };
 
 struct reports {
@@ -32,6 +36,8 @@ void node_members_message(const struct consensus_members *members,
         replica->id = members->list[i].replica;
         replica->node = members->list[i].node;
         replica->voter = members->list[i].voter;
+        replica->joining = replica->id == members->swap.joining;
+        replica->leaving = replica->id == members->swap.leaving;
     }
 }
 
@@ -74,6 +80,28 @@ static struct cluster_map_group without_places(const struct cluster_map *map,
     return rest;
 }
 
+/* Times the swap from when this leader first sees it. A replica that leads again may begin with less time, and then
+ * at worst undoes a swap that it could have finished. */
+static bool swap_is_overdue(const struct node_core *node, const struct consensus_members *members,
+                            struct node_swap *swap)
+{
+    if (!consensus_members_are_joint(members)) {
+        swap->is_timed = false;
+        return false;
+    }
+    if (!swap->is_timed) {
+        swap->doublings = swap->joining != members->swap.joining
+                              ? 0
+                              : swap->doublings + (swap->doublings < SWAP_DOUBLINGS_MAX);
+        swap->joining = members->swap.joining;
+        swap->is_timed = true;
+        swap->until_ms =
+            node->now_ms +
+            ((uint64_t)SWAP_TIMEOUTS * node->config.timing.election_timeout_ms << swap->doublings);
+    }
+    return node->now_ms >= swap->until_ms;
+}
+
 /* Takes the next step. Returns what the group waits for, or NULL. */
 static const char *advance(struct node_repair *repair, struct node_replica *replica,
                            const struct cluster_map_group *wanted,
@@ -84,10 +112,14 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
     shard_group_progress(replica->consensus, progress);
     uint64_t lag_max = node->config.timing.window_entries_max / LAG_WINDOW_SHARE + 1;
     const struct cluster_map_group reachable = without_places(&node->map, wanted);
+    const struct consensus_members *members = shard_group_members(replica->consensus);
     struct shard_member_step step = shard_member_step(&(struct shard_member_facts){
         .leader = replica->replica,
+        .map = &node->map,
         .wanted = &reachable,
-        .members = shard_group_members(replica->consensus),
+        .members = members,
+        .swap_is_overdue =
+            swap_is_overdue(node, members, &node_replica_repair(node, replica)->swap),
         .progress = progress,
         .caught_up_slot = info->decided > lag_max ? info->decided - lag_max : 1});
     if (step.action == SHARD_MEMBERS_STAY)
@@ -99,8 +131,7 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
     enum torc_status status =
         shard_group_change(replica->consensus, &step.members, node->pool, node->now_ms);
     node_wake_replica(replica);
-    return status == TORC_CONDITION ? "the voters that answer would be no majority after the change"
-                                    : NULL;
+    return status == TORC_CONDITION ? SHARD_MEMBERS_NO_QUORUM : NULL;
 }
 
 /* Each step of a change waits for the next look, and a look costs more with more groups. */

@@ -95,7 +95,15 @@ struct node_snapshot_room {   /* All zero between rebuilds. */
     bool is_cleared;          /* No attempt has left rows behind. */
 };
 
+struct node_swap { /* The last swap of voters that the replica has seen as a leader. */
+    uint64_t joining;
+    uint64_t until_ms; /* Then the leader undoes the swap. Valid if `is_timed`. */
+    uint32_t doublings;
+    bool is_timed;
+};
+
 struct node_replica_repair {
+    struct node_swap swap;
     struct node_rebuild rebuild;
     struct node_snapshot_room room;
     struct node_progress progress;

@@ -8,13 +8,14 @@
 void node_status_of_repair(const struct node_core *node, const struct node_replica *replica,
                            struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status)
 {
-    if (status->role == CONSENSUS_LEADER) {
+    /* Only a leader reports members to the map. So without a leader, only the replicas know who votes. */
+    if (status->role == CONSENSUS_LEADER || status->leader == 0) {
         node_members_message(shard_group_members(replica->consensus), &memory->members);
         status->members = memory->members.pointers;
         status->n_members = memory->members.count;
-        if (node_change_obstacle(replica) != NULL)
-            status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
     }
+    if (status->role == CONSENSUS_LEADER && node_change_obstacle(replica) != NULL)
+        status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
     if (replica->service != NULL && node->map.feature_level >= CLUSTER_LEVEL_GUARDS) {
         const struct shard_machine *machine = shard_service_machine(replica->service);
         status->counting = !shard_first_count_is_settled(machine);

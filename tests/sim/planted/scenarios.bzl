@@ -45,6 +45,13 @@ SCENARIOS = {
         "LEASE_KEPT_OVER_STOP": "rule_7_lease_ends_when_the_clock_stood",
         "FRESH_WITHOUT_ROUND": "rule_7_stale_read_knows_its_age",
     }),
+    "paxos:shared/swap_test": _rules(["paxos", "raft"], {
+        "JOINT_OLD_ONLY": "the_old_voters_alone_decide_nothing",
+        "JOINT_NEW_ONLY": "the_new_voters_alone_decide_nothing",
+        "JOINT_AS_ONE_SET": "the_voters_that_stay_are_enough",
+        "JOINT_FORGOTTEN_AT_BOOT": "a_restarted_replica_knows_both_sets",
+        "SNAPSHOT_PROVES_LOG": "a_learner_reports_only_what_its_log_has_synced",
+    }),
     "shard/store/log:log_test": [
         ("HASH_UNCHECKED", "read_notices_corruption", "== (TORC_DAMAGED)"),
         ("ROT_IS_TORN", "lost_and_misdirected_writes_are_damage", "== (TORC_DAMAGED)"),
@@ -73,6 +80,9 @@ SCENARIOS = {
     ],
     "shard:node/repair/member_step_test": [
         ("MEMBERS_OF_OLD_MAP", "the_log_shuts_out_older_maps", "waits for a newer map"),
+        ("JOINT_SKIPPED", "a_successor_takes_the_vote_of_its_predecessor", "no swap begins"),
+        ("JOINT_ENDS_UNPROVEN", "a_successor_takes_the_vote_of_its_predecessor", "does not wait for the log"),
+        ("JOINT_IGNORES_PLACES", "a_successor_replaces_the_voter_of_its_own_zone", "a zone gets two votes"),
     ],
     "shard:node/recover/recover_test": [
         ("RECOVER_NOTE_FORGOTTEN", "stops_replicas", "!(trio_run_until_serving"),

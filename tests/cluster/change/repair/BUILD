@@ -91,6 +91,11 @@ torc_python_test(
 )
 
 torc_python_test(
+    name = "swap_test",
+    script = "swap.py",
+)
+
+torc_python_test(
     name = "silent_voter_test",
     script = "silent_voter.py",
 )

@@ -3,6 +3,7 @@
  * "KIND ERRNO PATTERN", calls of that kind (read, write or schedule) fail with that number. Reads and writes
  * fail only on files whose paths match the shell pattern. The kind `compact` means the writes of compactions.
  * With the kind `delay`, write() succeeds, but first waits for that number of seconds.
+ * With the kind `hang`, the writes of a log wait for as long as the file has that line.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -58,6 +59,8 @@ ssize_t pwrite(int fd, const void *bytes, size_t size, off_t offset)
 
 ssize_t pwritev2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
 {
+    while (fails("hang", fd))
+        usleep(10000);
     return fails("write", fd) ? -1 : REAL(pwritev2)(fd, parts, count, offset, flags);
 }
 

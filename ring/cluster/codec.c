@@ -261,6 +261,23 @@ bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_gro
     return true;
 }
 
+bool cluster_members_read(Torc__Wire__Replica *const *list, size_t count,
+                          struct consensus_members *ret_members)
+{
+    if (count == 0 || count > CONSENSUS_MEMBERS_MAX)
+        return false;
+    *ret_members = (struct consensus_members){.count = (uint32_t)count};
+    for (size_t i = 0; i < count; i++) {
+        ret_members->list[i] = (struct consensus_member){
+            .replica = list[i]->id, .node = list[i]->node, .voter = list[i]->voter != 0};
+        if (list[i]->joining)
+            ret_members->swap.joining = list[i]->id;
+        if (list[i]->leaving)
+            ret_members->swap.leaving = list[i]->id;
+    }
+    return true;
+}
+
 struct wire_limits cluster_limits_read(const Torc__Wire__Limits *message)
 {
     return (struct wire_limits){.key_size_max = message->key_size_max,

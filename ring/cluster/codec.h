@@ -41,6 +41,9 @@ bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node 
 /* Reads a group. False: it has too many replicas. Nothing else is checked, since the other rules
  * need the whole map: see cluster_map_flaw. */
 bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_group *ret_group);
+/* Reads the members that a replica has reported from its log. False: there are none, or too many. */
+bool cluster_members_read(Torc__Wire__Replica *const *list, size_t count,
+                          struct consensus_members *ret_members);
 
 /* Replaces the map's report. False: there is no message, or a list has a wrong size. */
 bool cluster_report_read(const Torc__Wire__RecoveryReport *message, struct cluster_map *map);

@@ -1,6 +1,7 @@
 #include "admin/change/recover/survey.h"
 
 #include "lib/base/search.h"
+#include "ring/cluster/codec.h"
 #include "ring/cluster/recovery.h"
 
 bool admin_recover_look_is_valid(const Torc__Wire__RecoverLook *look)
@@ -72,18 +73,20 @@ static bool has_more(const Torc__Wire__ReplicaLook *one, const Torc__Wire__Repli
            (one->decided == other->decided && one->kept > other->kept);
 }
 
-static bool can_elect(const struct admin_recover_survey *survey, const Torc__Wire__Group *members)
+static bool can_elect(const struct admin_recover_survey *survey, const Torc__Wire__Group *group)
 {
-    size_t voters = 0, present = 0;
-    for (size_t i = 0; i < members->n_replicas; i++) {
-        const Torc__Wire__Replica *member = members->replicas[i];
+    struct consensus_members members;
+    uint32_t present = 0;
+    if (!cluster_members_read(group->replicas, group->n_replicas, &members))
+        return false;
+    for (uint32_t i = 0; i < members.count; i++) {
+        const struct consensus_member *member = &members.list[i];
         const Torc__Wire__ReplicaLook *look =
-            replica_at(survey, admin_recover_survey_find(survey, member->node), members->id).look;
-        voters += member->voter != 0;
-        present += member->voter && look != NULL && look->replica == member->id && look->votes &&
-                   !look->stopped;
+            replica_at(survey, admin_recover_survey_find(survey, member->node), group->id).look;
+        if (look != NULL && look->replica == member->replica && look->votes && !look->stopped)
+            present |= UINT32_C(1) << i;
     }
-    return present > voters / 2;
+    return consensus_members_have_quorum(&members, present);
 }
 
 /* A change that is not decided follows the decided entries directly. Only some replicas may have it, and these may

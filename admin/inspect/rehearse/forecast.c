@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/client/facts.h"
+#include "admin/client/members.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "ring/plan/nodes/leaders.h"
@@ -101,7 +102,17 @@ static bool stops(const struct play *play, const struct cluster_map_group *group
         if (said != NULL && said->lost)
             liveness[position(play, group->replicas[i].node)] = CLUSTER_SILENT;
     }
-    return !cluster_repair_has_majority(&play->map, liveness, group);
+    struct consensus_members members;
+    if (!admin_members_logged(&play->view->status, group->id, &members))
+        return !cluster_repair_has_majority(&play->map, liveness, group);
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < members.count; i++) {
+        uint32_t node = members.list[i].node;
+        if (cluster_map_find_node(&play->map, node) != NULL &&
+            liveness[position(play, node)] <= CLUSTER_FULL)
+            present |= UINT32_C(1) << i;
+    }
+    return !consensus_members_have_quorum(&members, present);
 }
 
 /* Leaders send the snapshots. Elections are random, but the nodes then even their leaders out, so this takes

@@ -7,6 +7,7 @@
 #include "admin/client/keys.h"
 #include "admin/client/lookup.h"
 #include "admin/client/mark.h"
+#include "admin/client/members.h"
 #include "admin/client/names.h"
 #include "admin/client/pacing.h"
 #include "admin/client/target.h"
@@ -124,10 +125,29 @@ static const char *other_address(const struct admin_status *status, uint32_t id)
     return NULL;
 }
 
-/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. */
+static struct consensus_tally tally_logged(const struct admin_status *status, uint32_t group,
+                                           const struct consensus_members *members)
+{
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT;
+        replica.node = members->list[i].node;
+        present |= (uint32_t)(admin_status_missing(status, group, &replica) == NULL) << i;
+    }
+    return consensus_members_tally(members, present);
+}
+
+/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. During a swap, it counts
+ * the set of voters in which more are missing. */
 static size_t voters_missing(const struct admin_status *status, const Torc__Wire__Group *group,
                              size_t *ret_voters)
 {
+    struct consensus_members members;
+    if (group != NULL && admin_members_logged(status, group->id, &members)) {
+        struct consensus_tally tally = tally_logged(status, group->id, &members);
+        *ret_voters = tally.voters;
+        return tally.voters - tally.present;
+    }
     size_t voters = 0, missing = 0;
     for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
         if (group->order > 0 && !group->replicas[i]->voter)

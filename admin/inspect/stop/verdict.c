@@ -13,6 +13,9 @@ struct member {
     uint64_t id;
     uint32_t node;
     bool votes, stays, stops;
+    bool joins,
+        leaves; /* The log has the voter only in the new or only in the old set of a swap. */
+    bool votes_between; /* See BETWEEN. */
     const char *flaw; /* Why it does not count for a majority; follows "node 3". NULL: it counts. */
 };
 
@@ -26,7 +29,14 @@ struct group {
 };
 
 /* While replicas are replaced, a group has these sets of voters in turn. It may move on at any moment. */
-enum stage { NOW, JOINED, AT_LAST, STAGE_COUNT };
+enum stage {
+    NOW,
+    SWAPPED, /* The new set of a swap that is under way. The group needs a majority of it now, too. */
+    JOINED, /* Only where successors are promoted without a swap. */
+    BETWEEN, /* Of several successors, just those that do not count have replaced their predecessors. */
+    AT_LAST,
+    STAGE_COUNT
+};
 
 bool admin_stop_has_node(const struct admin_stop_subject *subject, uint32_t node)
 {
@@ -93,8 +103,11 @@ static void list_members(struct group *group, const struct cluster_map_group *ma
     for (size_t i = 0; i < logged; i++) {
         const Torc__Wire__Replica *replica = group->leader->members[i];
         struct member *member = member_of(group, replica->id, replica->node);
-        if (member != NULL)
-            member->votes = replica->voter;
+        if (member == NULL)
+            continue;
+        member->votes = replica->voter;
+        member->joins = replica->joining;
+        member->leaves = replica->leaving;
     }
 }
 
@@ -163,11 +176,65 @@ static void find_cut_links(struct group *group)
 
 /* ---- Groups ---- */
 
-static bool votes_at(const struct member *member, enum stage stage)
+/* A leader gives a successor the vote of the nearest voter that leaves (shard/node/repair/member_step.c). Among equally
+ * near ones, this takes the worst case. Returns NULL if no voter leaves. */
+static struct member *predecessor_of(struct group *group, const struct member *successor)
 {
-    return stage == NOW      ? member->votes
-           : stage == JOINED ? member->votes || member->stays
-                             : member->stays;
+    struct member *best = NULL;
+    uint32_t best_rank = 0;
+    for (struct member *member = group->members; member < group->members + group->count; member++) {
+        if (!member->votes_between || member->stays)
+            continue;
+        uint32_t rank =
+            2 * cluster_spread_nearness(&group->view->map, member->node, successor->node) +
+            counts(member);
+        if (best == NULL || rank > best_rank) {
+            best = member;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+static void find_voters_between(struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++)
+        group->members[i].votes_between = group->members[i].votes && !group->members[i].leaves;
+    for (struct member *member = group->members; member < group->members + group->count; member++) {
+        bool is_weak_successor = member->stays && !member->votes && !counts(member);
+        struct member *predecessor = is_weak_successor ? predecessor_of(group, member) : NULL;
+        if (predecessor != NULL) {
+            predecessor->votes_between = false;
+            member->votes_between = true;
+        }
+    }
+}
+
+/* Whether each successor gets its vote by a swap. A group that lacks voters promotes successors instead. */
+static bool only_swaps(const struct group *group)
+{
+    uint32_t voters = 0, wanted = 0;
+    for (size_t i = 0; i < group->count; i++) {
+        voters += group->members[i].votes && !group->members[i].joins;
+        wanted += group->members[i].stays;
+    }
+    return group->view->map.feature_level >= CLUSTER_LEVEL_JOINT && voters >= wanted;
+}
+
+static bool votes_at(const struct group *group, const struct member *member, enum stage stage)
+{
+    switch (stage) {
+    case NOW:
+        return member->votes && !member->joins;
+    case SWAPPED:
+        return member->votes && !member->leaves;
+    case JOINED:
+        return only_swaps(group) ? member->stays : member->votes || member->stays;
+    case BETWEEN:
+        return member->votes_between;
+    default:
+        return member->stays;
+    }
 }
 
 struct tally {
@@ -178,8 +245,8 @@ static struct tally tally_of(const struct group *group, enum stage stage)
 {
     struct tally tally = {0};
     for (size_t i = 0; i < group->count; i++) {
-        tally.voters += votes_at(&group->members[i], stage);
-        tally.left += votes_at(&group->members[i], stage) && counts(&group->members[i]);
+        tally.voters += votes_at(group, &group->members[i], stage);
+        tally.left += votes_at(group, &group->members[i], stage) && counts(&group->members[i]);
     }
     tally.needed = tally.voters / 2 + 1;
     return tally;
@@ -223,7 +290,7 @@ static void describe_minority(const struct group *group, enum stage stage, char 
                    tally.voters, stage == NOW ? "" : " while it replaces a replica", tally.needed);
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
-        if (!votes_at(member, stage) || member->stops || member->flaw == NULL)
+        if (!votes_at(group, member, stage) || member->stops || member->flaw == NULL)
             continue;
         const struct cluster_map_node *node =
             cluster_map_find_node(&group->view->map, member->node);
@@ -264,6 +331,7 @@ static bool judge_group(struct group *group, const struct admin_stop_marks *mark
     for (size_t i = 0; i < group->count; i++)
         group->members[i].flaw = flaw_of(group, &group->members[i], mark);
     find_cut_links(group);
+    find_voters_between(group);
     for (enum stage stage = NOW; stage < STAGE_COUNT; stage++) {
         struct tally tally = tally_of(group, stage);
         if (tally.left >= tally.needed)

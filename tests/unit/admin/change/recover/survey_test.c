@@ -58,6 +58,21 @@ Test(survey, an_undecided_change_counts)
     cr_assert(lacks_majority(1));
 }
 
+/* The survivors 1 and 2 are two of the four voters of a swap. A recovery must not force a group that can elect. */
+Test(survey, a_swap_needs_both_majorities)
+{
+    for (uint32_t node = 1; node <= SURVIVORS; node++) {
+        Torc__Wire__Group *group = replica_of(node, 1)->group;
+        group->n_replicas = 4;
+        group->replicas[2]->leaving = group->replicas[3]->joining = true;
+    }
+    cr_assert_not(lacks_majority(1));
+    Torc__Wire__Replica **members = replica_of(1, 1)->group->replicas;
+    members[2]->leaving = false;
+    members[1]->leaving = true;
+    cr_assert(lacks_majority(1));
+}
+
 Test(survey, groups_that_the_map_has_lost_count_and_closed_ones_do_not)
 {
     uint32_t groups[CLUSTER_GROUPS_MAX];

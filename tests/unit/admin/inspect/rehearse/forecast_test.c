@@ -165,3 +165,22 @@ Test(forecast, a_copy_under_way_counts_once)
     cr_assert(forecast.rebuild_count == GROUPS && forecast.begins_ms == 0);
     cr_assert(first->group == 1 && first->from == 0 && first->to == 5);
 }
+
+/* The map still has the voters 1, 2 and 3, while the log swaps node 3 for node 4. */
+Test(forecast, a_swap_needs_both_majorities)
+{
+    Torc__Wire__Replica members[4], *list[4];
+    for (uint32_t i = 0; i < 4; i++) {
+        torc__wire__replica__init(list[i] = &members[i]);
+        members[i].id = members[i].node = i + 1;
+        members[i].voter = true;
+    }
+    members[2].leaving = members[3].joining = true;
+    replicas[0][1].members = list;
+    replicas[0][1].n_members = 4;
+    take_down(4);
+    lose(3);
+    cr_assert_eq(forecast.stop_count, 0);
+    lose(2);
+    cr_assert(forecast.stop_count == 1 && forecast.stops[1]);
+}

@@ -588,3 +588,26 @@ Test(health, a_node_without_replicas_gets_a_hint, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0, "a silent node is a problem, and can take no replicas");
 }
+
+/* The map has the voters 1, 2 and 3. The log has also promoted node 4, and the leader was gone before it could say so. */
+Test(health, without_a_leader_the_log_says_who_votes, .init = set_up)
+{
+    Torc__Wire__Replica logged[4], *list[4];
+    for (uint32_t i = 0; i < 4; i++) {
+        torc__wire__replica__init(list[i] = &logged[i]);
+        logged[i].id = 10 + i;
+        logged[i].node = i + 1;
+        logged[i].voter = true;
+    }
+    reported[0].role = 1;
+    reported[0].serving = false;
+    reported[0].members = list;
+    reported[0].n_members = 4;
+    silence(3);
+    admin_health_judge(&status, &health);
+    size_t found = 0;
+    for (size_t i = 0; i < health.count; i++)
+        found += strstr(health.problems[i].text,
+                        "2 of its 4 replicas are missing, and it needs 3") != NULL;
+    cr_assert_eq(found, 1);
+}

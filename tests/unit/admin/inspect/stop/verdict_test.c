@@ -168,6 +168,51 @@ Test(stop_verdict, the_log_says_who_votes)
     expect("2", ADMIN_STOP_NOT_NOW, "2 of 4 voters, and needs 3; node 4 has not caught up");
 }
 
+/* With joint consensus the group never has four voters in one set, so only the old and the new voters matter. */
+Test(stop_verdict, a_swap_needs_no_majority_of_all_four)
+{
+    view.map.feature_level = CLUSTER_LEVEL_JOINT;
+    add_replica(4, 1 /* group */, false /* votes */);
+    view.map.groups[1].replicas[2].fate = CLUSTER_LEAVES;
+    expect("34", ADMIN_STOP_YES, "");
+    expect("24", ADMIN_STOP_NOT_NOW, "1 of 3 voters while it replaces a replica");
+}
+
+/* The log swaps node 3 for node 4, although the map has cancelled that since. */
+Test(stop_verdict, both_sets_of_a_swap_need_their_majority)
+{
+    Torc__Wire__Replica members[4], *list[4];
+    view.map.feature_level = CLUSTER_LEVEL_JOINT;
+    view.map.groups[0].replica_count = 0;
+    add_replica(4, 1 /* group */, false /* votes */);
+    view.map.groups[1].replicas[3].fate = CLUSTER_LEAVES;
+    replicas[3][1].applied = APPLIED;
+    for (uint32_t i = 0; i < 4; i++) {
+        torc__wire__replica__init(list[i] = &members[i]);
+        members[i].id = view.map.groups[1].replicas[i].id;
+        members[i].node = i + 1;
+        members[i].voter = true;
+    }
+    members[2].leaving = members[3].joining = true;
+    replicas[0][1].members = list;
+    replicas[0][1].n_members = 4;
+    expect("34", ADMIN_STOP_YES, "");
+    expect("23", ADMIN_STOP_NOT_NOW, "1 of 3 voters, and needs 2");
+    expect("24", ADMIN_STOP_NOT_NOW, "1 of 3 voters while it replaces a replica");
+}
+
+/* Nodes 4 and 5 replace nodes 2 and 3, one after the other. Node 4 may be the first, and take either vote. */
+Test(stop_verdict, the_voters_between_two_swaps_count)
+{
+    view.map.feature_level = CLUSTER_LEVEL_JOINT;
+    add_replica(4, 1 /* group */, false /* votes */);
+    add_replica(5, 1 /* group */, false /* votes */);
+    view.map.groups[1].replicas[1].fate = view.map.groups[1].replicas[2].fate = CLUSTER_LEAVES;
+    expect("24", ADMIN_STOP_NOT_NOW, "1 of 3 voters while it replaces a replica");
+    view.map.nodes[1].zone[0] = view.map.nodes[3].zone[0] = 'a';
+    expect("24", ADMIN_STOP_YES, "");
+}
+
 /* Waiting helps if another router may come back, or the nodes may not know all. */
 Test(stop_verdict, the_last_router_may_not_stop)
 {

@@ -1,9 +1,12 @@
 /*
  * Checks changes of members: each follows only decided slots, every replica has the members that
  * the decided entries give, no node deletes a member, and logs keep what members need. Otherwise
- * two majorities may have no voter in common, or an entry is lost. Consensus and
- * shard/node/repair/member_step.c keep these rules.
+ * two majorities may have no voter in common, or an entry is lost. And no step of a replacement lets
+ * the loss of a node, host or zone stop a group that survives this loss before and afterwards.
+ * Consensus and shard/node/repair/member_step.c keep these rules.
  */
+#include <string.h>
+
 #include "paxos/shared/messages.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/protocol.h"
@@ -17,22 +20,88 @@ uint32_t check_change_read(struct sim *sim, const struct store_record *record, u
     return (uint32_t)sim->ledger->groups[record->group].members_count - 1;
 }
 
+/* Returns the nodes (bits) that have the same host as `node`, or the same zone. */
+static uint32_t place_of(const struct cluster_map *map, const struct cluster_map_node *node,
+                         bool is_zone)
+{
+    uint32_t nodes = 0;
+    for (const struct cluster_map_node *other = map->nodes; other < map->nodes + map->node_count;
+         other++) {
+        const char *label = is_zone ? node->zone : node->host;
+        if (other == node ||
+            (label[0] != '\0' && strcmp(label, is_zone ? other->zone : other->host) == 0))
+            nodes |= 1U << (other->id - 1);
+    }
+    return nodes;
+}
+
+/* Returns the voters (bits of nodes) that the map wants in the end, or 0 if the group does more than replace voters on
+ * other nodes: it then rebuilds a replica on its own node, grows back, or has a voter too many from a lower level. */
+static uint32_t last_voters(const struct cluster_map *map, uint32_t group,
+                            const struct consensus_members *members)
+{
+    const struct cluster_map_group *wanted = cluster_map_find_group(map, group);
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; wanted != NULL && i < wanted->replica_count; i++) {
+        const struct cluster_map_replica *replica = &wanted->replicas[i];
+        if (replica->fate == CLUSTER_REBUILDS || cluster_map_is_place(map, replica))
+            return 0;
+        nodes |= (uint32_t)(replica->fate == CLUSTER_STAYS) << (replica->node - 1);
+    }
+    int count = __builtin_popcount(ledger_voters(members)) - consensus_members_are_joint(members);
+    return __builtin_popcount(nodes) == count ? nodes : 0;
+}
+
+static void check_survival(struct sim *sim, const struct sim_host *host, uint32_t group,
+                           const struct consensus_members *before,
+                           const struct consensus_members *after)
+{
+    const struct cluster_map *map = shard_node_map(host->node);
+    const struct cluster_map_group *wanted = cluster_map_find_group(map, group);
+    uint32_t last = last_voters(map, group, before);
+    if (map->feature_level < CLUSTER_LEVEL_JOINT || last == 0 || wanted->order != after->order)
+        return;
+    for (uint32_t i = 0; i < 2 * map->node_count; i++) {
+        uint32_t lost = place_of(map, &map->nodes[i / 2], i % 2 == 1);
+        bool last_survive = 2 * __builtin_popcount(last & ~lost) > __builtin_popcount(last);
+        if (last_survive && ledger_quorum(before, ~lost) && !ledger_quorum(after, ~lost))
+            sim_fail(sim, "survival",
+                     "group %u: node %u proposes voters that do not survive the loss of the nodes "
+                     "%#x, which the old and the wanted voters survive",
+                     group, host->id, lost);
+    }
+}
+
+static void note_swap(struct sim *sim, const struct consensus_members *before,
+                      const struct consensus_members *after)
+{
+    bool was_joint = consensus_members_are_joint(before),
+         is_joint = consensus_members_are_joint(after);
+    sim->coverage->swaps_begun += !was_joint && is_joint;
+    sim->coverage->swaps_undone += was_joint && !is_joint && after->count == before->count;
+}
+
 void check_change_proposed(struct sim *sim, const struct sim_host *host,
                            const struct store_record *record, uint32_t members)
 {
     const struct ledger_group *in = &sim->ledger->groups[record->group];
     const struct consensus_members *after = &in->members[members].members;
+    const struct consensus_members *before =
+        ledger_decided_members(sim->ledger, record->group, record->slot - 1);
     const char *flaw = NULL;
     if (in->decided + 1 < record->slot)
         flaw = "behind slots that are not decided";
-    else if (after->order <
-             ledger_decided_members(sim->ledger, record->group, record->slot - 1)->order)
+    else if (after->order < before->order)
         flaw = "by an older map than the last one";
     else if (shard_node_lease_holds(host->node, record->group, host_now_ms(sim, host)))
         flaw = "and keeps its lease";
     if (flaw != NULL)
         sim_fail(sim, "members", "group %u: node %u proposes a change %s", record->group, host->id,
                  flaw);
+    if (base_generation_equal(record->origin, record->generation)) {
+        check_survival(sim, host, record->group, before, after);
+        note_swap(sim, before, after);
+    }
     sim->coverage->changes_proposed++;
     sim->coverage->changes_adopted += !base_generation_equal(record->origin, record->generation);
     sim_trace(sim, "changes members", host->index, record->group, record->slot,
@@ -61,7 +130,9 @@ void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
     const struct consensus_members *has = shard_node_members(host->node, group);
     const struct consensus_members *decided =
         ledger_decided_members(sim->ledger, group, info->decided);
-    bool same = has->count == decided->count && ledger_voters(has) == ledger_voters(decided);
+    bool same = has->count == decided->count && ledger_voters(has) == ledger_voters(decided) &&
+                has->swap.joining == decided->swap.joining &&
+                has->swap.leaving == decided->swap.leaving;
     for (uint32_t i = 0; same && i < has->count; i++)
         same = has->list[i].replica == decided->list[i].replica;
     if (!same)

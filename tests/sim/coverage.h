@@ -152,6 +152,8 @@ enum sim_need {
     X(maps_taken, true)                                                                            \
     /* Members and snapshots. */                                                                   \
     X(changes_proposed, true)                                                                      \
+    X(swaps_begun, true)                                                                           \
+    X(swaps_undone, SIM_BATCH)                                                                     \
     X(changes_adopted, true)   /* A later leader proposed them again. */                           \
     X(node_replacements, true) /* The operator asked for them. */                                  \
     X(nodes_left, true)                                                                            \
@@ -162,6 +164,7 @@ enum sim_need {
     SIM_REPAIR_DEATHS_LIST(X, ordered, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, proposed, true)                                                      \
     SIM_REPAIR_DEATHS_LIST(X, learning, true)                                                      \
+    SIM_REPAIR_DEATHS_LIST(X, swapping, true)                                                      \
     SIM_REPAIR_DEATHS_LIST(X, promoted, true)                                                      \
     SIM_REPAIR_DEATHS_LIST(X, removed, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, marking, SIM_FREE)                                                   \
@@ -317,6 +320,7 @@ enum sim_need {
     X(shrinks_done, SIM_OF_ORDERS)                                                                 \
     X(replaces_done, SIM_OF_ORDERS)                                                                \
     X(orders_taken_back, SIM_OF_ORDERS)                                                            \
+    X(machines_died_swapping, SIM_OF_ORDERS) /* With both the joining and the leaving voter. */    \
     X(machines_died, SIM_OF_ORDERS)                                                                \
     X(cancels_at_nodes, SIM_OF_ORDERS)                                                             \
     X(cancels_at_add_shards, SIM_OF_ORDERS)                                                        \

@@ -183,6 +183,7 @@ enum step {
     STEP_ORDERED,
     STEP_PROPOSED,
     STEP_LEARNING,
+    STEP_SWAPPING,
     STEP_PROMOTED,
     STEP_REMOVED
 };
@@ -196,6 +197,8 @@ static enum step step_of(const struct sim *sim, const struct sim_host *host, uin
     enum step step = STEP_NONE;
     if (info->changing)
         return STEP_PROPOSED;
+    if (consensus_members_are_joint(members))
+        return STEP_SWAPPING;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct consensus_member *member =
             consensus_members_find(members, group->replicas[i].id);
@@ -236,6 +239,8 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
 
 void repairs_crash_at_step(struct sim *sim, struct sim_host *host)
 {
+    if (sim->options.narrowing.orders && resize_disturb_swap(sim, host))
+        return;
     struct sim_host *victim = sim_chance(sim, 700) ? host : fault_some_host(sim);
     bool marks = false; /* This stage outlasts a turn only if the store is busy, which is rare. */
     for (uint32_t g = 0; g <= sim->group_last; g++)
@@ -252,6 +257,7 @@ void repairs_note_death(struct sim *sim, struct sim_host *host)
         [STEP_ORDERED] = {&rows->member_died_ordered, &rows->leader_died_ordered},
         [STEP_PROPOSED] = {&rows->member_died_proposed, &rows->leader_died_proposed},
         [STEP_LEARNING] = {&rows->member_died_learning, &rows->leader_died_learning},
+        [STEP_SWAPPING] = {&rows->member_died_swapping, &rows->leader_died_swapping},
         [STEP_PROMOTED] = {&rows->member_died_promoted, &rows->leader_died_promoted},
         [STEP_REMOVED] = {&rows->member_died_removed, &rows->leader_died_removed}};
     uint64_t *const by_stage[][2] = {

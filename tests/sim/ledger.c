@@ -209,10 +209,19 @@ uint32_t ledger_voters(const struct consensus_members *members)
     return nodes;
 }
 
-bool ledger_quorum(const struct consensus_members *members, uint32_t nodes)
+/* Counts without the product's arithmetic, which is under test. `outside` is a replica that does not count. */
+static bool is_majority(const struct consensus_members *members, uint64_t outside, uint32_t nodes)
 {
     uint32_t voters = ledger_voters(members);
+    if (outside != 0)
+        voters &= ~(1U << (consensus_members_find(members, outside)->node - 1));
     return 2 * __builtin_popcount(nodes & voters) > __builtin_popcount(voters);
+}
+
+bool ledger_quorum(const struct consensus_members *members, uint32_t nodes)
+{
+    return is_majority(members, members->swap.joining, nodes) &&
+           is_majority(members, members->swap.leaving, nodes);
 }
 
 struct ledger_generation *ledger_generation(struct ledger *ledger, uint32_t group,

@@ -221,7 +221,7 @@ uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t
 const struct consensus_members *ledger_decided_members(const struct ledger *ledger, uint32_t group,
                                                        uint64_t slot);
 uint32_t ledger_voters(const struct consensus_members *members); /* Bits of nodes. */
-/* Returns true if these nodes (bits) have a majority of the voters. */
+/* Returns true if these nodes (bits) have a majority of the voters, and during a swap of both sets. */
 bool ledger_quorum(const struct consensus_members *members, uint32_t nodes);
 struct ledger_generation *ledger_generation(struct ledger *ledger, uint32_t group,
                                             struct base_generation generation);

@@ -70,7 +70,7 @@ static const char all_checkers[] =
     "confirm copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
-    "orders room routes scan snapshots pieces spread sums trimming words work "
+    "orders room routes scan snapshots pieces spread sums survival trimming words work "
     "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "goodput rebound unknown debt reader deleter copy outcomes "
     "served prompt flapping verdict readiness "

@@ -243,6 +243,12 @@
 {"CHANGE_AMID_UNCHOSEN", "members ballots chosen durable", 2},
 {"CHANGE_OVER_HOLE", "members ballots chosen durable", 1},
 {"CHANGE_BY_OLD_MEMBERS", "members ballots chosen durable", 31},
+{"JOINT_OLD_ONLY", "members ballots chosen durable", 1},
+{"JOINT_NEW_ONLY", "members ballots chosen durable", 1},
+{"JOINT_AS_ONE_SET", "liveness", 0},
+{"JOINT_FORGOTTEN_AT_BOOT", "members", 0},
+{"JOINT_ENDS_UNPROVEN", NULL, 0},
+{"SNAPSHOT_PROVES_LOG", NULL, 0},
 {"LEASE_SURVIVES_CHANGE", "members ballots chosen durable", 1},
 {"SUCCESSOR_REUSES_ROUNDS", "members ballots chosen durable", 24},
 {"SNAPSHOT_OLD_LOG_SERVED", "snapshots", 83},
@@ -255,6 +261,8 @@
 {"HOSTS_UNCOUNTED", "spread", 9},
 {"ZONES_UNCOUNTED", "spread", 0},
 {"REPAIR_ANYWHERE", "spread", 0},
+{"JOINT_SKIPPED", "survival", 1},
+{"JOINT_IGNORES_PLACES", "survival", 0},
 {"HEIR_TAKES_ALL", "spread", 0},
 
 /* A lost majority. The seeds are those of runs with --recover. */

@@ -74,23 +74,11 @@ static uint32_t one_of(struct sim *sim, uint32_t machines)
     return machine;
 }
 
-/* While a replica moves within a machine, that machine has two of four votes. */
-static bool can_lose(const struct sim *sim, uint32_t machine)
-{
-    for (uint32_t g = 0; g <= sim->group_last; g++) {
-        uint32_t count = 0;
-        for (uint32_t i = 0; i < sim->groups[g].replica_count; i++)
-            count += machine_of(sim, sim->groups[g].replicas[i].node) == machine;
-        if (count > 1)
-            return false;
-    }
-    return sim->resize.dead == 0;
-}
-
+/* Only one machine dies, because two may have two of a shard's three replicas. */
 static void cut_power(struct sim *sim, uint32_t machine, bool for_good)
 {
     uint64_t down_us = sim_draw(sim, 1, sim_chance(sim, 300) ? DOWN_US_MAX : PAUSE_US_MAX);
-    if (machine == 0 || sim->now_us < sim->quiet_until_us || (for_good && !can_lose(sim, machine)))
+    if (machine == 0 || sim->now_us < sim->quiet_until_us || (for_good && sim->resize.dead != 0))
         return;
     sim_trace(sim, for_good ? "machine dies" : "machine fails", SIM_EVERYWHERE, machine, 0, 0);
     sim->resize.dead |= for_good ? machine : 0;
@@ -103,6 +91,25 @@ static void cut_power(struct sim *sim, uint32_t machine, bool for_good)
         host->lost |= for_good;
         fault_start_in(sim, host, down_us + fault_while_us(sim));
     }
+}
+
+bool resize_disturb_swap(struct sim *sim, const struct sim_host *host)
+{
+    for (uint32_t g = 0; g <= sim->group_last && !sim->healed && sim->resize.dead == 0; g++) {
+        const struct consensus_members *members = shard_node_members(host->node, g);
+        if (members == NULL || !consensus_members_are_joint(members))
+            continue;
+        uint32_t joining =
+                     machine_of(sim, consensus_members_find(members, members->swap.joining)->node),
+                 leaving =
+                     machine_of(sim, consensus_members_find(members, members->swap.leaving)->node);
+        if (!sim_chance(sim, joining == leaving ? 300 : 10))
+            continue;
+        cut_power(sim, one_of(sim, (joining | leaving) & sim->resize.spare), true /* for_good */);
+        sim->coverage->machines_died_swapping += joining == leaving && sim->resize.dead != 0;
+        return sim->resize.dead != 0;
+    }
+    return false;
 }
 
 /* ---- Commands ---- */
@@ -193,6 +200,22 @@ static void empty_shard(struct sim *sim, const struct cluster_map *map)
     }
 }
 
+/* As `replica replace`. Orders rarely move a replica within its machine, where one failure takes both of its copies. */
+static void move_within_machine(struct sim *sim, const struct cluster_map *map)
+{
+    const struct cluster_map_group *group = &map->groups[sim_draw(sim, 0, map->group_count - 1)];
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        for (uint32_t at = 0; at < map->node_count; at++) {
+            uint32_t node = map->nodes[at].id;
+            if (machine_of(sim, node) != machine_of(sim, group->replicas[i].node) ||
+                cluster_map_replica_on(group, node) != NULL)
+                continue;
+            repairs_replace(sim, group->id, group->replicas[i].id, node);
+            return;
+        }
+    }
+}
+
 static void disturb(struct sim *sim, const struct cluster_map *map)
 {
     const struct sim_host *leader = host_leader(sim, CLUSTER_PLACEMENT_GROUP);
@@ -236,6 +259,8 @@ void resize_continue(struct sim *sim)
         give(sim, map, resize->dead);
     if (sim->healed)
         return;
+    if (is_due && resize->dead == 0 && sim_chance(sim, 200))
+        move_within_machine(sim, map);
     if (is_new && meets_cancel(sim, &map->order))
         cancel(sim, map);
     else if (is_due && !cluster_order_is_under_way(&map->order))

@@ -7,6 +7,7 @@
 #include "ring/cluster/map.h"
 
 struct sim;
+struct sim_host;
 
 struct sim_resize {
     /* The operator. Sets of machines have a bit for each. */
@@ -28,6 +29,8 @@ uint32_t resize_first_nodes(const struct sim *sim);
 /* Returns the node of a replica in the first map. */
 uint32_t resize_first_node_of(const struct sim *sim, uint32_t group, uint32_t replica);
 void resize_continue(struct sim *sim);
+/* If the node sees a swap of voters, the machine of one of the two may die. Returns whether it has. */
+bool resize_disturb_swap(struct sim *sim, const struct sim_host *host);
 
 /* check.c */
 /* A node has taken the map. */

@@ -298,6 +298,11 @@ def add_shards(cluster):
     cluster.admin("rebalance", "--yes", *weights(old))
     cluster.admin("rebalance", "--yes", *weights({**old, **{item["shard"]: 0 for item in added[1:]}}))
     cluster.admin("replica", "replace", str(added[0]["shard"]), "4", "--yes")  # Changes of members in a log of Raft.
+    # Only the shard with a single replica has a free node, so only its log can get a swap of voters.
+    single = added[-1]
+    old_node, = single["nodes"]
+    single["nodes"] = [next(node for node in PROCESS_OF_NODE if node != old_node)]
+    cluster.admin("replica", "replace", str(single["shard"]), str(old_node), "--to", str(single["nodes"][0]), "--yes")
     return added
 
 

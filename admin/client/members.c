@@ -28,3 +28,42 @@ bool admin_members_logged(const struct admin_status *status, uint32_t group,
     return replica != NULL &&
            cluster_members_read(replica->members, replica->n_members, ret_members);
 }
+
+struct consensus_tally admin_members_tally(const struct admin_status *status,
+                                           const Torc__Wire__Group *group)
+{
+    struct consensus_members members;
+    if (group == NULL)
+        return (struct consensus_tally){0, 0};
+    if (!admin_members_logged(status, group->id, &members)) {
+        if (!cluster_members_read(group->replicas, group->n_replicas, &members))
+            return (struct consensus_tally){0, 0};
+        /* Before its first order, all replicas of a group vote, whatever the map has marked. */
+        for (uint32_t i = 0; i < members.count; i++)
+            members.list[i].voter |= group->order == 0;
+    }
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < members.count; i++) {
+        Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT;
+        replica.node = members.list[i].node;
+        present |= (uint32_t)(admin_status_missing(status, group->id, &replica) == NULL) << i;
+    }
+    return consensus_members_tally(&members, present);
+}
+
+bool admin_members_allow_repair(const struct admin_status *status, uint32_t node)
+{
+    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+        const Torc__Wire__Group *group = status->map->groups[g];
+        bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
+        size_t at;
+        for (size_t i = 0; i < group->n_replicas; i++)
+            is_needed |= group->replicas[i]->node == node;
+        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
+            continue;
+        struct consensus_tally tally = admin_members_tally(status, group);
+        if (tally.present < tally.voters && 2 * tally.present <= tally.voters)
+            return false;
+    }
+    return true;
+}

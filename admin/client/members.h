@@ -14,5 +14,11 @@
  * members, as followers of versions before 0.21.0 never do. */
 bool admin_members_logged(const struct admin_status *status, uint32_t group,
                           struct consensus_members *ret_members);
+/* Counts the voters of a group of the map, and those that their nodes report. Without logged members it takes those of
+ * the map. `group` may be NULL, and has no voters then. */
+struct consensus_tally admin_members_tally(const struct admin_status *status,
+                                           const Torc__Wire__Group *group);
+/* Whether the node's replicas can be replaced. They cannot if group 0 or one of the node's groups has no majority. */
+bool admin_members_allow_repair(const struct admin_status *status, uint32_t node);
 
 #endif /* TORC_ADMIN_CLIENT_MEMBERS_H */

@@ -125,58 +125,6 @@ static const char *other_address(const struct admin_status *status, uint32_t id)
     return NULL;
 }
 
-static struct consensus_tally tally_logged(const struct admin_status *status, uint32_t group,
-                                           const struct consensus_members *members)
-{
-    uint32_t present = 0;
-    for (uint32_t i = 0; i < members->count; i++) {
-        Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT;
-        replica.node = members->list[i].node;
-        present |= (uint32_t)(admin_status_missing(status, group, &replica) == NULL) << i;
-    }
-    return consensus_members_tally(members, present);
-}
-
-/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. During a swap, it counts
- * the set of voters in which more are missing. */
-static size_t voters_missing(const struct admin_status *status, const Torc__Wire__Group *group,
-                             size_t *ret_voters)
-{
-    struct consensus_members members;
-    if (group != NULL && admin_members_logged(status, group->id, &members)) {
-        struct consensus_tally tally = tally_logged(status, group->id, &members);
-        *ret_voters = tally.voters;
-        return tally.voters - tally.present;
-    }
-    size_t voters = 0, missing = 0;
-    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
-        if (group->order > 0 && !group->replicas[i]->voter)
-            continue;
-        voters++;
-        missing += admin_status_missing(status, group->id, group->replicas[i]) != NULL;
-    }
-    *ret_voters = voters;
-    return missing;
-}
-
-/* Returns false if group 0, or a group with a replica on the node, has no majority. */
-static bool can_be_replaced(const struct admin_status *status, uint32_t node)
-{
-    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
-        const Torc__Wire__Group *group = status->map->groups[g];
-        bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
-        size_t voters, at;
-        for (size_t i = 0; i < group->n_replicas; i++)
-            is_needed |= group->replicas[i]->node == node;
-        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
-            continue;
-        size_t missing = voters_missing(status, group, &voters);
-        if (missing > 0 && voters - missing <= voters / 2)
-            return false;
-    }
-    return true;
-}
-
 /* Returns the advice for a cluster that has lost a majority, with the nodes that are missing. */
 static const char *no_majority_help(const struct admin_status *status, char text[HELP_SIZE])
 {
@@ -249,7 +197,7 @@ static bool hidden_leader_judge(const struct admin_status *status, const Torc__W
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
     const Torc__Wire__Group *group = admin_status_map_group(status, id);
-    size_t leader_node, voters;
+    size_t leader_node;
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
     if (leader != NULL) {
         uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
@@ -281,9 +229,9 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     }
     if (admin_health_group_starts(status, id))
         return;
-    size_t missing = voters_missing(status, group, &voters);
-    if (group != NULL && voters - missing > voters / 2 &&
-        hidden_leader_judge(status, group, health))
+    struct consensus_tally tally = admin_members_tally(status, group);
+    uint32_t voters = tally.voters, missing = voters - tally.present;
+    if (group != NULL && tally.present > voters / 2 && hidden_leader_judge(status, group, health))
         return;
     if (missing == 0)
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
@@ -291,8 +239,8 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     else
         admin_health_add(
             health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
-            "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
-            "it needs %zu",
+            "group %u has no leader that serves: %u of its %u replicas are missing, and "
+            "it needs %u",
             id, missing, voters, voters / 2 + 1);
 }
 
@@ -348,12 +296,13 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
                                  "repeat the same `init`",
                          id, node->address);
     else if (known != NULL)
-        admin_health_add(
-            health, about,
-            MAPLESS ": it was formatted again after its data was lost. " ADMIN_ADVICE "%s", id,
-            node->address,
-            can_be_replaced(status, id) ? ADMIN_LOST_HELP : no_majority_help(status, help));
-    else if (!can_be_replaced(status, id))
+        admin_health_add(health, about,
+                         MAPLESS ": it was formatted again after its data was lost. " ADMIN_ADVICE
+                                 "%s",
+                         id, node->address,
+                         admin_members_allow_repair(status, id) ? ADMIN_LOST_HELP
+                                                                : no_majority_help(status, help));
+    else if (!admin_members_allow_repair(status, id))
         admin_health_add(health, about,
                          MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
                                  "It can join when group 0 has a majority again",
@@ -465,7 +414,7 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
 {
     char help[HELP_SIZE] = "", name[CLUSTER_HOST_SIZE];
     const char *noun = admin_names_dead_machine(status, node->id, name) ? "" : "node ";
-    if (can_be_replaced(status, node->id))
+    if (admin_members_allow_repair(status, node->id))
         admin_text_add(help, sizeof(help),
                        "If the data is lost, run `torc-admin %sreplace %s --with %s`", noun, name,
                        node->address);
@@ -488,7 +437,7 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
     char start[HELP_SIZE], more[HELP_SIZE], name[CLUSTER_HOST_SIZE];
     const bool is_machine = admin_names_dead_machine(status, node->id, name);
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
-    if (!can_be_replaced(status, node->id))
+    if (!admin_members_allow_repair(status, node->id))
         admin_health_add(health, silent,
                          "node %u at %s %s: " ADMIN_ADVICE
                          "%s; if it exits, its log says why. If it has another address now, run "

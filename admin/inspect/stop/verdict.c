@@ -32,8 +32,8 @@ struct group {
 enum stage {
     NOW,
     SWAPPED, /* The new set of a swap that is under way. The group needs a majority of it now, too. */
-    JOINED, /* Only where successors are promoted without a swap. */
-    BETWEEN, /* Of several successors, just those that do not count have replaced their predecessors. */
+    JOINED,  /* Only where successors are promoted without a swap. */
+    BETWEEN, /* Only the successors that do not count have replaced their predecessors. */
     AT_LAST,
     STAGE_COUNT
 };

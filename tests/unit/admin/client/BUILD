@@ -102,6 +102,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "members_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
     name = "lookup_test",
     deps = ["//admin/client"],
 )

@@ -1,0 +1,83 @@
+/* The map has the voters 1, 2 and 3 of group 0, and the learner 4. Each is on the node with its number. */
+#include "admin/client/members.h"
+
+#include <criterion/criterion.h>
+
+#include "paxos/consensus.h"
+
+enum { NODES = 4 };
+
+static struct admin_status status = {.count = NODES};
+static Torc__Wire__StatusReply replies[NODES];
+static Torc__Wire__ReplicaStatus reported[NODES], *pointers[NODES];
+static Torc__Wire__Replica mapped[NODES], *mapped_list[NODES], logged[NODES], *logged_list[NODES];
+static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
+static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+
+static void start(void)
+{
+    group.order = 1;
+    group.replicas = mapped_list;
+    group.n_replicas = NODES;
+    map.groups = groups;
+    map.n_groups = 1;
+    status.map = &map;
+    for (uint32_t i = 0; i < NODES; i++) {
+        torc__wire__replica__init(mapped_list[i] = &mapped[i]);
+        mapped[i].id = mapped[i].node = i + 1;
+        mapped[i].voter = i < 3;
+        logged[i] = mapped[i];
+        logged[i].voter = true;
+        logged_list[i] = &logged[i];
+        torc__wire__replica_status__init(pointers[i] = &reported[i]);
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].replicas = &pointers[i];
+        replies[i].n_replicas = 1;
+        status.nodes[i] =
+            (struct admin_status_node){.reply = &replies[i], .id = i + 1, .reason = "is down"};
+    }
+}
+
+TestSuite(admin_members, .init = start);
+
+static void report(uint32_t node, Torc__Wire__Replica **members, uint64_t decided)
+{
+    reported[node - 1].members = members;
+    reported[node - 1].n_members = NODES;
+    reported[node - 1].decided = decided;
+}
+
+static void expect(uint32_t present, uint32_t voters)
+{
+    struct consensus_tally tally = admin_members_tally(&status, &group);
+    cr_assert(tally.present == present && tally.voters == voters, "%u of %u", tally.present,
+              tally.voters);
+}
+
+/* The map counts only until a replica reports members, and a leader's word counts most. */
+Test(admin_members, the_newest_log_says_who_votes)
+{
+    expect(3, 3);
+    report(1, mapped_list, 5);
+    report(2, logged_list, 6);
+    expect(4, 4);
+    reported[0].role = CONSENSUS_LEADER;
+    reported[0].serving = true;
+    expect(3, 3);
+}
+
+/* Two of four voters are a quorum if the two others are the ends of a swap. */
+Test(admin_members, a_swap_counts_by_its_weaker_set)
+{
+    status.nodes[2].reply = status.nodes[3].reply = NULL;
+    report(1, logged_list, 5);
+    expect(2, 4);
+    cr_assert_not(admin_members_allow_repair(&status, 3));
+    logged[2].leaving = logged[3].joining = true;
+    expect(2, 3);
+    cr_assert(admin_members_allow_repair(&status, 3));
+    logged[2].leaving = false;
+    logged[1].leaving = true;
+    expect(1, 3);
+}

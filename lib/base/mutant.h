@@ -28,6 +28,8 @@
     X(TRIM_BEFORE_FLUSH, "the log drops entries before the state with them is flushed")            \
     X(INCARNATION_REUSED, "a node starts with the incarnation of its previous start")              \
     X(NO_GREETING, "a node votes before its peers have told it what they know of its log")         \
+    X(LINEAGE_UNCHECKED, "the start-up handshake compares only the lengths of logs")               \
+    X(SEEN_FORGOTTEN, "a restart forgets what the node has seen of its peers' logs")               \
     X(USED_REPLICA_BUILT, "a replica is built although an earlier one with its id may have voted") \
     X(SECOND_CLUSTER, "a node that lost its data becomes a second cluster beside the old one")     \
     X(REPEATED_TAKEN, "a node accepts a message that it has received before")                      \

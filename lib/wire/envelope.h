@@ -15,7 +15,7 @@
  *     56  u32  incarnation of the receiver; 0: any
  *     60  u32  node of the receiver; 0: any
  *     64  u64  number, rising per incarnation of the sender and receiver
- *     72  u64  newest durable log batch of the sender
+ *     72  u64  newest durable log batch of the sender; 0: not told
  *     80  u64  wall clock of the sender, Unix milliseconds
  *     88  u64  XXH3-64 of bytes 0..87, of the body and of the payload
  *     96  body, payload

@@ -214,6 +214,22 @@ cc_library(
     ],
 )
 
+# The files by which nodes recognize an older copy of a data directory.
+cc_library(
+    name = "lineage_files",
+    srcs = ["lineage_files.c"],
+    hdrs = ["lineage_files.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":config",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:thread",
+        "//shard/node",
+        "//shard/store/driver:note",
+    ],
+)
+
 # The mark of a data directory that is an older copy.
 cc_library(
     name = "older_copy",
@@ -238,6 +254,7 @@ cc_library(
     deps = [
         ":config",
         ":format",
+        ":lineage_files",
         ":older_copy",
         ":recovery_file",
         ":stored",
@@ -256,6 +273,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
+        ":lineage_files",
         ":processors",
         ":rebuild",
         ":refusal",

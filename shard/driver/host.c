@@ -96,8 +96,9 @@ struct host {
         uint32_t node; /* Its clock shows the gap. */
         uint64_t noticed_ms, missed_ms;
     } gap;
-    uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
-    uint32_t given_number;    /* The node starts again with this number. 0: it keeps its own. */
+    uint64_t clock_log_at_ms;   /* The next line about a clock may be logged then. */
+    uint32_t given_number;      /* The node starts again with this number. 0: it keeps its own. */
+    uint32_t taken_incarnation; /* Not 0: the node starts again with a higher one. */
     int exit_code;
 };
 
@@ -433,7 +434,8 @@ static void take_turn(struct host *host)
     follow_map(host);
     send_messages(host, &ready);
     host->given_number = ready.number;
-    if (ready.number != 0)
+    host->taken_incarnation = ready.taken_incarnation;
+    if (ready.number != 0 || ready.taken_incarnation != 0)
         stop(host, host->draining ? 0 : HOST_EXIT_RENEWED);
     uint64_t wait = ready.wake_at_ms > now ? ready.wake_at_ms - now : 0;
     uv_update_time(&host->loop);
@@ -718,6 +720,8 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
                                      .has_key = config->keys != NULL,
                                      .checks_keys = net_keys_guard_listener(config->keys),
                                      .restless_groups_max = 32};
+    node.lineage = base_builder_bytes(&host->storage.lineage.lineage);
+    node.seen = base_builder_bytes(&host->storage.lineage.seen);
     give_settings(config, &node);
     node.flush_lead_bytes = flush_lead_bytes(&node);
     shard_identity_place(config, &node);
@@ -872,11 +876,12 @@ static int run_once(struct shard_driver_config *config, struct shard_stored *sto
         base_notify_started();
         follow_map(&host);
         uv_run(&host.loop, UV_RUN_DEFAULT);
+        shard_lineage_files_finish(&host.storage.lineage, host.node);
         *witness = host.given_number != 0 ? shard_node_map(host.node)->witness
                                           : (struct cluster_map_witness){0};
         if (host.draining)
             shard_events_look(host.events, now_ms());
-        if (host.given_number == 0)
+        if (host.given_number == 0 && host.taken_incarnation == 0)
             base_log(BASE_LOG_INFO, "stopped", "node=%llu status=%d",
                      (unsigned long long)config->node, host.exit_code);
     }
@@ -885,6 +890,9 @@ static int run_once(struct shard_driver_config *config, struct shard_stored *sto
     close_node(&host);
     if (host.given_number != 0 &&
         !shard_identity_store(config, host.storage.directory, host.given_number))
+        host.exit_code = HOST_EXIT_REFUSED;
+    if (host.taken_incarnation != 0 &&
+        !shard_identity_skip_incarnations(config, host.storage.directory, host.taken_incarnation))
         host.exit_code = HOST_EXIT_REFUSED;
     host_storage_close(&host.storage);
     return host.exit_code;

@@ -63,6 +63,19 @@ bool shard_identity_store(struct shard_driver_config *config, struct store_direc
     return true;
 }
 
+bool shard_identity_skip_incarnations(const struct shard_driver_config *config,
+                                      struct store_directory *directory, uint32_t taken)
+{
+    struct store_superblock *superblock = store_directory_superblock(directory);
+    TORC_ASSERT(taken >= superblock->incarnation);
+    superblock->incarnation = taken;
+    if (store_superblock_update(store_directory_device(directory), superblock) != TORC_OK)
+        return refuse(config, "the superblock cannot be written");
+    base_log(BASE_LOG_WARN, "incarnation_taken", "node=%" PRIu64 " incarnation=%" PRIu32,
+             config->node, taken);
+    return true;
+}
+
 /* ---- The place ---- */
 
 void shard_identity_label(const char *name, char ret_label[CLUSTER_HOST_SIZE])

@@ -24,6 +24,9 @@ bool shard_identity_load(struct shard_driver_config *config);
  * log line says that the write failed, and the next start finds the old number or the new one. */
 bool shard_identity_store(struct shard_driver_config *config, struct store_directory *directory,
                           uint32_t number);
+/* Durably makes the next start take an incarnation above `taken`. False: a log line says why not. */
+bool shard_identity_skip_incarnations(const struct shard_driver_config *config,
+                                      struct store_directory *directory, uint32_t taken);
 
 /* Reads host_ports again if it came from a settings file that has changed. So tools find the nodes that were added
  * to this machine, without a restart of this one. A file with an error changes nothing. */

@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/version.h"
 #include "shard/driver/format.h"
+#include "shard/driver/lineage_files.h"
 #include "shard/driver/recovery_file.h"
 #include "shard/driver/stored.h"
 #include "shard/store/driver/note.h"
@@ -48,9 +49,10 @@ static enum torc_status reset(const struct shard_driver_config *config,
 {
     struct shard_format_error error = {0};
     enum torc_status status = store_renewal_reset(directory, shard_format_make_state, &error);
-    /* The numbers of recoveries and of maps begin anew with the next first map. */
+    /* The numbers of recoveries, maps and batches begin anew with the next first map. */
     if (status == TORC_OK &&
         (!store_note_remove(config->dir, SHARD_RECOVERY_FILE) ||
+         !store_note_remove(config->dir, SHARD_SEEN_FILE) ||
          !store_note_remove(config->dir, SHARD_STORED_FILE) || !store_renewal_remove(config->dir)))
         status = TORC_IO;
     if (status != TORC_OK && error.text[0] != '\0')

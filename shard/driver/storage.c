@@ -305,6 +305,7 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
     struct store_log_stats stats;
     store_log_stats(storage->log, &stats);
     storage->recovered_batch = stats.position.batch;
+    shard_lineage_files_open(&storage->lineage, config, storage->recovered_batch);
     note_loadable(storage);
     log_recovered(storage, config);
     return true;
@@ -418,6 +419,7 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
     shard_node_state_facts(node, store_rocks_get_count(storage->rocks),
                            store_filter_stats(storage->filter));
     peers_follow(storage, shard_node_map(node));
+    shard_lineage_files_follow(&storage->lineage, node);
 }
 
 void host_storage_recovered(struct host_storage *storage)
@@ -440,6 +442,7 @@ struct store_request *host_storage_stop(struct host_storage *storage)
 void host_storage_close(struct host_storage *storage)
 {
     host_storage_recovered(storage);
+    shard_lineage_files_close(&storage->lineage);
     store_log_close(storage->log);
     store_kv_close(storage->kv);
     store_kv_close(storage->cache);

@@ -1,7 +1,7 @@
 /*
  * shard/driver/storage -- opens everything that a node process keeps on disk, in the one right
- * order: the directory and its lock, the state, the log with its recovery, the next incarnation,
- * and last the thread that writes the log.
+ * order: the directory and its lock, the state, the log with its recovery, the lineage, the next
+ * incarnation, and last the thread that writes the log.
  */
 #ifndef TORC_SHARD_DRIVER_STORAGE_H
 #define TORC_SHARD_DRIVER_STORAGE_H
@@ -13,6 +13,7 @@
 #include "lib/base/buffer.h"
 #include "lib/base/builder.h"
 #include "shard/driver/config.h"
+#include "shard/driver/lineage_files.h"
 #include "shard/node/node.h"
 #include "shard/node/lifecycle/recovery.h"
 #include "shard/store/driver/directory.h"
@@ -42,6 +43,7 @@ struct host_storage {
     struct store_thread *thread;
     uint64_t disk_id; /* See shard_node_disk_facts. */
     uint64_t recovered_batch;
+    struct shard_lineage_files lineage;
     struct host_peers peers;
     bool full; /* The open failed because the disk has no room. */
 };
@@ -56,7 +58,7 @@ bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *
  * Call it about once a second. Ends the process if the data directory is no longer in its place,
  * and starts the process anew if the background has found damage. Otherwise tells the node how far
  * the background read has come and what shard/node/state_facts.h needs, and keeps the addresses of its peers for a
- * rebuild.
+ * rebuild, and what it has seen of their logs.
  */
 void host_storage_watch(struct host_storage *storage, struct shard_node *node);
 /* Frees what recovery gathered. The node has taken it over. */

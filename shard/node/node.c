@@ -422,7 +422,13 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
     ret_ready->sends = core->sends.list;
     ret_ready->audit_count = node_finish_audits(core);
     ret_ready->audits = core->audits.done;
+    ret_ready->taken_incarnation = core->taken_incarnation;
     node_end_turn(core);
+}
+
+void shard_node_encode_seen(const struct shard_node *node, struct base_builder *out)
+{
+    node_seen_encode(&node->core, out);
 }
 
 /* If the node has to end, makes the ready that says so, and returns true. */

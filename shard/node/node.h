@@ -3,7 +3,7 @@
  * turn of its loop. Pure: the driver (shard/driver) hands it decoded messages, the time, and news
  * of what is durable, and carries out what each turn makes ready. The simulator does the same.
  *
- * A node that starts asks each peer how much of its log that peer saw durable, and its replicas exchange
+ * A node that starts asks each peer which batch of its log that peer last saw durable, and its replicas exchange
  * nothing with a peer before the answer. So a disk that was replaced by an older copy is noticed before
  * the node votes beside a peer that knows better.
  *
@@ -20,6 +20,7 @@
 #include "shard/group/group.h"
 #include "ring/cluster/map.h"
 #include "shard/node/core/counters.h"
+#include "shard/node/core/lineage.h"
 #include "shard/node/core/types.h"
 #include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
@@ -60,6 +61,9 @@ struct shard_node_ready {
     /* Not 0: a tool has given the node this number. The driver sends the messages, ends the node, stores
      * the number, and starts the node again with the witness of shard_node_map. */
     uint32_t number;
+    /* Not 0: a copy of the data directory has run with incarnations up to this one. The driver ends the node, and
+     * starts it again with a higher one. */
+    uint32_t taken_incarnation;
 };
 
 /* Builds the replicas that recovery found.
@@ -75,6 +79,10 @@ void shard_node_free(struct shard_node *node); /* NULL is a no-op. */
  * out, so it would end at once with SHARD_LOST_TEXT. TORC_DAMAGED: the note does not decode. */
 enum torc_status shard_node_check_note(struct base_bytes bytes,
                                        const struct base_allocator *allocator) TORC_MUST_CHECK;
+
+/* Appends what the node has seen of its peers' logs. The driver stores it about once a second, for the `seen` of the
+ * next start's configuration. It need not be durable. */
+void shard_node_encode_seen(const struct shard_node *node, struct base_builder *out);
 
 /* Takes a message; an answer goes to `route`. Returns TORC_OK, or why the message was refused and
  * counted. `caller` is what the connection proves about the sender. NULL: nothing, or the connection is

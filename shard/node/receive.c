@@ -98,15 +98,11 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
     welcome.forwards = true;
     welcome.map_version = core->map.version;
     welcome.request_time_max_ms = core->config.request_time_max_ms;
-    const struct node_peer *peer =
-        envelope->node == 0 ? NULL : node_find_peer(core, envelope->node);
-    if (peer != NULL) {
-        welcome.seen_batch = peer->durable_batch;
-        if (memcmp(&peer->storage, &envelope->storage, sizeof(peer->storage)) != 0)
-            welcome.status = TORC_FOREIGN;
-        else
-            node_path_greeted(core, envelope, hello->forwards);
-    }
+    struct node_peer *peer = envelope->node == 0 ? NULL : node_find_peer(core, envelope->node);
+    if (envelope->node != 0)
+        node_answer_hello(core, peer, envelope, hello, &welcome);
+    if (peer != NULL && welcome.status == TORC_OK)
+        node_path_greeted(core, envelope, hello->forwards);
     if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))
         welcome.lost_in = lost_in(core, envelope);
     const struct node_replica *replica =
@@ -338,7 +334,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node_receive_snapshot(node->repair, peer, (const Torc__Wire__Snapshot *)body,
                               envelope->payload);
     else if (envelope->type == WIRE_TYPE_WELCOME)
-        node_handle_welcome(&node->core, peer, (const Torc__Wire__Welcome *)body);
+        node_handle_welcome(&node->core, peer, envelope->incarnation,
+                            (const Torc__Wire__Welcome *)body);
     else if (envelope->type == WIRE_TYPE_MAP)
         node_handle_map(&node->core, peer->id, (const Torc__Wire__MapReply *)body);
     else if (envelope->type == WIRE_TYPE_ACCESS)

@@ -88,6 +88,9 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     config.recovered_batch = host->batch;
     config.level = host->level;
     config.note = base_builder_bytes(&host->note);
+    shard_lineage_extend(&host->lineage, host->batch, ++host->start_count);
+    config.lineage = base_builder_bytes(&host->lineage);
+    config.seen = base_builder_bytes(&host->seen);
     config.seed = id * 7919 + host->incarnation;
     const char *text = "";
     enum torc_status status = shard_node_new(
@@ -106,6 +109,18 @@ void trio_renumber(struct trio *trio, uint32_t id, uint32_t number)
 uint32_t trio_given_number(const struct trio *trio, uint32_t id)
 {
     return trio->hosts[id - 1].given_number;
+}
+
+bool trio_skip_incarnations(struct trio *trio, uint32_t id)
+{
+    struct trio_host *host = &trio->hosts[id - 1];
+    if (host->taken_incarnation == 0)
+        return false;
+    trio_kill(trio, id);
+    host->incarnation = host->taken_incarnation;
+    host->taken_incarnation = 0;
+    trio_start(trio, id);
+    return true;
 }
 
 void trio_mark_lose(struct trio *trio, uint32_t id, bool loses)
@@ -160,6 +175,7 @@ struct trio *trio_new(uint32_t group_count)
         host->kv = store_sim_kv_new(trio->allocator, i + 1);
         host->storage.bytes[0] = (uint8_t)(0x50 + i);
         host->note = base_builder_empty(trio->allocator);
+        host->lineage = host->saved_lineage = host->seen = base_builder_empty(trio->allocator);
         trio_start(trio, i + 1);
     }
     return trio;
@@ -178,6 +194,9 @@ void trio_free(struct trio *trio)
         base_array_free(trio->allocator, host->disk, &host->disk_capacity, sizeof(*host->disk));
         base_pool_fini(&host->pool);
         base_builder_fini(&host->note);
+        base_builder_fini(&host->lineage);
+        base_builder_fini(&host->saved_lineage);
+        base_builder_fini(&host->seen);
     }
     for (size_t i = 0; i < trio->queue_count; i++)
         base_free(trio->allocator, trio->queue[i].bytes, trio->queue[i].size);
@@ -346,6 +365,7 @@ static void turn(struct trio *trio, uint32_t id)
         return;
     }
     host->given_number = ready.number;
+    host->taken_incarnation = ready.taken_incarnation;
     if (ready.renewal != NULL) {
         host->retired = true;
         trio_kill(trio, id);

@@ -77,10 +77,17 @@ void trio_lose(struct trio *trio, enum wire_type type);
 void trio_disk_hold(struct trio *trio, uint32_t id, bool holds);
 /* Ends the process, and loses all that its disk had not stored. */
 void trio_power_loss(struct trio *trio, uint32_t id);
+/* Starts the node again as a driver does, if its last turn has named a taken incarnation. False: it has not. */
+bool trio_skip_incarnations(struct trio *trio, uint32_t id);
 /* Remembers the length of the log. trio_disk_restore cuts a dead node's log back to it, so the node
  * starts with an old copy of its disk. */
 void trio_disk_save(struct trio *trio, uint32_t id);
 void trio_disk_restore(struct trio *trio, uint32_t id);
+/* Stores what the running node has seen of its peers' logs. Without this call, a restart forgets that. */
+void trio_disk_keep_seen(struct trio *trio, uint32_t id);
+/* Appends empty batches to a dead node's log, as a start would have that stored its id and met no peer. With
+ * `is_recorded` false, that start was of a version which keeps no lineage. */
+void trio_disk_grow(struct trio *trio, uint32_t id, uint64_t batch_count, bool is_recorded);
 /* With `loses`, the disk never stores the feature level with which a node marks its data. */
 void trio_mark_lose(struct trio *trio, uint32_t id, bool loses);
 /* Adds a record to the log of a dead node. */

@@ -88,6 +88,8 @@ void trio_disk_save(struct trio *trio, uint32_t id)
     host->saved_count = host->disk_count;
     host->saved_batch = host->batch;
     host->saved_incarnation = host->incarnation;
+    base_builder_clear(&host->saved_lineage);
+    base_builder_append(&host->saved_lineage, base_builder_bytes(&host->lineage));
 }
 
 void trio_disk_restore(struct trio *trio, uint32_t id)
@@ -96,6 +98,25 @@ void trio_disk_restore(struct trio *trio, uint32_t id)
     disk_cut(trio, host, host->saved_count);
     host->batch = host->saved_batch;
     host->incarnation = host->saved_incarnation;
+    base_builder_clear(&host->lineage);
+    base_builder_append(&host->lineage, base_builder_bytes(&host->saved_lineage));
+}
+
+void trio_disk_grow(struct trio *trio, uint32_t id, uint64_t batch_count, bool is_recorded)
+{
+    struct trio_host *host = &trio->hosts[id - 1];
+    TORC_ASSERT(host->node == NULL);
+    host->incarnation++;
+    if (is_recorded)
+        shard_lineage_extend(&host->lineage, host->batch, ++host->start_count);
+    host->batch += batch_count;
+}
+
+void trio_disk_keep_seen(struct trio *trio, uint32_t id)
+{
+    struct trio_host *host = &trio->hosts[id - 1];
+    base_builder_clear(&host->seen);
+    shard_node_encode_seen(host->node, &host->seen);
 }
 
 void trio_disk_empty(struct trio *trio, uint32_t id)

@@ -21,7 +21,7 @@ struct trio_host {
     struct store_kv *kv;
     struct store_kv *fetcher; /* In front of `kv`; or NULL. */
     struct wire_id storage;
-    uint32_t incarnation;
+    uint32_t incarnation, taken_incarnation;
     bool is_renumbered; /* It runs as `number`, and not under its place in the trio. */
     uint32_t number, given_number;
     struct trio_record *disk;
@@ -43,6 +43,8 @@ struct trio_host {
     uint32_t level, held_level;
     bool loses_marks;
     struct base_builder note; /* The last note of a ready. */
+    struct base_builder lineage, saved_lineage, seen;
+    uint64_t start_count; /* Also counts the starts on a disk that was rolled back. */
     const char *fatal;
     char fatal_text[512];
     bool retired;

@@ -37,3 +37,11 @@ void check_refused(struct sim *sim, const struct sim_host *host)
         sim_fail(sim, "amnesiac", "node %u refuses to run: %s", host->id, host->fatal);
     sim->coverage->old_copies_refused += host->identity == SIM_OLD_COPY;
 }
+
+/* Called when a node asks for a higher incarnation. Only a second disk, or one that forgets, can have used its own. */
+void check_incarnation_taken(struct sim *sim, const struct sim_host *host)
+{
+    if (host->identity == SIM_GENUINE && !host->has_run_on_copy)
+        sim_fail(sim, "amnesiac", "node %u takes its incarnation for that of a copy", host->id);
+    sim->coverage->incarnations_taken += host->identity == SIM_GENUINE;
+}

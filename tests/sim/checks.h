@@ -78,6 +78,7 @@ void check_lease(struct sim *sim, const struct sim_host *host, uint32_t group,
 /* check_vote.c: a message leaves; a node refuses to run on. */
 void check_vote(struct sim *sim, const struct sim_host *host, const struct wire_envelope *envelope);
 void check_refused(struct sim *sim, const struct sim_host *host);
+void check_incarnation_taken(struct sim *sim, const struct sim_host *host);
 
 /* ---- Requests, and what they do to the state ---- */
 

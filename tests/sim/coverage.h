@@ -93,7 +93,9 @@ enum sim_need {
     X(filtered_gets, true)         /* The filter of new keys answered a get. */                    \
     X(filter_overflows, true)                                                                      \
     X(old_copies_refused, true)                                                                    \
-    X(second_inits_refused, true) /* A wiped node refused to become a second cluster. */           \
+    X(old_copies_grown, SIM_BATCH)   /* A copy's log outgrew all that peers had seen. */           \
+    X(incarnations_taken, SIM_BATCH) /* A node's own disk came back after its copy. */             \
+    X(second_inits_refused, true)    /* A wiped node refused to become a second cluster. */        \
     X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \
     /* Consensus. */                                                                               \
     X(group_messages, true) /* One message between nodes may carry many. */                        \

@@ -28,6 +28,30 @@ static void new_store(struct sim *sim, struct sim_host *host)
     host->device = store_sim_device_new(&config, sim->allocator);
     host->interface = store_sim_device_of(host->device);
     host->kv = store_sim_kv_new(sim->allocator, sim_draw(sim, 0, UINT64_MAX - 1));
+    host->files = (struct sim_lineage_files){.lineage = base_builder_empty(sim->allocator),
+                                             .seen = base_builder_empty(sim->allocator)};
+}
+
+void disk_files_free(struct sim_lineage_files *files)
+{
+    base_builder_fini(&files->lineage);
+    base_builder_fini(&files->seen);
+}
+
+static struct sim_lineage_files copy_files(struct sim *sim, const struct sim_lineage_files *files)
+{
+    struct sim_lineage_files copy = *files;
+    copy.lineage = copy.seen = base_builder_empty(sim->allocator);
+    base_builder_append(&copy.lineage, base_builder_bytes(&files->lineage));
+    base_builder_append(&copy.seen, base_builder_bytes(&files->seen));
+    return copy;
+}
+
+static uint64_t end_batch_of(const struct store_log *log)
+{
+    struct store_log_stats stats;
+    store_log_stats(log, &stats);
+    return stats.position.batch + DISK_BATCHES_TORN_MAX;
 }
 
 void disk_format(struct sim *sim, struct sim_host *host)
@@ -44,12 +68,17 @@ void disk_format(struct sim *sim, struct sim_host *host)
     TORC_ASSERT(status == TORC_OK);
 }
 
-/* The copy has the whole state in one flushed batch. */
+/* The copy has the whole state in one flushed batch. That of a running node is like a snapshot of its volume. */
 void disk_copy(struct sim *sim, const struct sim_host *host, struct sim_disk_copy *ret_copy)
 {
-    TORC_ASSERT(host->node == NULL && host->log == NULL);
     disk_copy_free(ret_copy);
     ret_copy->device = store_sim_device_clone(host->device);
+    if (host->node != NULL) {
+        store_sim_device_process_crash(ret_copy->device);
+        /* The next turn sets the faults again. */
+        store_sim_kv_faults_set(host->kv, (struct store_sim_kv_faults){0});
+    }
+    ret_copy->files = copy_files(sim, &host->files);
     ret_copy->kv = store_sim_kv_new(sim->allocator, sim->options.seed);
     struct store_batch *batch = store_batch_new(sim->allocator);
     struct store_iterator *iterator =
@@ -64,7 +93,7 @@ void disk_copy(struct sim *sim, const struct sim_host *host, struct sim_disk_cop
     }
     store_batch_free(batch);
     store_kv_flush(ret_copy->kv);
-    ret_copy->batch = host->end_batch;
+    ret_copy->batch = host->node != NULL ? end_batch_of(host->log) : host->end_batch;
 }
 
 void disk_copy_free(struct sim_disk_copy *copy)
@@ -73,6 +102,7 @@ void disk_copy_free(struct sim_disk_copy *copy)
         return;
     store_sim_device_free(copy->device);
     store_kv_close(copy->kv);
+    disk_files_free(&copy->files);
     *copy = (struct sim_disk_copy){0};
 }
 
@@ -217,8 +247,18 @@ static void tell_free_space(struct sim *sim, struct sim_host *host)
     host_turn_soon(sim, host);
 }
 
+static void keep_seen(struct sim_host *host)
+{
+    struct sim_lineage_files *files = &host->files;
+    base_builder_clear(&files->seen);
+    shard_node_encode_seen(host->node, &files->seen);
+    memcpy(files->told, host->seen, sizeof(files->told));
+    files->birth = shard_node_map(host->node)->birth.hash;
+}
+
 void disk_ask_facts(struct sim *sim, struct sim_host *host)
 {
+    keep_seen(host);
     tell_free_space(sim, host);
     host->next_job.facts = true;
     start_job(sim, host);
@@ -377,9 +417,7 @@ void disk_crash(struct sim *sim, struct sim_host *host, bool power)
                                 sim_draw(sim, 0, DISK_OPERATIONS_MAX));
         sim->coverage->crashes_in_a_write += write_all(sim, host) != TORC_OK;
     }
-    struct store_log_stats stats;
-    store_log_stats(host->log, &stats);
-    host->end_batch = stats.position.batch + DISK_BATCHES_TORN_MAX;
+    host->end_batch = end_batch_of(host->log);
     host->storing = false;
     job_clear(sim, &host->next_job);
     job_clear(sim, &host->current_job);

@@ -13,6 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/builder.h"
+#include "tests/sim/options.h"
 #include "shard/node/node.h"
 #include "shard/store/state/kv.h"
 #include "tests/sim/store/sim_device.h"
@@ -37,13 +39,29 @@ struct sim_job {
     bool facts;     /* Tell the node the size and counters of its log. */
 };
 
+/* The batches of a peer's log that a node has been told. The simulator tracks them apart from the product. */
+struct sim_seen {
+    uint64_t batch;         /* The last durable one. */
+    uint64_t written_batch; /* The same, of a start that had told its id before. */
+};
+
+/* The files of shard/driver/lineage_files.h. */
+struct sim_lineage_files {
+    struct base_builder lineage, seen;
+    /* When `seen` was written, the node had been told this, and its map had this birth. */
+    struct sim_seen told[SIM_NODES_MAX];
+    uint64_t birth;
+};
+
 /* A copy of a node's disk and state. device NULL: none. */
 struct sim_disk_copy {
     struct store_sim_device *device;
     struct store_kv *kv;
+    struct sim_lineage_files files;
     uint64_t batch; /* The log has no later one. */
 };
 
+void disk_files_free(struct sim_lineage_files *files);
 /* Gives the node an empty disk with a new storage id. */
 void disk_format(struct sim *sim, struct sim_host *host);
 /* Opens the log and recovers from it, as the driver does. Returns false if the node does not start:

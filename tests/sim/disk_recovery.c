@@ -238,6 +238,8 @@ bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch)
     struct store_log_damage damage = {0};
     enum torc_status status = open_log(sim, host, &damage);
     if (status == TORC_OK) {
+        if (host->superblock.incarnation < host->taken_incarnation)
+            host->superblock.incarnation = host->taken_incarnation;
         if (host->superblock.incarnation == 0 || !TORC_MUTANT(INCARNATION_REUSED))
             host->superblock.incarnation++;
         status = store_superblock_update(&host->interface, &host->superblock);
@@ -259,6 +261,8 @@ bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch)
     host->oldest_segment = stats.oldest;
     sim->coverage->torn_batches += stats.torn_batches;
     *ret_batch = stats.position.batch;
+    host->taken_incarnation = 0;
+    shard_lineage_extend(&host->files.lineage, *ret_batch, host->life /* never the same twice */);
     if (has_all_durable(sim, host, *ret_batch)) {
         witness_recovered(sim, host, *ret_batch);
         return true;

@@ -12,6 +12,7 @@ enum {
     NODES_WHILE_US_MAX = 3000000,
     NODES_RATE_MIN = 500, /* Per mille of true time, beyond any limit that leases trust. */
     NODES_RATE_MAX = 2000,
+    NODES_LONE_STARTS_MAX = 3,
 };
 
 static void pause_for(struct sim *sim, struct sim_host *host, uint64_t us)
@@ -171,7 +172,7 @@ struct sim_host *fault_witness(struct sim *sim, const struct sim_host *host, str
             continue; /* It may end at any moment, before it has told the node. */
         /* A peer without a map does not know the node. */
         if (i != host->index && peer->node != NULL && peer->identity == SIM_GENUINE &&
-            shard_node_map(peer->node)->version > 0 && peer->seen_batch[host->index] > batch &&
+            shard_node_map(peer->node)->version > 0 && peer->seen[host->index].batch > batch &&
             knows_peer(sim, kv, peer->id) && !repairs_may_leave(sim, peer))
             return peer;
     }
@@ -236,8 +237,10 @@ bool fault_is_guarded(const struct sim *sim, const struct sim_host *host)
 static void replace_disk(struct sim *sim, struct sim_host *host, enum sim_identity identity)
 {
     host_crash(sim, host, false);
-    host->own_disk = (struct sim_disk_copy){.device = host->device, .kv = host->kv};
+    host->own_disk =
+        (struct sim_disk_copy){.device = host->device, .kv = host->kv, .files = host->files};
     host->identity = identity;
+    host->taken_incarnation = 0;
     sim_trace(sim, identity == SIM_OLD_COPY ? "old copy" : "wiped", host->index, host->life, 0, 0);
 }
 
@@ -303,10 +306,16 @@ static bool awaits_witness(const struct sim *sim, const struct sim_host *host)
 static void use_old_copy(struct sim *sim, struct sim_host *host, struct sim_host *witness)
 {
     bool guard = sim->options.nodes > 2 && !witness->may_forget && sim_chance(sim, 500);
+    /* Some copies outgrow the lost log before they meet a peer. Then only the writer of a batch gives them away. */
+    bool grows =
+        witness->seen[host->index].written_batch > host->old_disk.batch && sim_chance(sim, 600);
+    host->handshake.lone_starts = grows ? (uint32_t)sim_draw(sim, 1, NODES_LONE_STARTS_MAX) : 0;
+    host->has_run_on_copy = true;
     replace_disk(sim, host, SIM_OLD_COPY);
     host->device = host->old_disk.device;
     host->interface = store_sim_device_of(host->device);
     host->kv = host->old_disk.kv;
+    host->files = host->old_disk.files;
     host->old_disk = (struct sim_disk_copy){0};
     sim_happened(sim, SIM_FAULT_old_copies);
     fault_plan_handshake(sim, host, witness);
@@ -317,8 +326,32 @@ static void use_old_copy(struct sim *sim, struct sim_host *host, struct sim_host
         fault_stand_by(sim, host);
 }
 
+/* The batches stand for writes to other shards, with peers that remember nothing. Real ones could break any promise, and
+ * would make every checker fail. These only add and drop a replica of a group that does not exist. */
+bool fault_runs_copy_alone(struct sim *sim, struct sim_host *host, uint64_t batch)
+{
+    if (host->identity != SIM_OLD_COPY || host->handshake.lone_starts == 0)
+        return false;
+    const struct store_record records[] = {
+        {.kind = STORE_RECORD_REPLICA, .group = SIM_GROUPS_MAX, .replica = 1},
+        {.kind = STORE_RECORD_DROP, .group = SIM_GROUPS_MAX, .replica = 1}};
+    uint64_t end = batch + sim_draw(sim, 0, 1);
+    if (end <= host->durable_batch && host->handshake.lone_starts == 1)
+        end = host->durable_batch;
+    while (batch < end) {
+        enum torc_status status = store_log_append(host->log, records, 2, &batch);
+        TORC_ASSERT(status == TORC_OK); /* The fault has healed the node. */
+    }
+    sim->coverage->old_copies_grown += --host->handshake.lone_starts == 0;
+    shard_recovery_free(host->recovery);
+    host->recovery = NULL;
+    disk_crash(sim, host, false);
+    fault_start_in(sim, host, 1000);
+    return true;
+}
+
 /* Looks for any node that has an old copy and a peer that remembers more. Copies are made at
- * crashes. */
+ * crashes, and here of a running node if no copy is old enough. */
 void fault_old_copies(struct sim *sim)
 {
     uint32_t first = fault_any_host(sim)->index;
@@ -333,6 +366,9 @@ void fault_old_copies(struct sim *sim)
         use_old_copy(sim, host, witness);
         return;
     }
+    struct sim_host *host = &sim->hosts[first];
+    if (is_replaceable(sim, host) && host->old_disk.device == NULL && !host->may_forget)
+        disk_copy(sim, host, &host->old_disk);
 }
 
 void faults_restore(struct sim *sim, struct sim_host *host)
@@ -354,6 +390,9 @@ void faults_restore(struct sim *sim, struct sim_host *host)
         host_crash(sim, host, false);
     store_kv_close(host->kv);
     store_sim_device_free(host->device);
+    disk_files_free(&host->files);
+    host->files = host->own_disk.files;
+    host->taken_incarnation = 0;
     host->device = host->own_disk.device;
     host->interface = store_sim_device_of(host->device);
     host->kv = host->own_disk.kv;

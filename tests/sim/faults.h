@@ -141,6 +141,8 @@ void fault_jumps(struct sim *sim);
 void fault_drift(struct sim *sim);
 void fault_wipes(struct sim *sim);
 void fault_old_copies(struct sim *sim);
+/* Call it when a start has opened its log, which ends at `batch`. True: that start has ended, and another follows. */
+bool fault_runs_copy_alone(struct sim *sim, struct sim_host *host, uint64_t batch);
 /* Call it before a node starts on a disk that has lost something. */
 void fault_plan_handshake(struct sim *sim, struct sim_host *host, const struct sim_host *witness);
 /* Whether that plan drops a message of this type. */

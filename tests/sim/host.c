@@ -19,6 +19,7 @@
 enum {
     HOST_POOL_SIZE = 64 << 20,
     HOST_FACTS_US = 1000000,
+    HOST_RESTART_US = 1000,
     HOST_WALL_MS = 1000000000, /* A right clock shows this at simulated time 0. */
     HOST_PPM = 1000000,
     /* Checks whose cost grows with the log run only once in so many turns. */
@@ -96,6 +97,7 @@ void host_fini(struct sim *sim, struct sim_host *host)
         close_process(sim, host, false);
     store_kv_close(host->kv);
     store_sim_device_free(host->device);
+    disk_files_free(&host->files);
     disk_copy_free(&host->old_disk);
     disk_copy_free(&host->own_disk);
     base_array_free(sim->allocator, host->records, &host->records_capacity, sizeof(*host->records));
@@ -213,6 +215,8 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
     config.recovered_batch = batch;
     config.lease_max_ms = host->superblock.lease_max_ms;
     config.note = base_bytes_of(host->note.bytes, host->note.size);
+    config.lineage = base_builder_bytes(&host->files.lineage);
+    config.seen = base_builder_bytes(&host->files.seen);
     config.level = host->superblock.feature_level;
     config.seed = sim->options.seed ^ (uint64_t)host->id << 32 ^ config.incarnation;
     return config;
@@ -308,13 +312,25 @@ static bool keeps_row(void *context, struct base_bytes state_key)
     return shard_node_keeps_row(context, state_key);
 }
 
+/* A start remembers what the file has of the peers in its stored map. */
+static void recall_seen(struct sim_host *host)
+{
+    const struct cluster_map *map = shard_node_map(host->node);
+    bool is_same_cluster = map->birth.hash != 0 && map->birth.hash == host->files.birth;
+    for (uint32_t i = 0; i < SIM_NODES_MAX; i++) {
+        bool recalls = is_same_cluster && cluster_map_find_node(map, i + 1) != NULL;
+        host->seen[i] = recalls ? host->files.told[i] : (struct sim_seen){0};
+        host->told_starts[i] = 0;
+    }
+}
+
 void host_start(struct sim *sim, struct sim_host *host)
 {
     TORC_ASSERT(host->node == NULL);
     host->life++;
     uint64_t batch;
     end_expired_faults(sim, host);
-    if (!disk_open(sim, host, &batch))
+    if (!disk_open(sim, host, &batch) || fault_runs_copy_alone(sim, host, batch))
         return;
     struct shard_node_config config = node_config(sim, host, batch);
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
@@ -341,7 +357,7 @@ void host_start(struct sim *sim, struct sim_host *host)
     if (sim->options.seed % 11 == 0) /* On a busy machine, writes linger and moves rest. */
         shard_node_processors(host->node,
                               (struct move_processors){.count = 2, .busy_percent = 100});
-    memset(host->seen_batch, 0, sizeof(host->seen_batch));
+    recall_seen(host);
     if (host->identity != SIM_LEFT_OUT)
         host->map_version = 0;
     sim_trace(sim, "start", host->index, host->life, batch, config.incarnation);
@@ -551,6 +567,18 @@ static void place_mutant(const struct sim_host *host)
 #endif
 }
 
+/* Starts the node again if it asks for a higher incarnation. */
+static bool skips_incarnations(struct sim *sim, struct sim_host *host, uint32_t taken)
+{
+    if (taken == 0)
+        return false;
+    check_incarnation_taken(sim, host);
+    host->taken_incarnation = taken;
+    host_crash(sim, host, false);
+    disk_start_later(sim, host, HOST_RESTART_US);
+    return true;
+}
+
 void host_turn(struct sim *sim, struct sim_host *host)
 {
     place_mutant(host);
@@ -579,7 +607,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     if (faults_trip(sim, host, SIM_POINT_APPLIED))
         return;
     check_state(sim, host);
-    if (!send_all(sim, host, &ready))
+    if (!send_all(sim, host, &ready) || skips_incarnations(sim, host, ready.taken_incarnation))
         return;
     uint64_t wait_ms = ready.wake_at_ms > now_ms ? ready.wake_at_ms - now_ms : 0;
     if (wait_ms > 1000000)
@@ -602,6 +630,19 @@ void host_turn(struct sim *sim, struct sim_host *host)
         repairs_crash_at_step(sim, host);
 }
 
+static void note_seen(struct sim_host *host, uint32_t from, const struct wire_envelope *envelope)
+{
+    struct sim_seen *seen = &host->seen[from];
+    if (envelope->durable_batch > seen->batch)
+        seen->batch = envelope->durable_batch;
+    if (envelope->durable_batch > seen->written_batch &&
+        envelope->incarnation == host->told_starts[from])
+        seen->written_batch = envelope->durable_batch;
+    bool tells_start = envelope->type == WIRE_TYPE_HELLO || envelope->type == WIRE_TYPE_WELCOME;
+    if (tells_start && envelope->incarnation > host->told_starts[from])
+        host->told_starts[from] = envelope->incarnation;
+}
+
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope)
 {
@@ -622,9 +663,8 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
         sim_fail(sim, "codec", "node %u refuses a message of type %s: %s", host->id,
                  wire_type_name(envelope->type), torc_status_text(status));
     if (status == TORC_OK && head->from < SIM_NODES_MAX && envelope->type != WIRE_TYPE_INIT &&
-        cluster_map_find_node(shard_node_map(host->node), envelope->node) != NULL &&
-        envelope->durable_batch > host->seen_batch[head->from])
-        host->seen_batch[head->from] = envelope->durable_batch;
+        cluster_map_find_node(shard_node_map(host->node), envelope->node) != NULL)
+        note_seen(host, head->from, envelope);
     if (envelope->type == WIRE_TYPE_SNAPSHOT)
         check_snapshot_received(sim, host, envelope);
     if (envelope->type == WIRE_TYPE_BACKUP && status == TORC_OK &&

@@ -89,7 +89,9 @@ struct sim_host {
     struct store_device interface;
     struct store_superblock superblock;
     struct sim_note note;
-    struct store_log *log; /* NULL: down. */
+    struct sim_lineage_files files;
+    uint32_t taken_incarnation; /* The next start takes a higher one. */
+    struct store_log *log;      /* NULL: down. */
     struct store_kv *kv;
     /* In front of kv: each of these reads the one before it. NULL: down. */
     struct store_kv *fetcher, *filter, *cache, *gather;
@@ -122,6 +124,7 @@ struct sim_host {
 
     /* Damage that checkers have to allow for. At most a minority of a group's voters may forget
      * what their disks had called durable. If a majority did, lost writes would be no bug. */
+    bool has_run_on_copy;    /* Starts of an old copy have used some of its incarnations. */
     bool may_forget;         /* This node belongs to that minority. */
     bool log_harmed;         /* A fault changed or dropped writes to its log. */
     bool tail_may_be_lost;   /* The log may have lost its last batches without a trace. */
@@ -130,18 +133,21 @@ struct sim_host {
     uint32_t corrupt_groups; /* Bits of groups of which the state here has unreadable rows. */
 
     /* Facts about the node, for checkers. */
-    uint64_t durable_batch;  /* The last batch that its disk called synced, in any life. */
-    uint64_t end_batch;      /* The log that the last life left has no later batch. */
-    uint32_t incarnation;    /* The highest so far. */
-    uint64_t oldest_segment; /* The log's first segment. */
-    uint64_t pool_refused;   /* Refusals of its pool that were counted. */
-    uint64_t map_version;    /* The newest map in this life. */
-    struct {                 /* While it runs on a disk that has lost something: */
-        uint32_t witness;    /* Index of a peer that remembers more. */
-        uint64_t network_us; /* It reaches no peer before this time. */
+    uint64_t durable_batch;   /* The last batch that its disk called synced, in any life. */
+    uint64_t end_batch;       /* The log that the last life left has no later batch. */
+    uint32_t incarnation;     /* The highest so far. */
+    uint64_t oldest_segment;  /* The log's first segment. */
+    uint64_t pool_refused;    /* Refusals of its pool that were counted. */
+    uint64_t map_version;     /* The newest map in this life. */
+    struct {                  /* While it runs on a disk that has lost something: */
+        uint32_t witness;     /* Index of a peer that remembers more. */
+        uint64_t network_us;  /* It reaches no peer before this time. */
+        uint32_t lone_starts; /* So many more of its starts only write, and meet no peer. */
     } handshake;
-    uint64_t seen_batch[SIM_NODES_MAX]; /* Durable batches that its peers told, in this life. */
-    uint64_t applied[SIM_GROUPS_MAX];   /* The last slot that check_state.c looked at. */
+    struct sim_seen seen[SIM_NODES_MAX];
+    uint32_t
+        told_starts[SIM_NODES_MAX];   /* The last incarnation of each peer that has told its id. */
+    uint64_t applied[SIM_GROUPS_MAX]; /* The last slot that check_state.c looked at. */
     enum snapshot_stage stages[SIM_GROUPS_MAX]; /* After the last turn. */
     uint32_t steps[SIM_GROUPS_MAX]; /* The same for changes of members (fault_repairs.c). */
     uint64_t snapshot_slots[SIM_GROUPS_MAX]; /* The last snapshot of which it got rows. */

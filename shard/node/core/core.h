@@ -18,6 +18,7 @@
 #include "shard/leader/limit.h"
 #include "shard/machine/memory/records.h"
 #include "shard/node/core/counters.h"
+#include "shard/node/core/lineage.h"
 #include "shard/node/core/link.h"
 #include "shard/node/core/replica.h"
 #include "shard/node/core/stretch.h"
@@ -35,12 +36,24 @@ enum {
     NODE_TRAILER_SIZE_MAX = 32,
 };
 
+struct node_start { /* One start of a node, as its HELLO and its WELCOME describe it. */
+    uint32_t incarnation;
+    uint64_t id, recovered_batch, recovered_writer;
+};
+
+/* This node's memory of a peer's log, from any incarnation of the peer. */
+struct node_seen {
+    uint64_t durable_batch; /* The last batch that the peer has called durable. */
+    /* The last such batch whose writer is known, and the id of that start. Versions before 0.21 tell no ids. */
+    uint64_t written_batch, writer;
+};
+
 struct node_peer {
     uint32_t id;
     struct wire_id storage;
     uint32_t incarnation; /* The newest in any of its messages; 0: there was none. */
-    /* The last batch of its own log that the peer has called durable, in any incarnation. */
-    uint64_t durable_batch;
+    struct node_start start;
+    struct node_seen seen;
     bool welcomed; /* The peer has answered this node's greeting. */
     struct wire_window from_dealer, from_router, beacons; /* One window per connection. */
     struct shard_link link;
@@ -229,6 +242,7 @@ struct node_core {
     /* All peers have answered too, or have had greeting_timeout_ms since that first answer. */
     bool works_with_peers;
     uint64_t greeting_until_ms, greet_at_ms;
+    uint32_t taken_incarnation; /* See struct shard_node_ready. */
     struct node_requesters requesters;
     struct node_origins origins;
 
@@ -327,6 +341,16 @@ void node_note_pacing(struct node_core *node, uint64_t share, const struct shard
 void node_note_contention(struct node_core *node, uint64_t until_ms);
 /* Limits the bytes of entries that the replica proposes while it leads, for a rebuild. 0 lifts the cap. */
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second);
+
+/* seen.c */
+/* Notes what a peer's HELLO or WELCOME says about its start. */
+void node_seen_start(struct node_peer *peer, struct node_start start);
+/* Notes that this incarnation of the peer has called the batch durable. */
+void node_seen_batch(struct node_peer *peer, uint32_t incarnation, uint64_t batch);
+/* See shard_node_encode_seen. */
+void node_seen_encode(const struct node_core *node, struct base_builder *out);
+/* Takes what an earlier process had seen of the peers in the stored map. */
+void node_seen_init(struct node_core *node);
 
 /* peers.c */
 struct node_peer *node_find_peer(struct node_core *node, uint32_t id);
@@ -429,7 +453,11 @@ void node_greet(struct node_core *node);
 void node_greet_now(struct node_core *node);
 void node_greeting_turn(struct node_core *node);
 uint64_t node_greeting_wake_at(const struct node_core *node);
-void node_handle_welcome(struct node_core *node, struct node_peer *peer,
+/* Takes a node's HELLO, and fills in the handshake's part of the answer. `peer` is NULL if the map lacks the node. */
+void node_answer_hello(struct node_core *node, struct node_peer *peer,
+                       const struct wire_envelope *envelope, const Torc__Wire__Hello *hello,
+                       Torc__Wire__Welcome *welcome);
+void node_handle_welcome(struct node_core *node, struct node_peer *peer, uint32_t incarnation,
                          const Torc__Wire__Welcome *welcome);
 
 /* paths.c */

@@ -105,8 +105,7 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
     }
     if (envelope->incarnation > peer->incarnation)
         peer->incarnation = envelope->incarnation;
-    if (envelope->durable_batch > peer->durable_batch)
-        peer->durable_batch = envelope->durable_batch;
+    node_seen_batch(peer, envelope->incarnation, envelope->durable_batch);
     if (!on_dealer && !is_beacon) {
         peer->reached_ms = node->now_ms;
         shard_link_taken(&peer->link, envelope->incarnation, envelope->number);

@@ -53,9 +53,9 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     struct node_peer *peer = to == 0 ? NULL : node_find_peer(node, to);
     bool is_beacon = type == WIRE_TYPE_BEACON;
     bool names_life = peer != NULL && (type == WIRE_TYPE_CONSENSUS || is_beacon);
-    /* A peer's answer to the handshake must be about earlier processes alone. A route may lead to any peer. */
-    uint64_t durable_batch =
-        peer != NULL && peer->welcomed ? node->log.durable_batch : node->config.recovered_batch;
+    /* Until the handshake has passed, this disk may be an older copy, and must not change what a peer remembers. A
+     * route may lead to any peer. */
+    bool tells_log = peer != NULL && node_may_exchange(node, peer, WIRE_TYPE_CONSENSUS);
     struct wire_envelope envelope = {.type = type,
                                      .cluster = node->config.cluster,
                                      .storage = node->config.storage,
@@ -64,7 +64,7 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
                                      .to_node = to,
                                      .to_incarnation = names_life ? peer->incarnation : 0,
                                      .number = ++sends->number,
-                                     .durable_batch = durable_batch,
+                                     .durable_batch = tells_log ? node->log.durable_batch : 0,
                                      .wall_ms = node->wall_ms,
                                      .body = body,
                                      .payload = payload};

@@ -35,6 +35,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
     node_read_map_hint(node);
     if (node->map.version == 0)
         node->map.witness = config->witness;
+    node_seen_init(node);
     node_addresses_init(node);
     node_greet(node);
 }

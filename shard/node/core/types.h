@@ -35,6 +35,10 @@ struct shard_node_config {
     uint32_t level;            /* Feature level of the stored data; 0: the lowest. */
     /* The last `note` of an earlier process's ready. Empty: there was none. Borrowed for the start. */
     struct base_bytes note;
+    /* With this start as its last one (lineage.h). Empty: no writer is known. Borrowed for the node's life. */
+    struct base_bytes lineage;
+    /* From shard_node_encode_seen of an earlier process, or empty. Borrowed for the start. */
+    struct base_bytes seen;
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     struct base_bytes config_report; /* For STATUS: a packed ConfigReport. Borrowed. */
     struct shard_timing timing;
@@ -64,8 +68,8 @@ struct shard_node_config {
 
 /* Why a node ends whose handshake has failed. */
 #define SHARD_OLDER_COPY_TEXT                                                                      \
-    "peers saw a longer log of this node as durable: this data directory is an older copy, and "   \
-    "lacks promises that the node made later; put the newest directory back; where that is "       \
+    "a peer saw writes that this log lacks: this data directory is an older copy, and lacks "      \
+    "promises that the node made later; put the newest directory back; where that is "             \
     "gone: " BASE_ADVICE_LOST
 
 enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
@@ -23,6 +24,13 @@ static bool path_join(char path[PATH_MAX], const char *directory, const char *na
     return size > 0 && size < PATH_MAX;
 }
 
+static void head_write(uint8_t head[HEAD_SIZE], const struct store_note *note,
+                       struct base_bytes contents)
+{
+    base_put_le64(head, note->magic);
+    base_put_le64(head + CHECKSUM_AT, base_hash(contents));
+}
+
 bool store_note_write(const char *directory, const struct store_note *note,
                       struct base_bytes contents)
 {
@@ -30,11 +38,28 @@ bool store_note_write(const char *directory, const struct store_note *note,
     uint8_t head[HEAD_SIZE];
     if (!path_join(path, directory, note->name))
         return false;
-    base_put_le64(head, note->magic);
-    base_put_le64(head + CHECKSUM_AT, base_hash(contents));
+    head_write(head, note, contents);
     const struct base_whole_file file = {.path = path, .mode = FILE_MODE, .draft_ending = ".new"};
     const struct base_bytes parts[] = {base_bytes_of(head, sizeof(head)), contents};
     return base_whole_file_write(&file, parts, 2) == BASE_WHOLE_FILE_WRITTEN;
+}
+
+bool store_note_overwrite(const char *directory, const struct store_note *note,
+                          struct base_bytes contents)
+{
+    char path[PATH_MAX];
+    uint8_t head[HEAD_SIZE];
+    int fd = path_join(path, directory, note->name) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return false;
+    head_write(head, note, contents);
+    const struct iovec parts[] = {{head, sizeof(head)},
+                                  {(void *)(uintptr_t)contents.data, contents.size}};
+    ssize_t size = (ssize_t)(sizeof(head) + contents.size);
+    bool is_written = writev(fd, parts, 2) == size &&
+                      (lseek(fd, 0, SEEK_END) == size || ftruncate(fd, size) == 0);
+    close(fd);
+    return is_written;
 }
 
 static enum torc_status read_open_file(int fd, uint64_t magic, struct base_bytes *ret_contents)

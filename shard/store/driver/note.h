@@ -19,6 +19,10 @@ struct store_note {
 /* Durable if it returns true. Otherwise errno has the reason, and a crash may leave either file. */
 bool store_note_write(const char *directory, const struct store_note *note,
                       struct base_bytes contents);
+/* Writes over a file that exists, without a sync, for contents that change often and may be lost. A loss of power may
+ * leave older contents, or a damaged file. */
+bool store_note_overwrite(const char *directory, const struct store_note *note,
+                          struct base_bytes contents);
 /* Free *ret_contents with store_note_free. TORC_NOT_FOUND: there is no file. TORC_DAMAGED. TORC_IO. */
 enum torc_status store_note_read(const char *directory, const struct store_note *note,
                                  struct base_bytes *ret_contents) TORC_MUST_CHECK;

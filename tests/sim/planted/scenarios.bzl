@@ -65,6 +65,8 @@ SCENARIOS = {
     ],
     "shard:node/core/greeting_test": [
         ("NO_GREETING", "has_no_time_limit", "(trio_leader(trio, SHARD)) == (0)"),
+        ("LINEAGE_UNCHECKED", "further_starts_do_not_hide_an_older_copy", "trio_fatal(trio, OLD) is null"),
+        ("SEEN_FORGOTTEN", "a_restarted_peer_remembers_the_log", "trio_fatal(trio, OLD) is null"),
     ],
     "shard:node/node_test": [
         ("GREETING_REFUSED", "an_older_copy_of_the_disk_ends_the_node", "trio_fatal(trio, 3) is null"),

@@ -108,6 +108,7 @@ torc_unit_test(
         "node/core/confirm_test",
         "node/core/replies_test",
         "node/core/requesters_test",
+        "node/core/lineage_test",
         "node/core/link_test",
         "node/core/stretch_test",
         "node/state_facts_test",

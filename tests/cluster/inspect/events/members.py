@@ -43,7 +43,7 @@ def the_sender_of_a_snapshot_dies(cluster):
 
 
 def a_disk_goes_back_to_before_a_shard(cluster):
-    """All nodes restart, so no peer remembers how long the log of node 3 was."""
+    """The peers restart without their files `seen`, so none remembers the log of node 3."""
     cluster.create(shards=1)
     cluster.stop(3)
     shutil.copytree(cluster.dir / "data3", cluster.dir / "older")
@@ -55,6 +55,8 @@ def a_disk_goes_back_to_before_a_shard(cluster):
     cluster.stop(1, 2, 3)
     shutil.rmtree(cluster.dir / "data3")
     (cluster.dir / "older").rename(cluster.dir / "data3")
+    for node in 1, 2:
+        (cluster.dir / f"data{node}/seen").unlink()
     cluster.settings = {"replace_after": "0s"}
     for node in 1, 2, 3:
         cluster.start(node, node)

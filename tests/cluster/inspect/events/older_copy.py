@@ -60,7 +60,7 @@ def a_late_peer_stops_the_node_for_good(cluster):
     cluster.running[INTACT].send_signal(signal.SIGCONT)
     assert cluster.running[OLD].wait(60) == 1
     assert "is an older copy" in cluster.log(OLD)
-    cluster.stop(INTACT)  # Now no process remembers the longer log.
+    cluster.stop(INTACT)  # Now no running node remembers the longer log.
     again = subprocess.run(cluster.running.pop(OLD).args, capture_output=True, text=True, timeout=60)
     assert again.returncode == 1 and "the file older-copy" in again.stderr, again
     cluster.start(INTACT, INTACT)
@@ -69,9 +69,64 @@ def a_late_peer_stops_the_node_for_good(cluster):
     assert cluster.client().exists(*KEYS) == len(KEYS)
 
 
+def a_restarted_peer_stops_a_copy_that_has_grown(cluster):
+    roll_back_after_writes(cluster)
+    cluster.stop(INTACT, number=signal.SIGTERM)
+    cluster.start(THIRD, THIRD)
+    cluster.start(OLD, OLD)
+    serve(cluster)
+    for number in range(10 * len(KEYS)):
+        cluster.client().set("later", number)
+    cluster.stop(OLD)
+    cluster.start(OLD, OLD)
+    cluster.start(INTACT, INTACT)
+    assert cluster.running.pop(OLD).wait(60) == 1
+    seen, found = re.search(r"expected_batch=(\d+) found_batch=(\d+).*is an older copy", cluster.log(OLD)).groups()
+    assert int(seen) <= int(found)
+
+
+def the_newest_directory_runs_after_its_copy(cluster):
+    """The copy starts three times, so INTACT has heard a higher incarnation than the newest directory's next one."""
+    cluster.create(shards=1)
+    wait_until(cluster.is_healthy, "all replicas run")
+    cluster.stop(OLD, THIRD)
+    data, newest = cluster.dir / f"data{OLD}", cluster.dir / "newest"
+    subprocess.check_call(["cp", "-a", "--sparse=always", data, cluster.dir / "copy"])
+    cluster.start(OLD, OLD)
+    wait_until(cluster.serves, "two nodes serve")
+    cluster.client().set("paid", 1)
+    cluster.stop(OLD)
+    data.rename(newest)
+    (cluster.dir / "copy").rename(data)
+    for _ in range(3):
+        (data / "older-copy").unlink(missing_ok=True)
+        cluster.running[INTACT].send_signal(signal.SIGSTOP)  # Or the copy could exit before it is seen to listen.
+        cluster.start(OLD, OLD)
+        cluster.running[INTACT].send_signal(signal.SIGCONT)
+        assert cluster.running.pop(OLD).wait(60) == 1
+    shutil.rmtree(data)
+    newest.rename(data)
+    cluster.start(OLD, OLD)
+    cluster.wait_logged(OLD, "event=incarnation_taken")
+    wait_until(cluster.serves, "two nodes serve again")
+    assert cluster.client().get("paid") == b"1"
+
+    # A start that cannot store its id raises no alarm, then or at the next start.
+    cluster.stop(OLD)
+    (data / "lineage.new").mkdir()
+    cluster.start(OLD, OLD)
+    cluster.wait_logged(OLD, "event=lineage_not_stored")
+    wait_until(cluster.serves, "two nodes serve without the id")
+    cluster.stop(OLD)
+    (data / "lineage.new").rmdir()
+    cluster.start(OLD, OLD)
+    wait_until(cluster.serves, "two nodes serve after the next start")
+
+
 def contradict(cluster, elections=False):
     roll_back_after_writes(cluster, elections)
     cluster.stop(INTACT, number=signal.SIGTERM)
+    (cluster.dir / f"data{INTACT}/seen").unlink()  # Now no node can know of the copy.
     cluster.start(THIRD, THIRD)
     cluster.start(OLD, OLD)
     cluster.stop(OLD)  # The copy's first start repeats an incarnation.
@@ -120,6 +175,8 @@ def the_operator_keeps_the_contradicted_replica(cluster):
 
 run(
     a_late_peer_stops_the_node_for_good,
+    a_restarted_peer_stops_a_copy_that_has_grown,
+    the_newest_directory_runs_after_its_copy,
     the_operator_keeps_the_majority,
     shard_0_is_replaced_first,
     the_operator_keeps_the_contradicted_replica,

@@ -120,6 +120,7 @@ torc_unit_test(
     for name in [
         "access_file_test",
         "audit_test",
+        "lineage_files_test",
         "older_copy_test",
         "recovery_file_test",
     ]

@@ -124,6 +124,113 @@ Test(greeting, judges_the_log_as_it_was_at_the_start)
     }
 }
 
+/* The copy runs with THIRD while INTACT is away, so its log outgrows the one that INTACT has seen. */
+static void outgrow(uint32_t consensus, bool is_copied_stopped, bool witness_restarts)
+{
+    struct trio *trio = trio_recover_new(consensus, 0 /* lease_ms */);
+    trio_kill(trio, THIRD);
+    trio_run(trio, 3000);
+    trio_disk_save(trio, OLD);
+    if (is_copied_stopped)
+        restart(trio, OLD);
+    write_some(trio, 20);
+    trio_isolate(trio, INTACT, true);
+    if (witness_restarts) {
+        trio_disk_keep_seen(trio, INTACT);
+        store_kv_flush(trio_kv(trio, INTACT));
+        restart(trio, INTACT);
+    }
+    roll_back(trio);
+    trio_start(trio, THIRD);
+    for (int start = 0; start < 3; start++) {
+        write_some(trio, 60);
+        restart(trio, OLD);
+    }
+    write_some(trio, 1);
+    trio_kill(trio, THIRD); /* As a proxy, it would bring the answers that are lost below. */
+    trio_lose(trio, WIRE_TYPE_WELCOME); /* INTACT hears the copy long before its answer counts. */
+    trio_isolate(trio, INTACT, false);
+    trio_run(trio, 3000);
+    cr_assert_null(trio_fatal(trio, OLD));
+    trio_lose(trio, 0);
+    trio_run(trio, 3000);
+    expect_refused(trio);
+    trio_free(trio);
+}
+
+Test(greeting, further_starts_do_not_hide_an_older_copy)
+{
+    for (unsigned bits = 0; bits < 4; bits++)
+        outgrow((bits & 1) != 0 ? CLUSTER_CONSENSUS_RAFT : CLUSTER_CONSENSUS_PAXOS, (bits & 2) != 0,
+                false /* witness_restarts */);
+}
+
+Test(greeting, a_restarted_peer_remembers_the_log)
+{
+    outgrow(CLUSTER_CONSENSUS_PAXOS, false /* is_copied_stopped */, true);
+    outgrow(CLUSTER_CONSENSUS_RAFT, true /* is_copied_stopped */, true);
+}
+
+static void expect_accepted(struct trio *trio)
+{
+    write_some(trio, 5); /* THIRD is down, so each write needs OLD. */
+    cr_assert_null(trio_fatal(trio, OLD));
+    cr_assert_not(trio_skip_incarnations(trio, OLD));
+}
+
+/* Starts that INTACT has missed are no sign of a copy: not those of an older version, and not so many that the lineage
+ * has lost the start which INTACT remembers. */
+Test(greeting, missed_starts_raise_no_alarm)
+{
+    static const struct {
+        int starts;
+        bool is_recorded;
+    } gaps[] = {{3, true}, {3, false}, {SHARD_LINEAGE_STARTS_MAX + 1, true}};
+    struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+    for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++) {
+        trio_kill(trio, OLD);
+        for (int start = 0; start < gaps[i].starts; start++)
+            trio_disk_grow(trio, OLD, 2 /* batch_count */, gaps[i].is_recorded);
+        trio_start(trio, OLD);
+        expect_accepted(trio);
+    }
+    trio_free(trio);
+}
+
+/* Starts that write nothing take no place in the lineage, so even a node that crashes in a loop stays recognizable. */
+Test(greeting, a_copy_is_refused_after_many_starts)
+{
+    struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+    trio_kill(trio, OLD);
+    trio_disk_restore(trio, OLD);
+    for (int start = 0; start < 3 * SHARD_LINEAGE_STARTS_MAX; start++)
+        trio_disk_grow(trio, OLD, start % 4 == 0 ? 1000 : 0, true /* is_recorded */);
+    trio_start(trio, OLD);
+    trio_run(trio, 200);
+    expect_refused(trio);
+    trio_free(trio);
+}
+
+/* A start of a copy that has written nothing has used the incarnation of the directory's next start, or a higher one. */
+Test(greeting, the_newest_directory_runs_after_its_copy)
+{
+    for (int starts = 1; starts <= 3; starts += 2) {
+        struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
+        trio_disk_save(trio, OLD);
+        trio_lose(trio, WIRE_TYPE_WELCOME);
+        for (int start = 0; start < starts; start++) {
+            restart(trio, OLD);
+            trio_run(trio, 300);
+        }
+        roll_back(trio);
+        trio_lose(trio, 0);
+        trio_run(trio, 200);
+        cr_assert(trio_skip_incarnations(trio, OLD));
+        expect_accepted(trio);
+        trio_free(trio);
+    }
+}
+
 /* After a flush, only the log's records tell a start where the barriers were. */
 static void flush_and_restart(struct trio *trio, uint32_t node)
 {

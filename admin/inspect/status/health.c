@@ -585,6 +585,12 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
             "stop some, "
             "or let programs share a router (docs/use/limits.md#the-cluster)",
             reply->node, reply->requesters);
+    if (admin_status_counter(reply, "state_calls_unseen") != 0)
+        admin_health_add(
+            health, admin_about_node(ADMIN_STATE_CALLS_UNSEEN, reply->node),
+            "node %u does not see the calls of its RocksDB, so it cannot pace writes: " ADMIN_ADVICE
+            "run it with a supported version of RocksDB",
+            reply->node);
     if (reply->slow)
         slowness_judge(reply, health);
     if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)

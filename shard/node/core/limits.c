@@ -3,6 +3,9 @@
  */
 #include "shard/node/core/core.h"
 
+BASE_COUNTER(shard_node_counters, state_calls_unseen, "state_calls_unseen", GAUGE, "number",
+             "1 if RocksDB has flushed and the node did not see its calls, else 0.");
+
 void node_take_store_facts(struct node_core *node, const struct store_intake_facts *facts)
 {
     struct node_limits *limits = &node->limits;
@@ -10,6 +13,7 @@ void node_take_store_facts(struct node_core *node, const struct store_intake_fac
     limits->written_bytes = facts->written_bytes;
     limits->is_compacting = facts->is_compacting;
     limits->is_flushing = facts->is_flushing;
+    node->counters.state_calls_unseen = facts->are_calls_unseen;
 }
 
 void node_cap_writes(struct node_replica *replica, uint64_t bytes_per_second)

@@ -214,6 +214,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     if (pthread_mutex_trylock(&kv->write_lock) != 0)
         return busy_or_full();
     fill_batch(kv, batch);
+    uint64_t row_count = (uint64_t)rocksdb_writebatch_count(kv->batch);
     char *error = NULL;
     rocksdb_write(kv->db, kv->write, kv->batch, &error);
     pthread_mutex_unlock(&kv->write_lock);
@@ -230,6 +231,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     rocks_die_on_error(kv, "write", error);
     store_compactor_written(kv->compactor, batch);
     kv->written_bytes += store_batch_live_size(batch);
+    kv->written_rows += row_count;
     return TORC_OK;
 }
 
@@ -259,6 +261,28 @@ static uint64_t unflushed_size_max(const struct rocks_kv *kv, uint64_t unflushed
     return size < kv->crowded_size ? size : kv->crowded_size;
 }
 
+static bool has_seen_flush(const struct rocks_kv *kv)
+{
+    struct rocks_progress progress = rocks_calls_progress();
+    return progress.flush_count > kv->progress_at_open.flush_count &&
+           progress.flushed_bytes > kv->progress_at_open.flushed_bytes;
+}
+
+/* Only the end of a flush takes rows out of the memtables. The active memtable is counted first: if RocksDB makes it
+ * immutable meanwhile, its rows count twice, and are not missed. */
+static bool has_flush_ended(const struct rocks_kv *kv)
+{
+    uint64_t active_rows = property(kv, "rocksdb.num-entries-active-mem-table");
+    return active_rows + property(kv, "rocksdb.num-entries-imm-mem-tables") < kv->written_rows;
+}
+
+/* Each flush opens a table and writes it, so rocks_calls.c must have counted both. The first look at the counters only
+ * saves the questions to RocksDB. The second one is needed, because a whole flush may run after the first. */
+static bool are_calls_unseen(const struct rocks_kv *kv)
+{
+    return !has_seen_flush(kv) && has_flush_ended(kv) && !has_seen_flush(kv);
+}
+
 struct store_intake_facts store_rocks_intake_facts(struct store_kv *store)
 {
     const struct rocks_kv *kv = rocks_of(store);
@@ -279,6 +303,7 @@ struct store_intake_facts store_rocks_intake_facts(struct store_kv *store)
         .is_flushing = property(kv, "rocksdb.num-running-flushes") > 0,
         .is_compacting = property(kv, "rocksdb.num-running-compactions") > 0,
         .compactions_are_off = store_compactor_is_off(kv->compactor),
+        .are_calls_unseen = are_calls_unseen(kv),
     };
 }
 
@@ -591,6 +616,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     struct rocks_kv *kv = assert_allocated(calloc(1, sizeof(*kv)));
     kv->kv.table = &rocks_table;
     kv->db = db;
+    kv->progress_at_open = rocks_calls_progress();
     kv->options = options;
     pthread_mutex_init(&kv->write_lock, NULL);
     kv->load_file_size = config->write_buffer_size;

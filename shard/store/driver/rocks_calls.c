@@ -5,6 +5,9 @@
  * RocksDB's C interface cannot replace its file system. So this file defines the functions of the C library with
  * which RocksDB reads and writes, and the dynamic linker prefers these. All code of the process calls them. They
  * only pass the call on, unless it fails for lack of space on one of RocksDB's files.
+ *
+ * Another version of RocksDB may call other functions, or give its threads other names. Then the counters do not move,
+ * which rocks.c notices after the first flush.
  */
 #undef _FORTIFY_SOURCE /* It would define open as an inline function. */
 
@@ -29,15 +32,15 @@
 enum job { UNKNOWN, FLUSHES, COMPACTS, OTHER };
 
 /* Signal handlers and the loop's wake-ups write fewer bytes, and must not pay for thread_job. */
-enum { COUNTED_WRITE_SIZE_MIN = 4096 };
+enum { ASKING_WRITE_SIZE_MIN = 4096 };
 
 static _Atomic uint64_t flush_count, flushed_bytes, compacted_bytes;
+static _Thread_local enum job job; /* A thread that flushes knows it once it has opened a table. */
 
 /* RocksDB names its threads after their pools before they get work. The threads that share a compaction
  * inherit the name. */
 static enum job thread_job(void)
 {
-    static _Thread_local enum job job;
     if (job != UNKNOWN)
         return job;
     char name[16] = "";
@@ -180,7 +183,7 @@ ssize_t write(int fd, const void *buf, size_t n)
     for (;;) {
         char path[PATH_MAX];
         ssize_t written = NEXT(write)(fd, buf, n);
-        if (written >= COUNTED_WRITE_SIZE_MIN && thread_job() == FLUSHES)
+        if (written > 0 && (written >= ASKING_WRITE_SIZE_MIN ? thread_job() : job) == FLUSHES)
             flushed_bytes += (uint64_t)written;
         if (written >= 0 || !store_full_disk_is_cause(errno))
             return written;

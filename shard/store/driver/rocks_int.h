@@ -24,6 +24,10 @@ struct store_snapshot {
     size_t users; /* Its owner, and the iterators whose threads may still look keys up in it. */
 };
 
+struct rocks_progress {
+    uint64_t flush_count, flushed_bytes, compacted_bytes; /* See struct store_intake_facts. */
+};
+
 struct rocks_kv {
     struct store_kv kv; /* First. */
     rocksdb_t *db;
@@ -49,7 +53,9 @@ struct rocks_kv {
     struct store_scrubber *scrubber;
     struct store_readers *readers;
     uint8_t bulk_key;
-    uint64_t written_bytes, file_size; /* See struct store_intake_facts. */
+    uint64_t written_bytes, file_size;      /* See struct store_intake_facts. */
+    uint64_t written_rows;                  /* Puts and deletes since the store was opened. */
+    struct rocks_progress progress_at_open; /* The counters are those of the whole process. */
     bool is_overrun; /* Writes wait until compactions have read overrun_until_bytes. */
     uint64_t overrun_until_bytes;
     char *path;
@@ -87,9 +93,6 @@ void rocks_calls_opening(const char *path);
 /* From now on a flush without room fails. No load may follow. */
 void rocks_calls_closing(void);
 
-struct rocks_progress {
-    uint64_t flush_count, flushed_bytes, compacted_bytes; /* See struct store_intake_facts. */
-};
 struct rocks_progress rocks_calls_progress(void);
 
 /* The most memtables that RocksDB keeps. */

@@ -47,6 +47,8 @@ struct store_intake_facts {
 
     bool is_flushing, is_compacting;
     bool compactions_are_off; /* For a move, or for lack of disk space. */
+    /* A flush has ended, but the totals of flushes have not grown. So the totals measure nothing. */
+    bool are_calls_unseen;
 };
 
 enum store_intake_cause {

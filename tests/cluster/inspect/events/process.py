@@ -119,4 +119,17 @@ def json_lines_keep_odd_text(cluster):
     assert '<i>"\\xff' in refused["why"], refused
 
 
-run(a_life_is_told, json_lines_keep_odd_text, a_stalled_reader_loses_lines, descriptors_run_out)
+def the_calls_of_rocksdb_go_unseen(cluster):
+    usual = dict(cluster.env)
+    cluster.preload("unnamed_threads")
+    cluster.create(count=1, shards=1)  # A node flushes its first map.
+    cluster.wait_problem("state_calls_unseen", 1)
+    cluster.stop(1)
+    cluster.env = usual
+    cluster.start(1, 1)
+    wait_until(cluster.serves, "the node serves again")
+    cluster.wait_problem_ends("state_calls_unseen")
+
+
+run(a_life_is_told, json_lines_keep_odd_text, a_stalled_reader_loses_lines, descriptors_run_out,
+    the_calls_of_rocksdb_go_unseen)

@@ -457,6 +457,13 @@ Test(health, measures_of_a_node_have_codes, .init = set_up)
     expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
     replies[1].refuses_requesters = 1;
     expect_code("requesters_refused", 2, NONE, ADMIN_DEGRADED);
+    static char unseen_name[] = "state_calls_unseen";
+    static Torc__Wire__Counter unseen = TORC__WIRE__COUNTER__INIT, *counters[] = {&unseen};
+    unseen.name = unseen_name;
+    unseen.value = 1;
+    replies[1].counters = counters;
+    replies[1].n_counters = 1;
+    expect_code("state_calls_unseen", 2, NONE, ADMIN_DEGRADED);
     reported[1].count_differs = 1;
     expect_code("replica_differs", 2, 0, ADMIN_DEGRADED);
     reported[1].rebuild = &rebuild;

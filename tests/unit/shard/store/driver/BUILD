@@ -239,6 +239,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "unseen_calls_test",
+    deps = [
+        ":rocks_rig",
+        "//shard/store/state:kv",
+    ],
+)
+
+torc_unit_test(
     name = "backlog_test",
     size = "medium",
     deps = [

@@ -182,7 +182,7 @@ static bool sorted_put(struct collection *collection, struct collection_element 
         scores,
         (struct collection_item){.key = scored_key(collection, element.score, element.name)});
     collection_score_write(score, element.score);
-    if (is_new || !TORC_MUTANT(SCORE_NOT_INDEXED))
+    if (!TORC_MUTANT(SCORE_NOT_INDEXED))
         (void)collection_tree_put(tree_of_names(collection),
                                   (struct collection_item){hashed_key(collection, element.name),
                                                            base_bytes_of(score, sizeof(score))});

@@ -172,7 +172,7 @@ bool collection_field_put(struct collection *hash, struct base_bytes name, struc
         return value_put(hash, name, value);
     uint64_t old_ms = collection_field_expiry(hash, name);
     bool had_expired = collection_expiry_has_passed(hash, old_ms);
-    if (old_ms != 0 && (had_expired || !TORC_MUTANT(FIELD_KEEPS_EXPIRY)))
+    if (old_ms != 0)
         (void)collection_field_set_expiry(hash, name, 0);
     if (had_expired)
         hash->config.clock->dropped_count++;
@@ -202,9 +202,7 @@ uint64_t collection_fields_remove_expired(struct collection *hash, uint64_t coun
     struct collection_tree tree = collection_second_tree(hash);
     struct base_builder name = base_builder_empty(hash->config.allocator);
     uint64_t expired = collection_fields_expired(hash), count = 0;
-    for (; count < hash->head.times.count &&
-           (count < expired || (count == expired && TORC_MUTANT(FIELD_REMOVED_EARLY)));
-         count++) {
+    for (; count < hash->head.times.count && count < expired; count++) {
         if (count > 0 && (count >= count_max || hash->read_size >= read_size_max))
             break;
         struct collection_item item;

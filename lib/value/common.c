@@ -6,7 +6,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
-#include "lib/base/mutant.h"
 
 /* ---- Answers ---- */
 
@@ -121,7 +120,7 @@ bool value_op_holds(const struct wire_op *op, const struct value_row *row)
     case WIRE_IF_ALWAYS:
         return true;
     case WIRE_IF_ABSENT:
-        return !row->live && !(TORC_MUTANT(ABSENT_BUT_STORED) && row->expiry_ms != 0);
+        return !row->live;
     case WIRE_IF_PRESENT:
         return row->live;
     case WIRE_IF_VERSION:

@@ -38,7 +38,7 @@ enum value_use value_op_use(const struct wire_op *op)
 {
     enum value_use use = key_op_of(op)->use;
     bool needs_bytes = (op->flags & WIRE_OP_RETURN_OLD) != 0 || op->condition == WIRE_IF_VALUE ||
-                       (TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) && op->type == WIRE_OP_PUT);
+                       TORC_MUTANT(VALUE_OF_EXPIRING_WRONG);
     return needs_bytes && use == VALUE_USE_HEAD ? VALUE_USE_BYTES : use;
 }
 

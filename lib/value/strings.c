@@ -108,7 +108,7 @@ void value_put_run(struct value_run *run, const struct wire_op *op, const struct
         value_answer_value(run, row, version);
     else
         value_answer_simple(run, holds ? WIRE_RESULT_OK : WIRE_RESULT_NIL, 0, version);
-    if (!holds || (TORC_MUTANT(EXPIRING_PUT_SKIPPED) && timed && run->clock % 5 == 0))
+    if (!holds)
         return;
     if (timed && value_is_past(run, expiry_ms)) {
         value_delete(run, op->key);
@@ -147,8 +147,7 @@ static void range_write(struct value_run *run, const struct wire_op *op,
                         const struct value_row *row, uint64_t offset)
 {
     uint32_t size_max = run->value_size_max;
-    if (op->value.size > size_max || offset > size_max - op->value.size ||
-        (TORC_MUTANT(APPEND_REFUSED) && run->clock % 3 == 0)) {
+    if (op->value.size > size_max || offset > size_max - op->value.size) {
         value_answer_error(run, WIRE_ERROR_TOO_LARGE, row->version);
         return;
     }

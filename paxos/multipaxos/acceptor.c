@@ -15,8 +15,7 @@ static void promise_report(struct replica *replica, uint32_t member,
         replica_refuse(replica, member, reply, REPLICA_BEHIND);
         return;
     }
-    bool has_entries = replica->window.last >= first &&
-                       !(PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN) && first <= replica->decided);
+    bool has_entries = replica->window.last >= first && !PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN);
     uint64_t end = has_entries ? replica->window.last : first - 1;
     uint64_t last;
     uint32_t place = replica_send_range(replica, first, end, &last);

@@ -89,8 +89,7 @@ enum torc_status paxos_on_promise(struct replica *replica, uint32_t from,
         return TORC_MALFORMED; /* The candidate would ask for the same empty part again, forever. */
     for (uint32_t i = 0; i < message->entry_count; i++) {
         const struct consensus_entry *entry = &message->entries[i];
-        bool chosen = entry->slot <= message->decided ||
-                      (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR) && entry->slot == message->decided + 1);
+        bool chosen = entry->slot <= message->decided;
         keep_better(replica, entry, chosen);
     }
     *next = message->last + 1;

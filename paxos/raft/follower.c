@@ -22,9 +22,7 @@ static void matched_raise(struct replica *replica, uint64_t slot)
 void raft_follower_commit(struct replica *replica)
 {
     uint64_t end = matched(replica);
-    while ((replica->decided < end ||
-            (PAXOS_MUTANT(CHOSEN_BLIND) && replica->decided < replica->window.last)) &&
-           replica->decided < replica->leader_decided) {
+    while (replica->decided < end && replica->decided < replica->leader_decided) {
         replica_decided_advance(replica);
         replica->behind_compaction = false;
     }
@@ -168,8 +166,7 @@ static void append_entries(struct replica *replica, const struct consensus_messa
         raft_of(replica)->full = false;
     for (uint32_t i = 0; i < append->entry_count; i++) {
         const struct consensus_entry *entry = &append->entries[i];
-        bool kept = has_entry(replica, entry->slot, entry->origin) ||
-                    (PAXOS_MUTANT(CONFLICT_KEPT) && entry->slot <= replica->window.last);
+        bool kept = has_entry(replica, entry->slot, entry->origin) || PAXOS_MUTANT(CONFLICT_KEPT);
         if (!kept && !store(replica, append, *entry))
             return;
         matched_raise(replica, entry->slot);
@@ -215,8 +212,7 @@ enum torc_status raft_on_append(struct replica *replica, uint32_t from,
     if (!follow(replica, from, message))
         return TORC_OK;
     uint64_t previous = message->first - 1;
-    if (!has_entry(replica, previous, message->other) &&
-        !(PAXOS_MUTANT(PREVIOUS_TERM_IGNORED) && previous <= replica->window.last)) {
+    if (!has_entry(replica, previous, message->other) && !PAXOS_MUTANT(PREVIOUS_TERM_IGNORED)) {
         report_mismatch(replica, from, message);
         return TORC_OK;
     }

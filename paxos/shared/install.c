@@ -41,14 +41,14 @@ void replica_installed(struct replica *replica, const struct consensus_event *ev
     if (replica->protocol->snapshot_arrives != NULL)
         replica->protocol->snapshot_arrives(replica, slot, event->u.installed.barrier);
     /* Entries above the snapshot stay: this replica's copy may be what decided them. */
-    if (slot < window->last && !(PAXOS_MUTANT(INSTALL_FORGETS_ABOVE) && replica->decided <= slot)) {
+    if (slot < window->last && !PAXOS_MUTANT(INSTALL_FORGETS_ABOVE)) {
         replica_window_drop(window, slot);
     } else {
         replica_window_fini(window);
         replica_window_init(window, replica->allocator, slot + 1);
     }
     window->origin_before = event->u.installed.barrier;
-    if (!PAXOS_MUTANT(INSTALL_KEEPS_MEMBERS) || replica->applied_members.count == 0)
+    if (!PAXOS_MUTANT(INSTALL_KEEPS_MEMBERS))
         replica->applied_members = *event->u.installed.members;
     if (replica->change_slot <= slot)
         replica->decided_members = replica->applied_members;

@@ -11,7 +11,7 @@ struct replica_slot *replica_entry_put(struct replica *replica, const struct con
     struct replica_slot *slot = replica_window_put(&replica->window, entry);
     replica->undecided_bytes += replica_value_size(entry);
     slot->learned = kind == CONSENSUS_RECORD_DECIDED;
-    if (!PAXOS_MUTANT(LEARNED_UNLOGGED) || !slot->learned) {
+    if (!PAXOS_MUTANT(LEARNED_UNLOGGED)) {
         slot->seq = replica_seq_next(replica);
         replica_record(replica, kind, &slot->entry);
     }

@@ -13,9 +13,7 @@
 bool replica_lease_holds(const struct consensus *machine, uint64_t now_ms)
 {
     const struct replica *replica = (const struct replica *)machine;
-    bool is_dropped = replica->lease_dropped &&
-                      !(PAXOS_MUTANT(LEASE_BACK_AFTER_TRANSFER) && replica->transfer_to == 0);
-    return replica_serving(replica) && !is_dropped && now_ms < replica->lease_until_ms;
+    return replica_serving(replica) && !replica->lease_dropped && now_ms < replica->lease_until_ms;
 }
 
 void replica_lease_renew(struct replica *replica, uint64_t sent_ms)

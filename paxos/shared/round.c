@@ -47,11 +47,7 @@ static void floor_update(struct replica *replica)
         durable[i] = i == replica->self           ? replica->durable
                      : replica->peers[i].amnesiac ? 0
                                                   : replica->peers[i].durable;
-        bool counts =
-            i != replica->self && (replica->member_mask & replica_mask_of(i)) != 0 &&
-            !(PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS) && (replica->voters >> i & 1) == 0) &&
-            !(PAXOS_MUTANT(FLOOR_WITHOUT_SILENT) &&
-              replica->now_ms - replica->peers[i].heard_ms >= replica->config.election_timeout_ms);
+        bool counts = i != replica->self && (replica->member_mask & replica_mask_of(i)) != 0;
         if (counts && replica->peers[i].durable < least)
             least = replica->peers[i].durable;
     }

@@ -473,8 +473,7 @@ void router_cache_read(struct router *router, const struct wire_op *op, struct r
 static void key_drop(struct router *router, struct base_bytes key)
 {
     struct router_cache *cache = router->cache;
-    for (struct item *item; (item = find_by_key(cache, key)) != NULL &&
-                            !(TORC_MUTANT(MISS_OUTLIVES_CHANGE) && item->fill != NULL);) {
+    for (struct item *item; (item = find_by_key(cache, key)) != NULL;) {
         if (item->credits >= PREFETCH_CREDITS && cache->prefetches.size < PREFETCH_QUEUE_MAX) {
             *base_builder_grow(&cache->prefetches, 1) = (uint8_t)(item->credits - PREFETCH_CREDITS);
             base_builder_append(&cache->prefetches, op_bytes(item));
@@ -495,7 +494,7 @@ void router_cache_take(struct router *router, const struct wire_change *change)
         if (cache->vnode_ticks == NULL)
             cache->vnode_ticks = base_alloc_zero(cache->allocator, VNODE_SLOTS * sizeof(uint64_t));
         cache->vnode_ticks[change->a % VNODE_SLOTS] = router_feed_tick(router);
-    } else {
+    } else if (!TORC_MUTANT(MISS_OUTLIVES_CHANGE)) {
         base_builder_clear(&cache->ops);
         uint8_t *room = base_builder_grow(&cache->ops, BASE_KEY_HEAD_SIZE + change->name.size);
         key_drop(router, base_key_write(room, change->database, change->name));

@@ -102,8 +102,7 @@ static void subscribe_done(struct router *router, struct router_call *call, uint
     if (outcome->type != ROUTER_ANSWERED || outcome->group != group ||
         !wire_report_read(outcome->answer, &report))
         return;
-    if (!continues(chain, &report) &&
-        !(TORC_MUTANT(NEW_LEADER_TRUSTED) && chain->leadership != 0)) {
+    if (!continues(chain, &report) && !TORC_MUTANT(NEW_LEADER_TRUSTED)) {
         router->stats.feed_restarts += chain->leadership != 0 && chain->has_asked_for_all &&
                                        chain->heard_until_us >= feed->wanted_since_us;
         chain->last = report.last;

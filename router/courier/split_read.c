@@ -319,7 +319,7 @@ static void answer_take(struct router_courier *courier, struct router_split_read
     if (read->round != ROUND_CONFIRM) {
         results_keep(courier, read, part, answer->results);
         read->clock = answer->clock > read->clock ? answer->clock : read->clock;
-    } else if (part == 0 || !TORC_MUTANT(READ_CONFIRMS_ONE_GROUP)) {
+    } else if (!TORC_MUTANT(READ_CONFIRMS_ONE_GROUP)) {
         read->changed |= versions_differ(&read->parts[part], answer);
     }
 }

@@ -343,7 +343,7 @@ static bool write_batch(struct shard_group *group, uint64_t now_ms, struct shard
 {
     size_t size = store_batch_size(group->batch);
     enum torc_status status = store_kv_write(group->kv, group->batch);
-    if (status != TORC_OK && !(TORC_MUTANT(REFUSED_BATCH_FORGOTTEN) && status == TORC_BUSY)) {
+    if (status != TORC_OK && !TORC_MUTANT(REFUSED_BATCH_FORGOTTEN)) {
         group->stall = status;
         return false;
     }

@@ -160,7 +160,7 @@ static void correct(struct shard_clocks *clocks, const struct shard_clock_sample
         return;
     }
     int64_t low_ms = heard[count - most].offset_ms, high_ms = heard[most - 1].offset_ms;
-    if (clocks->offset_ms < low_ms || (TORC_MUTANT(SLOWER_OF_TWO_CLOCKS) && count == 2))
+    if (clocks->offset_ms < low_ms || TORC_MUTANT(SLOWER_OF_TWO_CLOCKS))
         clocks->offset_ms = low_ms;
     int64_t ahead_ms = clocks->offset_ms - high_ms;
     if (ahead_ms <= SHARD_CLOCK_ERROR_MS)

@@ -498,9 +498,7 @@ static uint32_t sort_requests(struct shard_service *service,
             service_answer_status(service, turn, batch->route, WIRE_BUSY, request.number, 0);
             continue;
         }
-        if ((request.flags == WIRE_REQUEST_STALE ||
-             (TORC_MUTANT(FOLLOWER_READS) && !leads && request.op_count == 1 &&
-              request.ops.data[0] == WIRE_OP_GET)) &&
+        if (request.flags == WIRE_REQUEST_STALE &&
             service_reads_stale(service, &request, batch->route, turn))
             continue;
         if (leads)

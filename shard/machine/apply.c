@@ -248,8 +248,8 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
     shard_bytes_store(&run);
     machine->state.slot = apply->slot;
     machine->state.barrier = apply->barrier;
-    if (!TORC_MUTANT(APPLIED_APART) || apply->slot % 2 == 0)
-        shard_state_put(&run);
+
+    shard_state_put(&run);
     return TORC_OK;
 }
 

@@ -3,7 +3,6 @@
  * after the seal the last keys and the records of requests. source.c decides when, and sends the chunks.
  */
 #include "lib/base/hash.h"
-#include "lib/base/mutant.h"
 
 #include "shard/move/mover_int.h"
 
@@ -193,8 +192,7 @@ enum torc_status mover_chunk_of_snapshot(struct move_mover *mover, struct mover_
                 status = mover->group.row(mover->group.context, copy->row.key, &row);
             if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
                 break;
-            if (!TORC_MUTANT(MOVE_ROW_LOST) || copy->sent_rows > 0)
-                chunk_row(mover, chunk, &row);
+            chunk_row(mover, chunk, &row);
             copy->sent_rows++;
         }
         copy->has_row = false;

@@ -16,9 +16,7 @@ static bool is_sealed_for(const struct move_vnode *vnode, const struct move_copy
 /* Changes the state and forgets what only the one before needed. */
 static void enter(struct move_vnode *vnode, enum move_state state)
 {
-    struct move_vnode next = {.state = state, .copy = vnode->copy};
-    if (!TORC_MUTANT(MOVE_EPOCH_FORGOTTEN) || state != MOVE_AWAY)
-        next.epoch = vnode->epoch;
+    struct move_vnode next = {.state = state, .epoch = vnode->epoch, .copy = vnode->copy};
     if (state != MOVE_OWNED) {
         next.to = vnode->to;
         next.to_epoch = vnode->to_epoch;
@@ -33,10 +31,9 @@ bool move_vnode_chunk(struct move_vnode *vnode, const struct move_copy *copy, ui
     if (copy->order <= vnode->epoch)
         return false;
     if (number == 0 && move_copy_compare(copy, &vnode->copy) > 0) {
-        if (vnode->state == MOVE_RECEIVING && !TORC_MUTANT(MOVE_ON_REMAINS))
+        if (vnode->state == MOVE_RECEIVING)
             enter(vnode, MOVE_LEAVING);
-        if (vnode->state != MOVE_AWAY &&
-            !(TORC_MUTANT(MOVE_ON_REMAINS) && vnode->state == MOVE_RECEIVING))
+        if (vnode->state != MOVE_AWAY)
             return false;
         enter(vnode, MOVE_RECEIVING);
         vnode->copy = *copy;

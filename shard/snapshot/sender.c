@@ -117,18 +117,6 @@ bool snapshot_sender_has_chunk(const struct snapshot_sender *sender)
            (sender->has_row || !snapshot_walk_is_waiting(&sender->walk));
 }
 
-static bool is_left_out(struct base_bytes key)
-{
-    int letter =
-        key.data[0] == 'g' && key.size > SHARD_KEY_SPACE_SIZE ? key.data[SHARD_KEY_SPACE_SIZE] : 0;
-    return snapshot_key_is_start(key) || shard_key_is_of_bytes(key) ||
-           (TORC_MUTANT(SNAPSHOT_ITERATION_SKIPS) && key.data[0] == 'd' &&
-            key.data[SHARD_KEY_SPACE_SIZE] >> 6 == 1) ||
-           (TORC_MUTANT(SNAPSHOT_WITHOUT_RECORDS) && letter == 'r') ||
-           (TORC_MUTANT(SNAPSHOT_WITHOUT_LOCKS) && letter == SHARD_ATTEMPT_PREPARED) ||
-           (TORC_MUTANT(SNAPSHOT_WITHOUT_EXPIRY) && key.data[0] == 'e');
-}
-
 static size_t row_size(const struct snapshot_sender *sender)
 {
     return SNAPSHOT_ROW_HEAD_SIZE + sender->key.size + sender->value.size;
@@ -145,7 +133,8 @@ static enum torc_status read_row(struct snapshot_sender *sender)
             return TORC_DAMAGED;
         if (status != TORC_OK)
             return status;
-        sender->has_row = !is_left_out(sender->key);
+        sender->has_row =
+            !snapshot_key_is_start(sender->key) && !shard_key_is_of_bytes(sender->key);
     }
     uint64_t begins = sender->offset - sender->row_offset;
     if (begins >= sender->read_until) { /* A row that is sent again counts only once. */

@@ -30,16 +30,12 @@ enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordin
     if (order > 0 || (order == 0 && attempt->counter > coordinator->counter))
         return TXN_DECISION_NONE; /* A later leader began this attempt, or no one did. */
     const struct txn *txn = find_txn(coordinator, attempt);
-    if (txn == NULL || (TORC_MUTANT(TXN_ABORT_SAID_EARLY) && txn->state == TXN_PROPOSED))
+    if (txn == NULL)
         return TXN_DECISION_ABORT;
-    switch (txn->state) {
-    case TXN_FINISHING:
+    if (txn->state == TXN_FINISHING)
         return TXN_DECISION_COMMIT;
-    case TXN_REFUSED:
-        return TXN_DECISION_ABORT;
-    default:
-        return TXN_DECISION_NONE;
-    }
+    bool is_aborted = txn->state == TXN_REFUSED || TORC_MUTANT(TXN_ABORT_SAID_EARLY);
+    return is_aborted ? TXN_DECISION_ABORT : TXN_DECISION_NONE;
 }
 
 size_t txn_coordinator_count(const struct txn_coordinator *coordinator)

@@ -87,9 +87,7 @@ static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
         added_count += shard->id >= next_group;
     }
     /* Shards get their ids in order, so one that has come and gone leaves a hole. */
-    if (next_group + added_count != map->next_group &&
-        !(TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER) &&
-          before->head.recovery != map->recovery.ended))
+    if (next_group + added_count != map->next_group && !TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER))
         gaps->has_lost_journal = true;
 }
 

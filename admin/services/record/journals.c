@@ -3,7 +3,6 @@
  * ascend, so a journal's head comes before its full rows, although its open row follows them in the stream.
  */
 #include "admin/services/record/changes_int.h"
-#include "lib/base/mutant.h"
 #include "ring/token.h"
 
 enum { ROW_SIZE = SHARD_JOURNAL_ROW_SIZE };
@@ -53,8 +52,7 @@ static bool records_take(struct recorder_changes *changes, struct recorder_lane 
             return false;
         uint64_t token = ring_token(record.name, survey->vnode_bits);
         const struct recorder_vnode *vnode = &survey->vnodes[ring_vnode(token, survey->vnode_bits)];
-        if (!vnode->has_gap && !(TORC_MUTANT(HISTORY_OWNERS_JOURNAL_ONLY) &&
-                                 &survey->shards[vnode->shard_at] != shard))
+        if (!vnode->has_gap)
             recorder_names_add(&changes->names, record.name, token, &record.replaced);
     }
     if (cursor > 0)

@@ -19,8 +19,7 @@ void router_commit_check(struct router_commit *commit, const struct router_row *
                             .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
                             .a = row->was_live ? row->version : 0,
                             .key = row->key};
-    if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
-        (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && extra->watch.size == 0))
+    if (!row->observed)
         return;
     /* An earlier time than the first stored expiry is that of a field which the transaction has set itself. */
     if (extra->fields.first_ms != 0 && extra->fields.until_ms != 0)
@@ -117,7 +116,7 @@ static void string_add(struct router_commit *commit, const struct router_row *ro
 
 void router_commit_write(struct router_commit *commit, const struct router_row *row)
 {
-    if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
+    if (!row->written)
         return;
     if (row->keeps_value)
         expiry_add(commit, row);

@@ -269,8 +269,7 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
     bool live = result->kind != WIRE_RESULT_NIL;
     /* The commit checks only the first version, and a SWAPDB may bring that one back. */
     if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
-        !TORC_MUTANT(SECOND_READ_TRUSTED) &&
-        !(TORC_MUTANT(FETCH_MIXES_VERSIONS) && row->wanted == ROUTER_DEPTH_PAGES))
+        !TORC_MUTANT(SECOND_READ_TRUSTED))
         return false;
     if (row->wanted == ROUTER_DEPTH_PAGES) {
         row->wanted = row->read;

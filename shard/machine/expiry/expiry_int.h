@@ -4,6 +4,7 @@
 #ifndef TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H
 #define TORC_SHARD_MACHINE_EXPIRY_EXPIRY_INT_H
 
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/removal.h"
 #include "shard/machine/rows/rows_int.h"
 #include "shard/machine/state/settings.h"

@@ -4,16 +4,12 @@
 #ifndef TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
 #define TORC_SHARD_MACHINE_LOCKS_LOCKS_INT_H
 
-#include "lib/base/mutant.h"
 #include "shard/machine/locks/locks.h"
 #include "shard/machine/state/state_int.h"
 
 static inline enum txn_lock_mode shard_lock_mode(const struct wire_op *op)
 {
-    if (wire_op_writes(op->type) &&
-        !(TORC_MUTANT(STAGE_RELEASES_EARLY) && op->type == WIRE_OP_STORE_MORE))
-        return TXN_LOCK_EXCLUSIVE;
-    return TXN_LOCK_SHARED;
+    return wire_op_writes(op->type) ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
 }
 
 static inline bool shard_request_is_swap(const struct wire_request *request)

@@ -1,4 +1,3 @@
-#include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 #include "shard/machine/requests/requests_int.h"
 
@@ -17,8 +16,7 @@ enum torc_status shard_databases_update(struct shard_run *run)
     uint8_t key[BASE_KEY_TABLE_SIZE];
     struct shard_row row;
     uint32_t vnode = 0;
-    if (machine->databases_version == machine->vnodes_version ||
-        (TORC_MUTANT(SWAP_NOT_MOVED) && machine->databases_version != 0))
+    if (machine->databases_version == machine->vnodes_version)
         return TORC_OK;
     bool has_swapped = machine->databases_version == 0;
     machine->databases_version = machine->vnodes_version;

@@ -1,5 +1,6 @@
 #include "shard/machine/requests/load.h"
 
+#include "lib/base/mutant.h"
 #include "shard/machine/format/load_items.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/requests/requests_int.h"

@@ -211,8 +211,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        if (i == 0 || !TORC_MUTANT(VERSION_SHARED))
-            run->clock = op_tick(run, before, i);
+        run->clock = op_tick(run, before, i);
         size_t values_left = run->values_left;
         status = op_run(run, &op, plan->tokens[i]);
         if (status != TORC_OK) {

@@ -3,7 +3,6 @@
  * later. Attempts of two-phase commit and parts of long transactions both work so. A request that a limit
  * may stop halfway needs no prepared row: its changes are made or dropped right after its run.
  */
-#include "lib/base/mutant.h"
 #include "shard/machine/locks/locks_int.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/rows/split_rows.h"
@@ -148,10 +147,8 @@ static enum torc_status changes_run(struct shard_run *run, const struct shard_pr
     enum torc_status status = TORC_OK;
     shard_changes_commit(run->machine, true /* begins */);
     for (size_t at = 0;
-         status == TORC_OK && shard_prepared_change_next(prepared->changes, &at, &change);) {
-        if (!TORC_MUTANT(TXN_HALF) || at < prepared->changes.size)
-            status = change_run(run, &change);
-    }
+         status == TORC_OK && shard_prepared_change_next(prepared->changes, &at, &change);)
+        status = change_run(run, &change);
     shard_changes_commit(run->machine, false /* begins */);
     run->clock = clock;
     return status;

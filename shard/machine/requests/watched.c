@@ -98,7 +98,7 @@ enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op
         return op->b == run->machine->databases.swaps ? TORC_OK : TORC_CONDITION;
     bool holds = op->condition == WIRE_IF_ABSENT
                      ? is_absent_since(run->machine, token, op->key, row, op->a) ||
-                           (TORC_MUTANT(WATCH_ABSENT_BY_STATE) && !row->live)
+                           TORC_MUTANT(WATCH_ABSENT_BY_STATE)
                      : row->live && row->version == op->a;
     return holds ? swaps_check(run, op, token) : TORC_CONDITION;
 }

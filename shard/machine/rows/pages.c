@@ -179,8 +179,7 @@ struct shard_discard shard_discard_note(const struct shard_run *run, uint64_t to
     struct shard_discard discard = {.pages.token = token,
                                     .references = base_builder_empty(run->machine->allocator)};
     struct collection_head head;
-    if (row->head.size == 0 || !collection_head_read(row->head, &head) ||
-        (!row->live && TORC_MUTANT(EXPIRED_TREE_LEAKS)))
+    if (row->head.size == 0 || !collection_head_read(row->head, &head))
         return discard;
     discard.pages.id = head.id;
     for (int i = 0; i < COLLECTION_TREES; i++)

@@ -227,8 +227,7 @@ static void draft_drop(struct shard_run *run, struct base_bytes state_key)
 
 static void row_store(struct shard_run *run, struct base_bytes state_key, struct base_bytes row)
 {
-    if (run->tentative != NULL &&
-        !(TORC_MUTANT(PREPARE_WRITES_PAGES) && state_key.data[0] == SHARD_PAGE_SPACE))
+    if (run->tentative != NULL)
         store_batch_put(run->tentative, state_key, row);
     else
         shard_split_put(run, state_key, row);
@@ -286,12 +285,11 @@ static uint64_t fields_written(struct shard_run *run, uint64_t token, struct bas
                                struct base_bytes head)
 {
     struct collection_times times = collection_head_times(head);
-    bool owns = is_owned(run->machine, token);
-    if (run->tentative != NULL || (TORC_MUTANT(FIELD_NOT_INDEXED) && !owns))
+    if (run->tentative != NULL)
         return expiry_ms;
     fields_load_add(run->machine, token, (int64_t)times.count);
     if (old != NULL && old->live && shard_expired(old->fields_ms, run->clock) &&
-        times.first_ms != old->fields_ms && owns)
+        times.first_ms != old->fields_ms && is_owned(run->machine, token))
         shard_changes_fields(run->machine, key);
     return shard_earlier_ms(expiry_ms, times.first_ms);
 }

@@ -1,6 +1,5 @@
 #include "shard/machine/rows/split_rows.h"
 
-#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "lib/value/hll.h"
 #include "lib/value/range.h"
@@ -156,11 +155,9 @@ void shard_split_commit(struct shard_run *run, struct base_bytes state_key, stru
     struct shard_piece_keys keys = shard_piece_keys_new(run->machine->allocator, state_key);
     struct base_bytes piece;
     uint32_t index;
-    for (size_t at = 0; shard_changed_piece_next(&head, changed, &at, &index, &piece);) {
-        if (!TORC_MUTANT(PIECE_NOT_COMMITTED) || at < changed.size)
-            head.pieces_hash +=
-                shard_run_put_split(run, shard_piece_key(&keys, index), piece, false /* is new */);
-    }
+    for (size_t at = 0; shard_changed_piece_next(&head, changed, &at, &index, &piece);)
+        head.pieces_hash +=
+            shard_run_put_split(run, shard_piece_key(&keys, index), piece, false /* is new */);
     shard_piece_keys_free(&keys);
     head_put(run, state_key, &head);
 }

@@ -17,8 +17,7 @@ static inline void put_count(struct shard_run *run, struct base_bytes key, struc
 static void batch_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
 {
     put_count(run, key, value);
-    if (!TORC_MUTANT(INDEX_ROW_MISSING) || key.data[0] != 'e')
-        store_batch_put(run->batch, key, value);
+    store_batch_put(run->batch, key, value);
 }
 
 static void batch_delete(struct shard_run *run, struct base_bytes key)
@@ -55,7 +54,7 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
         return deletes ? shard_sum_of_row(key, base_bytes_of(NULL, 0)) : (struct shard_sum){0};
     if (run->key_is_new && key.data[0] == 'd')
         return (struct shard_sum){0};
-    if ((TORC_MUTANT(SUM_KEEPS_OLD_ROW) && !deletes) || shard_run_get(run, key, &old) != TORC_OK)
+    if (TORC_MUTANT(SUM_KEEPS_OLD_ROW) || shard_run_get(run, key, &old) != TORC_OK)
         return (struct shard_sum){0};
     struct shard_sum sum = shard_sum_of_row(key, old.bytes);
     load_count(run->machine, key, old.bytes.size, -1);
@@ -186,8 +185,7 @@ static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
         enum torc_status status = store_batch_find(run->batch, key, &bytes);
         if (status == TORC_OK)
             *ret_value = (struct store_value){.bytes = bytes};
-        if (status != TORC_STALE &&
-            !(TORC_MUTANT(DELETE_IN_BATCH_UNSEEN) && status == TORC_NOT_FOUND))
+        if (status != TORC_STALE)
             return status;
     }
     struct base_bytes read;

@@ -9,7 +9,6 @@
 #include "lib/base/builder.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
-#include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/journal.h"
@@ -333,8 +332,7 @@ static inline const struct shard_vnode_state *shard_vnode_state(const struct sha
 static inline bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(vnode < shard_vnode_count(machine));
-    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
-    return state == MOVE_OWNED || (state == MOVE_SEALED && TORC_MUTANT(MOVE_SEALED_SERVES));
+    return shard_vnode_state(machine, vnode)->move.state == MOVE_OWNED;
 }
 
 /* Finds the first owned vnode, starting with `vnode`. Returns false if there is none. */

@@ -255,8 +255,7 @@ static enum torc_status settle(struct shard_run *run, const struct wire_op *op)
         bool wins = shares[vnode] != SHARD_LOSES && !machine->state.closed;
         /* While the shard keeps its own vnodes and knows of no swap, no row of a table is stored. */
         bool has_no_table = table.swaps == 0 && shard_vnode_owned(machine, vnode);
-        if (wins || !TORC_MUTANT(RECOVER_CLAIM_STAYS))
-            vnode_settle(run, vnode, wins ? op->a << 32 : 0); /* cluster_recovery_base */
+        vnode_settle(run, vnode, wins ? op->a << 32 : 0); /* cluster_recovery_base */
         if (wins && !has_no_table)
             status = table_put(run, vnode, &table);
     }

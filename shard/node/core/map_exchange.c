@@ -23,8 +23,8 @@ static void take_newer_map(struct node_core *node, const Torc__Wire__MapReply *r
     }
     if (birth.hash == 0)
         node->map.birth = found;
-    if (reply->map == NULL || (reply->map->version <= node->map.version &&
-                               !(TORC_MUTANT(OLD_MAP_TAKEN) && reply->map->version > 0)))
+    if (reply->map == NULL ||
+        (reply->map->version <= node->map.version && !TORC_MUTANT(OLD_MAP_TAKEN)))
         return;
     /* Check the level before decoding. A map of a newer version may break rules that hold here. */
     if (!node_level_is_known(node, reply->map->feature_level))

@@ -134,10 +134,10 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
                                     .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag};
-    if (entry.slot <= group->flushed)
+    if (entry.slot <= group->flushed) {
         consensus_barriers_note(&group->barriers, &entry);
-    if (entry.slot <= group->flushed || (TORC_MUTANT(OLDEST_RECORD_COUNTS) && replaces))
         return;
+    }
     /* An earlier process may have had more memory, and the node must start all the same. */
     if (consensus_entry_has_value(entry.kind))
         entry.value = base_buffer_copy_anyway(recovery->pool, record->payload);

@@ -103,9 +103,7 @@ static bool is_removed(const struct cluster_map *map, uint32_t node, uint32_t gr
     if (group == NULL)
         return cluster_map_has_closed(map, group_id);
     const struct cluster_map_replica *here = cluster_map_replica_on(group, node);
-    return group->order > 0 && replica < map->next_replica &&
-           (here == NULL || here->id != replica ||
-            (TORC_MUTANT(MEMBER_DELETED_EARLY) && here->fate != CLUSTER_STAYS));
+    return group->order > 0 && replica < map->next_replica && (here == NULL || here->id != replica);
 }
 
 /* Whether the remains may go. Those of a lost replica stay until the map has replaced it. */

@@ -114,8 +114,7 @@ static struct node_outcome advance(struct node_core *node, struct node_replica *
         return busy("its chosen replicas still apply entries");
     bool is_written = snapshot_start_read(node->kv, replica->group, &start) == TORC_OK &&
                       start.state.slot >= base;
-    if (shard_state_flushed_slot(node->kv, replica->group) >= base ||
-        (is_written && TORC_MUTANT(RECOVER_FORCE_UNFLUSHED))) {
+    if (shard_state_flushed_slot(node->kv, replica->group) >= base) {
         node_restart_replica(node, replica, 0 /* no further entry is decided */);
         if (!node_replica_is_usable(replica))
             return damaged();

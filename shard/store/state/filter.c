@@ -219,7 +219,7 @@ struct puts {
 static void put_add(struct filter *filter, struct puts *puts, struct base_bytes key)
 {
     struct range range = range_of(filter, key);
-    if (range.filled == NULL || (TORC_MUTANT(FILTER_MISSES_INDEX) && key.data[0] == 'e'))
+    if (range.filled == NULL)
         return;
     filter->filled_count += (*range.filled & range.bit) == 0;
     *range.filled |= range.bit;

@@ -1,6 +1,7 @@
 /* The planted bugs of shard/move/ that need code of their own. lib/base/mutant.h says what each does. */
 #include "lib/base/mutant.h"
 #include "shard/move/entry.h"
+#include "shard/move/mover_int.h"
 #include "shard/move/vnode.h"
 #include "tests/sim/planted/wrap.h"
 
@@ -11,6 +12,62 @@ enum torc_status wrapped_move_entry_read(struct base_bytes bytes, struct move_en
     if (TORC_MUTANT(MOVE_OPEN_UNNAMED) && status == TORC_OK && ret_entry->kind == MOVE_ENTRY_SEAL)
         ret_entry->rows.size = 0;
     return status;
+}
+
+static const struct mover_copy *scanned; /* The copy for which a chunk is being made. */
+
+WRAP(mover_chunk_of_snapshot);
+enum torc_status wrapped_mover_chunk_of_snapshot(struct move_mover *mover, struct mover_copy *copy)
+{
+    scanned = copy;
+    enum torc_status status = real_mover_chunk_of_snapshot(mover, copy);
+    scanned = NULL;
+    return status;
+}
+
+static bool loses_row(void)
+{
+    return TORC_MUTANT(MOVE_ROW_LOST) && scanned != NULL && scanned->sent_rows == 0;
+}
+
+WRAP(move_row_size);
+size_t wrapped_move_row_size(const struct move_row *row)
+{
+    return loses_row() ? 0 : real_move_row_size(row);
+}
+
+WRAP(move_row_write);
+void wrapped_move_row_write(const struct move_row *row, uint8_t *at)
+{
+    if (!loses_row())
+        real_move_row_write(row, at);
+}
+
+WRAP(move_vnode_chunk);
+bool wrapped_move_vnode_chunk(struct move_vnode *vnode, const struct move_copy *copy,
+                              uint64_t number)
+{
+    bool begins =
+        number == 0 && copy->order > vnode->epoch && move_copy_compare(copy, &vnode->copy) > 0;
+    if (TORC_MUTANT(MOVE_ON_REMAINS) && begins && vnode->state == MOVE_RECEIVING)
+        vnode->state = MOVE_AWAY; /* As if the rows of the earlier copy were deleted. */
+    return real_move_vnode_chunk(vnode, copy, number);
+}
+
+WRAP(move_vnode_deleted);
+bool wrapped_move_vnode_deleted(struct move_vnode *vnode)
+{
+    bool is_deleted = real_move_vnode_deleted(vnode);
+    if (TORC_MUTANT(MOVE_EPOCH_FORGOTTEN) && is_deleted)
+        vnode->epoch = 0;
+    return is_deleted;
+}
+
+WRAP(move_vnode_settle);
+bool wrapped_move_vnode_settle(struct move_vnode *vnode, uint64_t owner_epoch)
+{
+    return !(TORC_MUTANT(RECOVER_CLAIM_STAYS) && owner_epoch == 0) &&
+           real_move_vnode_settle(vnode, owner_epoch);
 }
 
 WRAP(move_vnode_seal);

@@ -3,6 +3,7 @@
 #include "paxos/mutant.h"
 #include "paxos/raft/raft_int.h"
 #include "paxos/shared/replica_int.h"
+#include "tests/sim/planted/narrow.h"
 #include "tests/sim/planted/wrap.h"
 
 /* ---- Both protocols ---- */
@@ -16,6 +17,24 @@ static void count_own_vote_early(struct replica *replica)
     replica->highest_seq = seq;
 }
 
+/* Raises a leader's floor as if the members that the bug overlooks needed no entries. */
+static void raise_floor_too_far(struct replica *replica)
+{
+    uint64_t least = replica->durable;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        const struct replica_peer *peer = &replica->peers[i];
+        bool is_overlooked =
+            PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS)
+                ? (replica->voters & replica_mask_of(i)) == 0
+                : replica->now_ms - peer->heard_ms >= replica->config.election_timeout_ms;
+        if (i != replica->self && (replica->member_mask & replica_mask_of(i)) != 0 &&
+            !is_overlooked && peer->durable < least)
+            least = peer->durable;
+    }
+    if (least > replica->floor)
+        replica->floor = least;
+}
+
 WRAP(replica_step);
 enum torc_status wrapped_replica_step(struct consensus *machine,
                                       const struct consensus_event *event)
@@ -27,6 +46,9 @@ enum torc_status wrapped_replica_step(struct consensus *machine,
     /* Each protocol has a switch that lets it count entries that are not durable. */
     if (PAXOS_MUTANT(OWN_ACCEPT_EARLY) && replica->role == CONSENSUS_LEADER)
         replica->protocol->count_own(replica);
+    if ((PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS) || PAXOS_MUTANT(FLOOR_WITHOUT_SILENT)) &&
+        replica->role == CONSENSUS_LEADER)
+        raise_floor_too_far(replica);
     return status;
 }
 
@@ -63,6 +85,32 @@ void wrapped_replica_lease_renew(struct replica *replica, uint64_t sent_ms)
 static struct replica_quorum one_set(uint32_t voters)
 {
     return (struct replica_quorum){voters, voters};
+}
+
+WRAP(replica_transfer_expire);
+void wrapped_replica_transfer_expire(struct replica *replica)
+{
+    real_replica_transfer_expire(replica);
+    if (PAXOS_MUTANT(LEASE_BACK_AFTER_TRANSFER) && replica->transfer_to == 0)
+        replica->lease_dropped = false;
+}
+
+WRAP(replica_entry_put);
+struct replica_slot *wrapped_replica_entry_put(struct replica *replica,
+                                               const struct consensus_entry *entry,
+                                               enum consensus_record_kind kind)
+{
+    PAXOS_ONLY_IF(LEARNED_UNLOGGED, kind == CONSENSUS_RECORD_DECIDED);
+    return real_replica_entry_put(replica, entry, kind);
+}
+
+/* Without these conditions, an assertion would notice the bugs before the checkers. */
+WRAP(replica_installed);
+void wrapped_replica_installed(struct replica *replica, const struct consensus_event *event)
+{
+    PAXOS_ONLY_IF(INSTALL_FORGETS_ABOVE, replica->decided <= event->u.installed.slot);
+    PAXOS_ONLY_IF(INSTALL_KEEPS_MEMBERS, replica->applied_members.count > 0);
+    real_replica_installed(replica, event);
 }
 
 WRAP(replica_members_update);
@@ -121,6 +169,24 @@ uint64_t wrapped_replica_quorum_value(const uint64_t *values, struct replica_quo
 
 /* ---- Multi-Paxos ---- */
 
+WRAP(paxos_send_reply);
+void wrapped_paxos_send_reply(struct replica *replica, uint32_t member,
+                              const struct consensus_message *reply)
+{
+    PAXOS_ONLY_IF(PROMISE_FORGETS_CHOSEN, reply->first <= replica->decided);
+    real_paxos_send_reply(replica, member, reply);
+}
+
+WRAP(paxos_on_promise);
+enum torc_status wrapped_paxos_on_promise(struct replica *replica, uint32_t from,
+                                          const struct consensus_message *message)
+{
+    struct consensus_message promise = *message;
+    if (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR))
+        promise.decided++;
+    return real_paxos_on_promise(replica, from, &promise);
+}
+
 WRAP(paxos_on_accepted);
 enum torc_status wrapped_paxos_on_accepted(struct replica *replica, uint32_t from,
                                            const struct consensus_message *message)
@@ -137,13 +203,37 @@ enum torc_status wrapped_paxos_on_accepted(struct replica *replica, uint32_t fro
 
 /* ---- Raft ---- */
 
+WRAP(raft_follower_commit);
+void wrapped_raft_follower_commit(struct replica *replica)
+{
+    real_raft_follower_commit(replica);
+    while (PAXOS_MUTANT(CHOSEN_BLIND) && replica->decided < replica->window.last &&
+           replica->decided < replica->leader_decided)
+        replica_decided_advance(replica);
+}
+
 WRAP(raft_on_append);
+
+/* The switch of CONFLICT_KEPT takes every entry for stored. So the follower gets only the entries for the slots that
+ * it has, and the leader sends the others again. */
+static enum torc_status append_take(struct replica *replica, uint32_t from,
+                                    struct consensus_message append)
+{
+    PAXOS_ONLY_IF(PREVIOUS_TERM_IGNORED, append.first - 1 <= replica->window.last);
+    PAXOS_ONLY_IF(CONFLICT_KEPT, append.first <= replica->window.last);
+    if (PAXOS_MUTANT(CONFLICT_KEPT) && append.last > replica->window.last) {
+        append.entry_count -= (uint32_t)(append.last - replica->window.last);
+        append.last = replica->window.last;
+    }
+    return real_raft_on_append(replica, from, &append);
+}
+
 enum torc_status wrapped_raft_on_append(struct replica *replica, uint32_t from,
                                         const struct consensus_message *append)
 {
     if (PAXOS_MUTANT(OLD_ACCEPT_TAKEN) && replica_is_outdated(replica, append->generation))
         replica->highest = replica->followed = append->generation;
-    enum torc_status status = real_raft_on_append(replica, from, append);
+    enum torc_status status = append_take(replica, from, *append);
     struct raft *raft = raft_of(replica);
     if (PAXOS_MUTANT(TRUNCATES_WITHOUT_CONFLICT) && status == TORC_OK &&
         !replica_is_outdated(replica, append->generation) &&

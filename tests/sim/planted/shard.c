@@ -11,6 +11,7 @@
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/rows/pages.h"
+#include "shard/machine/rows/split_rows.h"
 #include "shard/machine/memory/records.h"
 #include "shard/machine/locks/stages_int.h"
 #include "shard/machine/vnodes/vnodes.h"
@@ -105,6 +106,19 @@ uint64_t wrapped_shard_expiry_clock(const struct shard_run *run, struct base_byt
     return real_shard_expiry_clock(run, key, clock);
 }
 
+static bool is_index_row;          /* The row that is being put. */
+static struct shard_run *page_run; /* The run that is putting a page. */
+
+WRAP(store_batch_put);
+void wrapped_store_batch_put(struct store_batch *batch, struct base_bytes key,
+                             struct base_bytes value)
+{
+    if (TORC_MUTANT(PREPARE_WRITES_PAGES) && page_run != NULL && batch == page_run->tentative)
+        shard_split_put(page_run, key, value);
+    else if (!TORC_MUTANT(INDEX_ROW_MISSING) || !is_index_row)
+        real_store_batch_put(batch, key, value);
+}
+
 WRAP(shard_index_put);
 void wrapped_shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
                              struct base_bytes key)
@@ -112,7 +126,9 @@ void wrapped_shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t
     uint64_t clock = run->clock;
     if (TORC_MUTANT(INDEX_VERSION_WRONG))
         run->clock++;
+    is_index_row = true;
     real_shard_index_put(run, expiry_ms, token, key);
+    is_index_row = false;
     run->clock = clock;
 }
 
@@ -174,6 +190,36 @@ void wrapped_shard_vnode_written(const struct shard_machine *machine, uint64_t t
         real_shard_vnode_written(machine, token, key);
 }
 
+WRAP(shard_row_put);
+void wrapped_shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
+                           const struct shard_row *old, uint64_t expiry_ms, size_t value_size)
+{
+    page_run = base_key_is_page(key) ? run : NULL;
+    real_shard_row_put(run, token, key, old, expiry_ms, value_size);
+    page_run = NULL;
+}
+
+WRAP(shard_discard_note);
+struct shard_discard wrapped_shard_discard_note(const struct shard_run *run, uint64_t token,
+                                                const struct shard_row *row)
+{
+    struct shard_row noted = *row;
+    if (TORC_MUTANT(EXPIRED_TREE_LEAKS) && !row->live)
+        noted.head.size = 0;
+    return real_shard_discard_note(run, token, &noted);
+}
+
+static bool
+    is_arriving_head; /* The head that is being put is in a vnode that the group does not own yet. */
+
+WRAP(collection_head_times);
+struct collection_times wrapped_collection_head_times(struct base_bytes head)
+{
+    if (TORC_MUTANT(FIELD_NOT_INDEXED) && is_arriving_head)
+        return (struct collection_times){0};
+    return real_collection_head_times(head);
+}
+
 static bool is_in_commit;
 
 WRAP(shard_prepared_finish);
@@ -194,7 +240,10 @@ void wrapped_shard_row_put_head(struct shard_run *run, uint64_t token, struct ba
         uint64_t clock = run->clock;
         if (TORC_MUTANT(HEAD_KEEPS_VERSION) && old != NULL && old->live && old->head.size > 0)
             run->clock = old->version;
+        is_arriving_head =
+            !shard_vnode_owned(run->machine, ring_vnode(token, run->machine->config.vnode_bits));
         real_shard_row_put_head(run, token, key, old, expiry_ms, head_size);
+        is_arriving_head = false;
         run->clock = clock;
         return;
     }
@@ -222,6 +271,9 @@ void wrapped_txn_participant_stage(struct txn_participant *participant, struct t
 {
     if (TORC_MUTANT(STAGE_LOCKS_FORGOTTEN) && is_loading_stages)
         count = 0;
+    /* The list is scratch memory of the caller. */
+    for (size_t i = 0; TORC_MUTANT(STAGE_RELEASES_EARLY) && i < count; i++)
+        ((struct txn_lock_want *)(uintptr_t)wants)[i].mode = TXN_LOCK_SHARED;
     real_txn_participant_stage(participant, hold, wants, count);
 }
 
@@ -245,7 +297,13 @@ enum torc_status wrapped_shard_run_get(struct shard_run *run, struct base_bytes 
                                        struct store_value *ret_value)
 {
     uint64_t work = run->machine->work;
+    struct store_batch *batch = run->batch;
+    struct base_bytes written;
+    if (TORC_MUTANT(DELETE_IN_BATCH_UNSEEN) && batch != NULL &&
+        store_batch_find(batch, key, &written) == TORC_NOT_FOUND)
+        run->batch = NULL;
     enum torc_status status = real_shard_run_get(run, key, ret_value);
+    run->batch = batch;
     if (TORC_MUTANT(CACHED_ROWS_FREE) && is_cached)
         run->machine->work = work;
     return status;

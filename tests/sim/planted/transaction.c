@@ -3,6 +3,7 @@
 #include "lib/base/mutant.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
+#include "router/transaction/commit/commit.h"
 #include "router/transaction/run/predictor.h"
 #include "tests/sim/planted/wrap.h"
 
@@ -41,6 +42,34 @@ const struct wire_result *wrapped_router_workspace_run(struct router_workspace *
     const struct wire_result *result = real_router_workspace_run(space, op, value_size_max);
     row->now = deleted;
     return result;
+}
+
+WRAP(router_workspace_fill);
+bool wrapped_router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                                   const struct wire_result *result, uint64_t clock)
+{
+    struct wire_result taken = *result;
+    if (TORC_MUTANT(FETCH_MIXES_VERSIONS) && row->wanted == ROUTER_DEPTH_PAGES)
+        taken.version = row->version;
+    return real_router_workspace_fill(space, row, &taken, clock);
+}
+
+WRAP(router_commit_check);
+void wrapped_router_commit_check(struct router_commit *commit, const struct router_row *row)
+{
+    if (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written)
+        return;
+    if (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live &&
+        router_row_extra(row)->watch.size == 0)
+        return;
+    real_router_commit_check(commit, row);
+}
+
+WRAP(router_commit_write);
+void wrapped_router_commit_write(struct router_commit *commit, const struct router_row *row)
+{
+    if (!TORC_MUTANT(COMMIT_SKIPS_DELETES) || row->now.live)
+        real_router_commit_write(commit, row);
 }
 
 WRAP(router_predictor_ends_run);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/level_refusal.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/units.h"
 #include "lib/base/wording.h"
@@ -180,6 +181,13 @@ int admin_fail(const char *format, ...)
     say(format, arguments);
     va_end(arguments);
     return 1;
+}
+
+int admin_level_require(uint32_t level, uint32_t needed, const char *purpose)
+{
+    if (level >= needed)
+        return 0;
+    return admin_fail("%s. Nothing was changed", base_level_refusal(level, needed, purpose).text);
 }
 
 int admin_refuse(const char *format, ...)

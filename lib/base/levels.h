@@ -7,53 +7,61 @@
 #ifndef TORC_LIB_BASE_LEVELS_H
 #define TORC_LIB_BASE_LEVELS_H
 
-enum {
-    /* From this feature level on, groups can be added and vnodes moved. */
-    CLUSTER_LEVEL_MOVES = 2,
-    /* From this one on, a group leaves the map only after it has closed its log. */
-    CLUSTER_LEVEL_CLOSES = 3,
-    /* From this one on, replicas install snapshots, and members and nodes change. */
-    CLUSTER_LEVEL_MEMBERS = 4,
-    /* From this one on, requests may use databases and reservations (wire_request_fits_level). */
-    CLUSTER_LEVEL_DATABASES = 5,
-    /* From this one on, groups may run Raft, and clusters three-phase commit. */
-    CLUSTER_LEVEL_PROTOCOLS = 6,
-    /* From this one on, entries name their level, and the state machine follows the rules that
-     * shard_is_guarded stands for. Keys can be watched, and nodes audit their rows. */
-    CLUSTER_LEVEL_GUARDS = 7,
-    /* From this one on, large values are stored in pieces (shard/machine/format/pieces.h). */
-    CLUSTER_LEVEL_PIECES = 8,
-    /* From this one on, the placement group has an access record (lib/access/record.h). */
-    CLUSTER_LEVEL_ACCESS = 9,
-    /* From this one on, nodes have hosts and zones, and may have long addresses. A cluster can
-     * recover from a lost majority. */
-    CLUSTER_LEVEL_PLACES = 10,
-    /* From this one on, keys may be hashes, lists, sets, sorted sets and streams (lib/collection/). */
-    CLUSTER_LEVEL_COLLECTIONS = 11,
-    /* From this one on, long transactions commit in parts (shard/machine/locks/stages.h). */
-    CLUSTER_LEVEL_STAGES = 12,
-    /* From this one on, leaders tell routers which keys have changed (lib/wire/changes.h), the map has the classes of
-     * keyspace notifications, and shards store scripts and functions. */
-    CLUSTER_LEVEL_CACHES = 13,
-    /* From this one on, no limit stops a request on collections halfway, and shards remove expired keys and
-     * garbage as fast as writes make them. */
-    CLUSTER_LEVEL_STEADY = 14,
-    /* From this one on, a router sends one message to a node for all its shards, and may confirm reads itself.
-     * Values of a few KiB are stored in pieces. */
-    CLUSTER_LEVEL_SPEED = 15,
-    /* From this one on, the map says how the cluster is balanced, and why (ring/cluster/balancing.h). */
-    CLUSTER_LEVEL_BALANCE = 16,
-    /* From this one on, the cluster stores settings for its nodes and routers (ring/cluster/config.h). */
-    CLUSTER_LEVEL_CONFIG = 17,
-    /* From this one on, fields of hashes can expire, and shards run the commands of Redis 8. */
-    CLUSTER_LEVEL_FIELDS = 18,
-    /* From this one on, shards can keep a journal of changed keys, and the loading mark has kinds.
-     * PFADD keeps pending bytes (shard/machine/format/pending_bytes.h). */
-    CLUSTER_LEVEL_HISTORY = 19,
-    /* From this one on, the map stores orders to grow, shrink and replace, and the leader of shard 0 carries them out. */
-    CLUSTER_LEVEL_ORDERS = 20,
-    /* From this one on, a group swaps voters in one step, by joint consensus (paxos/members.h). */
-    CLUSTER_LEVEL_JOINT = 21,
-};
+/* The level of the first release. */
+#define CLUSTER_LEVEL_FIRST 1
+/* From this one on, groups can be added and vnodes moved. */
+#define CLUSTER_LEVEL_MOVES 2
+/* From this one on, a group leaves the map only after it has closed its log. */
+#define CLUSTER_LEVEL_CLOSES 3
+/* From this one on, replicas install snapshots, and members and nodes change. */
+#define CLUSTER_LEVEL_MEMBERS 4
+/* From this one on, requests may use databases and reservations (wire_request_fits_level). */
+#define CLUSTER_LEVEL_DATABASES 5
+/* From this one on, groups may run Raft, and clusters three-phase commit. */
+#define CLUSTER_LEVEL_PROTOCOLS 6
+/* From this one on, entries name their level, and the state machine follows the rules that
+ * shard_is_guarded stands for. Keys can be watched, and nodes audit their rows. */
+#define CLUSTER_LEVEL_GUARDS 7
+/* From this one on, large values are stored in pieces (shard/machine/format/pieces.h). */
+#define CLUSTER_LEVEL_PIECES 8
+/* From this one on, the placement group has an access record (lib/access/record.h). */
+#define CLUSTER_LEVEL_ACCESS 9
+/* From this one on, nodes have hosts and zones, and may have long addresses. A cluster can
+ * recover from a lost majority. */
+#define CLUSTER_LEVEL_PLACES 10
+/* From this one on, keys may be hashes, lists, sets, sorted sets and streams (lib/collection/). */
+#define CLUSTER_LEVEL_COLLECTIONS 11
+/* From this one on, long transactions commit in parts (shard/machine/locks/stages.h). */
+#define CLUSTER_LEVEL_STAGES 12
+/* From this one on, leaders tell routers which keys have changed (lib/wire/changes.h), the map has the classes of
+ * keyspace notifications, and shards store scripts and functions. */
+#define CLUSTER_LEVEL_CACHES 13
+/* From this one on, no limit stops a request on collections halfway, and shards remove expired keys and
+ * garbage as fast as writes make them. */
+#define CLUSTER_LEVEL_STEADY 14
+/* From this one on, a router sends one message to a node for all its shards, and may confirm reads itself.
+ * Values of a few KiB are stored in pieces. */
+#define CLUSTER_LEVEL_SPEED 15
+/* From this one on, the map says how the cluster is balanced, and why (ring/cluster/balancing.h). */
+#define CLUSTER_LEVEL_BALANCE 16
+/* From this one on, the cluster stores settings for its nodes and routers (ring/cluster/config.h).
+ * Shards run PFADD themselves. */
+#define CLUSTER_LEVEL_CONFIG 17
+/* From this one on, fields of hashes can expire, and shards run the commands of Redis 8. */
+#define CLUSTER_LEVEL_FIELDS 18
+/* From this one on, shards can keep a journal of changed keys, and the loading mark has kinds.
+ * PFADD keeps pending bytes (shard/machine/format/pending_bytes.h). */
+#define CLUSTER_LEVEL_HISTORY 19
+/* From this one on, the map stores orders to grow, shrink and replace, and the leader of shard 0 carries them out. */
+#define CLUSTER_LEVEL_ORDERS 20
+/* From this one on, a group swaps voters in one step, by joint consensus (paxos/members.h). */
+#define CLUSTER_LEVEL_JOINT 21
+
+/* A string literal with a level's number in it: CLUSTER_LEVEL_TEXT("zones need level ", PLACES, ""). The levels are
+ * macros for this reason. */
+#define CLUSTER_LEVEL_TEXT(before, name, after)                                                    \
+    before CLUSTER_LEVEL_QUOTED(CLUSTER_LEVEL_##name) after
+#define CLUSTER_LEVEL_QUOTED(level)         CLUSTER_LEVEL_QUOTED_NUMBER(level)
+#define CLUSTER_LEVEL_QUOTED_NUMBER(number) #number
 
 #endif /* TORC_LIB_BASE_LEVELS_H */

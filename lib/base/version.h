@@ -16,7 +16,7 @@
 #define TORC_VERSION "0.21.0"
 
 enum {
-    TORC_LEVEL_MIN = 1, /* The level of released versions that do not report one. */
+    TORC_LEVEL_MIN = CLUSTER_LEVEL_FIRST, /* Also of released versions that report none. */
     TORC_LEVEL_MAX = CLUSTER_LEVEL_JOINT,
 };
 

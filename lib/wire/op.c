@@ -30,7 +30,7 @@ struct op_row {
     int shape;
 };
 
-#define LEVEL(level)                       (level)
+#define LEVEL(name)                        CLUSTER_LEVEL_##name
 #define ANSWERS(what)                      WIRE_ANSWERS_##what
 #define BITS_OF_SHAPE(bits, rule)          (IF(WIRE_IF_ALWAYS) | MODE(WIRE_EXPIRY_NONE) | (bits))
 #define KIND_OF_ON_KEY(use, cost, run)     WIRE_KIND_KEY

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/levels.h"
 #include "lib/base/search.h"
 #include "lib/base/version.h"
 
@@ -337,8 +338,8 @@ static const char *closing_flaw(const struct cluster_map *map)
         uint32_t id = map->unasked[i];
         if (id <= (i == 0 ? 0 : map->unasked[i - 1]) || id >= map->next_group ||
             cluster_map_find_group(map, id) != NULL)
-            return "the list of groups removed below feature level 3 has an id that is out of "
-                   "order, unknown or in the map";
+            return CLUSTER_LEVEL_TEXT("the list of groups removed below feature level ", CLOSES,
+                                      " has an id that is out of order, unknown or in the map");
     }
     return NULL;
 }
@@ -403,7 +404,9 @@ static const char *members_flaw(const struct cluster_map *map)
         if (staying == 0)
             return "no replica of a group stays";
         if (group->order > 0 && (map->feature_level < CLUSTER_LEVEL_MEMBERS || map->version == 1))
-            return "a group's members have changed, in a first map or below feature level 4";
+            return CLUSTER_LEVEL_TEXT(
+                "a group's members have changed, in a first map or below feature level ", MEMBERS,
+                "");
     }
     return NULL;
 }
@@ -425,7 +428,8 @@ static const char *protocols_flaw(const struct cluster_map *map)
         if (level == 0)
             return "a group's consensus or the cluster's commit protocol is unknown";
         if (level > TORC_LEVEL_MIN && level > map->feature_level)
-            return "Raft and three-phase commit need feature level 6";
+            return CLUSTER_LEVEL_TEXT("Raft and three-phase commit need feature level ", PROTOCOLS,
+                                      "");
     }
     return NULL;
 }
@@ -441,10 +445,11 @@ static const char *places_flaw(const struct cluster_map *map)
                       cluster_label_fits(node->zone, CLUSTER_ZONE_SIZE);
         if (map->feature_level < CLUSTER_LEVEL_PLACES &&
             strlen(node->address) >= CLUSTER_SHORT_ADDRESS_SIZE)
-            return "an address of more than 63 bytes needs feature level 10";
+            return CLUSTER_LEVEL_TEXT("an address of more than 63 bytes needs feature level ",
+                                      PLACES, "");
     }
     if (has_labels && map->feature_level < CLUSTER_LEVEL_PLACES)
-        return "hosts and zones need feature level 10";
+        return CLUSTER_LEVEL_TEXT("hosts and zones need feature level ", PLACES, "");
     return labels_fit ? NULL : "a host or a zone may have only letters, digits, '.', '-' and '_'";
 }
 
@@ -462,7 +467,8 @@ static const char *recovery_flaw(const struct cluster_map *map)
     const struct cluster_map_recovery *recovery = &map->recovery;
     const struct cluster_map_report *report = &recovery->report;
     if (recovery->begun > 0 && (map->feature_level < CLUSTER_LEVEL_PLACES || map->version == 1))
-        return "a recovery has begun, in a first map or below feature level 10";
+        return CLUSTER_LEVEL_TEXT("a recovery has begun, in a first map or below feature level ",
+                                  PLACES, "");
     if (recovery->begun > CLUSTER_RECOVERIES_MAX || recovery->ended > recovery->begun)
         return "the number of a recovery is too high";
     for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
@@ -490,7 +496,8 @@ static const char *balancing_flaw(const struct cluster_map *map)
         is_used |= group->has_weight || group->wanted_leader != 0;
     }
     if (is_used && map->feature_level < CLUSTER_LEVEL_BALANCE)
-        return "the map says how the cluster is balanced, below feature level 16";
+        return CLUSTER_LEVEL_TEXT("the map says how the cluster is balanced, below feature level ",
+                                  BALANCE, "");
     const char *flaw = cluster_balancing_flaw(balancing);
     for (size_t vnode = 0; flaw == NULL && vnode < vnode_count(map); vnode++) {
         if (map->decided_by[vnode] != 0 &&
@@ -515,15 +522,19 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "two replicas have the same id";
     if (map->settings.version > 0 && (map->feature_level < CLUSTER_LEVEL_GUARDS ||
                                       !cluster_map_limits_fit(&map->settings.first_limits)))
-        return "the settings have changed below feature level 7, or the first limits fit nothing";
+        return CLUSTER_LEVEL_TEXT("the settings have changed below feature level ", GUARDS,
+                                  ", or the first limits fit nothing");
     if (map->access_version > 0 && (map->feature_level < CLUSTER_LEVEL_ACCESS || map->version == 1))
-        return "there is an access record, in a first map or below feature level 9";
+        return CLUSTER_LEVEL_TEXT(
+            "there is an access record, in a first map or below feature level ", ACCESS, "");
     if (map->keyspace_events != 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
-        return "keyspace notifications are on below feature level 13";
+        return CLUSTER_LEVEL_TEXT("keyspace notifications are on below feature level ", CACHES, "");
     if (map->config.version > 0 && (map->feature_level < CLUSTER_LEVEL_CONFIG || map->version == 1))
-        return "settings are stored, in a first map or below feature level 17";
+        return CLUSTER_LEVEL_TEXT("settings are stored, in a first map or below feature level ",
+                                  CONFIG, "");
     if (map->order.number > 0 && (map->feature_level < CLUSTER_LEVEL_ORDERS || map->version == 1))
-        return "there is an order, in a first map or below feature level 20";
+        return CLUSTER_LEVEL_TEXT("there is an order, in a first map or below feature level ",
+                                  ORDERS, "");
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

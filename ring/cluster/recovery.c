@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/levels.h"
 #include "ring/cluster/codec.h"
 #include "ring/cluster/nodes.h"
 
@@ -209,7 +210,8 @@ enum torc_status cluster_recovery_begin(struct cluster_map *map, struct access_r
 {
     *ret_text = "";
     if (map->feature_level < CLUSTER_LEVEL_PLACES)
-        return refuse(ret_text, TORC_UNSUPPORTED, "a recovery needs feature level 10");
+        return refuse(ret_text, TORC_UNSUPPORTED,
+                      CLUSTER_LEVEL_TEXT("a recovery needs feature level ", PLACES, ""));
     if (change->number == 0 || change->number > CLUSTER_RECOVERIES_MAX)
         return refuse(ret_text, TORC_INVALID, "the number of a recovery is 1 to 4095");
     if (change->number <= map->recovery.begun)

@@ -28,6 +28,7 @@
 #include "lib/base/counters.h"
 #include "lib/base/builder.h"
 #include "lib/base/deadline.h"
+#include "lib/base/levels.h"
 #include "router/courier/map.h"
 #include "router/courier/router_courier_counters.inc"
 #include "router/settings/list.h"
@@ -50,7 +51,8 @@ enum { ROUTER_ADDRESS_SIZE_MAX = 256 };
 _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
 
-#define ROUTER_NEEDS_UPGRADE "this needs feature level 5: run `torc-admin upgrade`"
+#define ROUTER_NEEDS_UPGRADE                                                                       \
+    CLUSTER_LEVEL_TEXT("this needs feature level ", DATABASES, ": run `torc-admin upgrade`")
 
 enum router_overload {
     ROUTER_OVERLOAD_UNSENT,

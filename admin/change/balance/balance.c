@@ -178,10 +178,9 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     bool differs = wish->by != NULL ||
                    !cluster_auto_balance_equal(&wanted.automatic, &view->map.balancing.automatic);
     bool can_change = view->map.feature_level >= CLUSTER_LEVEL_BALANCE;
-    if (differs && !can_change)
-        return admin_fail("the cluster has feature level %u, and balances itself from level %d on. "
-                          "`torc-admin upgrade` raises it. Nothing was changed",
-                          view->map.feature_level, CLUSTER_LEVEL_BALANCE);
+    if (differs && admin_level_require(view->map.feature_level, CLUSTER_LEVEL_BALANCE,
+                                       "automatic balancing") != 0)
+        return 1;
     settings_print(&view->map, &wanted, out);
     if (wish->by != NULL)
         admin_print(out, "From now on `torc-admin rebalance` goes by %s too.\n", wish->by);

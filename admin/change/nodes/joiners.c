@@ -5,6 +5,7 @@
 #include "admin/change/nodes/guard.h"
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
+#include "lib/base/level_refusal.h"
 
 enum { NUMBER_MS = 30000, TEXT_SIZE = 1024 };
 
@@ -96,9 +97,9 @@ static int check_address(const struct cluster_map *map, const char *address, uin
                           "puts the new node in its place",
                           owner->id, owner->id, address);
     if (strlen(address) >= CLUSTER_SHORT_ADDRESS_SIZE && map->feature_level < CLUSTER_LEVEL_PLACES)
-        return admin_fail("%s has more than %d bytes, which needs feature level %d. `torc-admin "
-                          "upgrade` raises it",
-                          address, CLUSTER_SHORT_ADDRESS_SIZE - 1, CLUSTER_LEVEL_PLACES);
+        return admin_fail(
+            "%s has more than %d bytes: %s", address, CLUSTER_SHORT_ADDRESS_SIZE - 1,
+            base_level_refusal(map->feature_level, CLUSTER_LEVEL_PLACES, "long addresses").text);
     return 0;
 }
 

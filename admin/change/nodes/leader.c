@@ -72,10 +72,10 @@ static int balance(struct admin_view *view, enum cluster_measure by, bool is_dry
     static struct admin_facts facts;
     static struct cluster_leader_plan plan;
     const struct cluster_plan_options options = order_tolerance_of_nodes(by);
-    if (by != CLUSTER_BY_VNODES && view->map.feature_level < CLUSTER_LEVEL_BALANCE)
-        return admin_fail("the cluster has feature level %u, and its nodes spread leaders by "
-                          "numbers below level %d. `torc-admin upgrade` raises it",
-                          view->map.feature_level, CLUSTER_LEVEL_BALANCE);
+    if (by != CLUSTER_BY_VNODES &&
+        admin_level_require(view->map.feature_level, CLUSTER_LEVEL_BALANCE,
+                            "spreading leaders other than by their numbers") != 0)
+        return 1;
     int code = admin_facts_gather(view, by, &facts);
     if (code != 0)
         return code;

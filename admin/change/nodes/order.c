@@ -21,10 +21,9 @@ enum {
 int admin_order_open(struct admin_order *order, const struct admin_target_options *where)
 {
     int code = admin_view_open(&order->view, where);
-    if (code == 0 && order->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        code = admin_fail("the cluster has feature level %u, and nodes and replicas change from "
-                          "level %d on. `torc-admin upgrade` raises it",
-                          order->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    if (code == 0)
+        code = admin_level_require(order->view.map.feature_level, CLUSTER_LEVEL_MEMBERS,
+                                   "changing nodes and replicas");
     order->began_ms = admin_now_ms();
     return code;
 }

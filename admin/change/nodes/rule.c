@@ -8,11 +8,7 @@
 
 int admin_rule_check_level(const struct cluster_map *map)
 {
-    if (map->feature_level >= CLUSTER_LEVEL_PLACES)
-        return 0;
-    return admin_fail("the cluster has feature level %u, and zones need level %d. `torc-admin "
-                      "upgrade` raises it",
-                      map->feature_level, CLUSTER_LEVEL_PLACES);
+    return admin_level_require(map->feature_level, CLUSTER_LEVEL_PLACES, "zones");
 }
 
 static void print_spoiler(FILE *out, const struct cluster_map_node *node)

@@ -48,11 +48,8 @@ struct rebalance {
 
 static int level_check(const struct rebalance *run)
 {
-    if (run->status.map->feature_level >= CLUSTER_LEVEL_MOVES)
-        return 0;
-    return admin_fail("the cluster runs at feature level %u, and vnodes move from level %d on; "
-                      "`torc-admin upgrade` raises it. Nothing was changed",
-                      run->status.map->feature_level, CLUSTER_LEVEL_MOVES);
+    return admin_level_require(run->status.map->feature_level, CLUSTER_LEVEL_MOVES,
+                               "moving vnodes");
 }
 
 /* ---- Saying ---- */

@@ -95,11 +95,8 @@ struct additions {
 
 int admin_shard_level_check(const Torc__Wire__Map *map)
 {
-    if (map->feature_level >= CLUSTER_LEVEL_MOVES)
-        return 0;
-    return admin_fail("the cluster has feature level %u, and shards come and go from level %d on. "
-                      "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
-                      map->feature_level, CLUSTER_LEVEL_MOVES);
+    return admin_level_require(map->feature_level, CLUSTER_LEVEL_MOVES,
+                               "adding and removing shards");
 }
 
 /* Chooses the placement group's protocol, unless one was given. Returns 0, or 1 after it has printed
@@ -109,11 +106,9 @@ static int consensus_choose(const Torc__Wire__Map *map, struct additions *additi
     if (additions->consensus == 0)
         additions->consensus = map->groups[0]->consensus;
     uint32_t level = cluster_protocols_level(additions->consensus, CLUSTER_COMMIT_TWO_PHASE);
-    if (map->feature_level >= level)
-        return 0;
-    return admin_fail("the cluster has feature level %u, and --consensus %s needs level %u. "
-                      "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
-                      map->feature_level, admin_consensus_name(additions->consensus), level);
+    char option[32];
+    snprintf(option, sizeof(option), "--consensus %s", admin_consensus_name(additions->consensus));
+    return admin_level_require(map->feature_level, level, option);
 }
 
 /* Raises the limits of the rule by the least step, first for zones. False: they forbid nothing any more. */

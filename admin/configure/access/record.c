@@ -7,6 +7,7 @@
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
+#include "lib/base/level_refusal.h"
 
 enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
 
@@ -116,10 +117,9 @@ enum torc_status admin_access_check_level(const Torc__Wire__Map *map,
 {
     if (map->feature_level >= CLUSTER_LEVEL_ACCESS)
         return TORC_OK;
-    snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-             "the cluster has feature level %u, and access keys and users need level %d. "
-             "`torc-admin upgrade` raises it",
-             map->feature_level, CLUSTER_LEVEL_ACCESS);
+    snprintf(
+        ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
+        base_level_refusal(map->feature_level, CLUSTER_LEVEL_ACCESS, "access keys and users").text);
     return TORC_UNSUPPORTED;
 }
 

@@ -228,10 +228,9 @@ static void print_outcome(const struct run *run)
 
 static int store(struct run *run)
 {
-    if (run->view.map.feature_level < CLUSTER_LEVEL_CONFIG)
-        return admin_fail("the cluster has feature level %u, and stores settings from level %d on. "
-                          "`torc-admin upgrade` raises it",
-                          run->view.map.feature_level, CLUSTER_LEVEL_CONFIG);
+    if (admin_level_require(run->view.map.feature_level, CLUSTER_LEVEL_CONFIG, "stored settings") !=
+        0)
+        return 1;
     int code = TRY_AGAIN;
     for (size_t i = 0; code == TRY_AGAIN && i < TRIES_MAX; i++)
         code = try_plan(run);

@@ -47,10 +47,8 @@ static int change(struct admin_view *view, const struct admin_limit_options *giv
     int code = admin_limit_options_apply(given, &limits);
     if (code != 0)
         return code;
-    if (view->map.feature_level < CLUSTER_LEVEL_GUARDS)
-        return admin_fail("the cluster has feature level %u, and limits change from level %d on. "
-                          "`torc-admin upgrade` raises it",
-                          view->map.feature_level, CLUSTER_LEVEL_GUARDS);
+    if (admin_level_require(view->map.feature_level, CLUSTER_LEVEL_GUARDS, "changing limits") != 0)
+        return 1;
     print_limits(out, &view->map.limits, &limits);
     bool differs = memcmp(&limits, &view->map.limits, sizeof(limits)) != 0;
     admin_json_plan(limits_json(&limits));

@@ -25,7 +25,7 @@ enum {
 
 static uint32_t level_of(uint32_t said)
 {
-    return said == 0 ? 1 : said;
+    return said == 0 ? TORC_LEVEL_MIN : said;
 }
 
 struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusReply *reply)

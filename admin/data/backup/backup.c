@@ -180,10 +180,8 @@ static int try_once(struct backup *backup)
 
 static int make(struct backup *backup)
 {
-    if (backup->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        return admin_fail("the cluster has feature level %u, and backups need level %d. "
-                          "`torc-admin upgrade` raises it",
-                          backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    if (admin_level_require(backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS, "backups") != 0)
+        return 1;
     /* Lets the command release the nodes' views and delete its file. */
     admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     for (int tries = 1, busy_tries = 0;; tries++) {

@@ -103,20 +103,19 @@ static int check_types(const struct restore *restore)
 {
     const struct admin_manifest *manifest = &restore->manifest;
     const struct cluster_map *map = &restore->view.map;
-    if (manifest->collections > 0 && map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
-        return admin_fail(
-            "the backup has hashes, lists, sets, sorted sets or streams, which need "
-            "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
-            CLUSTER_LEVEL_COLLECTIONS);
-    if (manifest->timed_hashes > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
-        return admin_fail("the backup has hashes whose fields expire, which need feature level %d, "
-                          "so nothing was restored. Run `torc-admin upgrade` first",
-                          CLUSTER_LEVEL_FIELDS);
-    if (manifest->extended_streams > 0 && map->feature_level < CLUSTER_LEVEL_FIELDS)
-        return admin_fail(
-            "the backup has streams that have used idempotent producers, XNACK or CLAIM, "
-            "which need feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
-            CLUSTER_LEVEL_FIELDS);
+    if (manifest->collections > 0 &&
+        admin_level_require(map->feature_level, CLUSTER_LEVEL_COLLECTIONS,
+                            "the backup's hashes, lists, sets, sorted sets or streams") != 0)
+        return 1;
+    if (manifest->timed_hashes > 0 &&
+        admin_level_require(map->feature_level, CLUSTER_LEVEL_FIELDS,
+                            "the backup's hashes whose fields expire") != 0)
+        return 1;
+    if (manifest->extended_streams > 0 &&
+        admin_level_require(
+            map->feature_level, CLUSTER_LEVEL_FIELDS,
+            "the backup's streams that have used idempotent producers, XNACK or CLAIM") != 0)
+        return 1;
     return 0;
 }
 
@@ -150,16 +149,15 @@ static int check_target(const struct restore *restore, uint64_t count)
     admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
     if (check_empty(restore, count) != 0)
         return 1;
-    if (sets_users(restore) && map->feature_level < CLUSTER_LEVEL_ACCESS)
-        return admin_fail("the backup has users, which need feature level %d, so nothing was "
-                          "restored. Run `torc-admin upgrade` first, or add --keep-users",
-                          CLUSTER_LEVEL_ACCESS);
+    if (sets_users(restore) &&
+        admin_level_require(map->feature_level, CLUSTER_LEVEL_ACCESS,
+                            "the backup's users, which --keep-users leaves out") != 0)
+        return 1;
     if (check_types(restore) != 0)
         return 1;
-    if (manifest->code_rows > 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
-        return admin_fail("the backup has scripts or functions, which need feature level %d, so "
-                          "nothing was restored. Run `torc-admin upgrade` first",
-                          CLUSTER_LEVEL_CACHES);
+    if (manifest->code_rows > 0 && admin_level_require(map->feature_level, CLUSTER_LEVEL_CACHES,
+                                                       "the backup's scripts or functions") != 0)
+        return 1;
     FILE *out = restore->json ? stderr : stdout;
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,

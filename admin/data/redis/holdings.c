@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/hash.h"
+#include "lib/base/levels.h"
 #include "ring/cluster/settings.h"
 #include "router/resp/empty_key.h"
 
@@ -19,18 +20,21 @@ static const struct {
                              "`torc-admin limits --value-size-max SIZE` raises it"},
     [RDB_LACK_DATABASE] = {"database", "keys in a database above 255", "MOVE them to a lower one"},
     [RDB_LACK_FIELDS_EXPIRE] = {"fields_expire", "hashes whose fields expire",
-                                "they need feature level 18; run `torc-admin upgrade` first"},
+                                CLUSTER_LEVEL_TEXT("they need feature level ", FIELDS,
+                                                   "; run `torc-admin upgrade` first")},
     [RDB_LACK_STREAM_EXTRAS] = {"stream_extras",
                                 "streams with idempotent producers, or with entries that XNACK "
                                 "has released",
-                                "they need feature level 18; run `torc-admin upgrade` first"},
+                                CLUSTER_LEVEL_TEXT("they need feature level ", FIELDS,
+                                                   "; run `torc-admin upgrade` first")},
     [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type", NULL},
     [RDB_LACK_MODULE_DATA] = {"module_data", "other data of modules", NULL},
     [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions",
-                            "they need feature level 13 and different names, and must load as in "
-                            "Redis 7.0. There may be 1,024, "
-                            "of 1 MiB each and 8 MiB in all"},
+                            CLUSTER_LEVEL_TEXT(
+                                "they need feature level ", CACHES,
+                                " and different names, and must load as in Redis 7.0. There may be "
+                                "1,024, of 1 MiB each and 8 MiB in all")},
 };
 
 /* ---- Counting ---- */

@@ -74,7 +74,7 @@ static enum torc_status files_read(struct import *import, const char *label,
     reading.key_size_max = import->holdings.key_size_max;
     reading.value_size_max = import->holdings.value_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
-    reading.lacks_level_18 = import->wish->view->map.feature_level < CLUSTER_LEVEL_FIELDS;
+    reading.lacks_fields_level = import->wish->view->map.feature_level < CLUSTER_LEVEL_FIELDS;
     reading.skips = entry_skips;
     reading.advance = advance;
     reading.interrupt = interrupt;
@@ -243,9 +243,8 @@ static int target_check(struct import *import, uint64_t *ret_count)
 {
     char number[ADMIN_NUMBER_SIZE];
     const struct cluster_map *map = &import->wish->view->map;
-    if (map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
-        return admin_fail("an import needs feature level %d; run `torc-admin upgrade` first",
-                          CLUSTER_LEVEL_COLLECTIONS);
+    if (admin_level_require(map->feature_level, CLUSTER_LEVEL_COLLECTIONS, "an import") != 0)
+        return 1;
     if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
         return admin_loading_refuse(map->settings.loading, "imported");
     import->writer = admin_writer_new(import->wish->view);

@@ -1,6 +1,7 @@
 #include "admin/services/record/claim.h"
 
 #include "admin/data/points/lineage.h"
+#include "lib/base/level_refusal.h"
 #include "ring/cluster/settings.h"
 #include "shard/node/backup/steps.h"
 
@@ -56,10 +57,9 @@ static bool cluster_fits(const struct cluster_map *map, const struct admin_histo
                          struct recorder_failure *failure)
 {
     if (map->feature_level < CLUSTER_LEVEL_HISTORY)
-        (void)recorder_fail(failure,
-                            "the cluster has feature level %u, and a history needs level %d. "
-                            "`torc-admin upgrade` raises it",
-                            map->feature_level, CLUSTER_LEVEL_HISTORY);
+        (void)recorder_fail(
+            failure, "%s",
+            base_level_refusal(map->feature_level, CLUSTER_LEVEL_HISTORY, "a history").text);
     else if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
                                    head->vnode_bits != map->vnode_bits))
         (void)recorder_fail(failure, "the archive has the history of another cluster. Give each "

@@ -11,6 +11,7 @@
 #include "lib/base/deadline.h"
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
+#include "lib/base/level_refusal.h"
 #include "lib/base/mutant.h"
 #include "ring/cluster/settings.h"
 
@@ -415,10 +416,10 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
                            "with the same number",
                            1U << head->vnode_bits, 1U << map->vnode_bits);
     if (head->feature_level > map->feature_level)
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "point %" PRIu64 " needs feature level %u, and the standby has %u. "
-                           "Upgrade it, and run `torc-admin upgrade`",
-                           head->number, head->feature_level, map->feature_level);
+        return loader_fail(
+            loader, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
+            head->number,
+            base_level_refusal(map->feature_level, head->feature_level, "that point").text);
     if (!cluster_limits_cover(&map->limits, limits))
         return loader_fail(loader, ADMIN_LOADER_FAILED,
                            "point %" PRIu64 " needs higher limits: key_size_max %u, value_size_max "

@@ -21,6 +21,7 @@
 #include "admin/services/standby/spool.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/level_refusal.h"
 #include "ring/cluster/settings.h"
 
 enum {
@@ -213,9 +214,9 @@ int admin_site_open(struct admin_site *site, const struct admin_target_options *
     if (code != 0)
         return code;
     if (site->view.map.feature_level < CLUSTER_LEVEL_HISTORY)
-        return admin_refuse("the cluster has feature level %u, and a standby needs level %d. "
-                            "`torc-admin upgrade` raises it",
-                            site->view.map.feature_level, CLUSTER_LEVEL_HISTORY);
+        return admin_refuse("%s", base_level_refusal(site->view.map.feature_level,
+                                                     CLUSTER_LEVEL_HISTORY, "a standby")
+                                      .text);
     ssize_t drawn = getrandom(&config.seed, sizeof(config.seed), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(config.seed));
     site->loader = admin_loader_new(&config);

@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "lib/base/levels.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/cache/tracking.h"
@@ -223,7 +224,8 @@ static const char *flaw_of(const struct router_local *local, const struct router
     if (map == NULL)
         return "LOADING the router has not reached the cluster yet";
     return map->feature_level < CLUSTER_LEVEL_CACHES
-               ? "ERR CLIENT TRACKING needs feature level 13: run `torc-admin upgrade`"
+               ? CLUSTER_LEVEL_TEXT("ERR CLIENT TRACKING needs feature level ", CACHES,
+                                    ": run `torc-admin upgrade`")
                : NULL;
 }
 

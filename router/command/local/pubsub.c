@@ -1,6 +1,7 @@
 #include "router/command/local/pubsub.h"
 
 #include "lib/base/glob.h"
+#include "lib/base/levels.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/local/local.h"
@@ -170,7 +171,8 @@ const char *router_pubsub_refusal(const struct router *router, const struct wire
     if (message->channel.size + message->text.size > WIRE_PUBLISHED_SIZE_MAX)
         return "ERR channel and message are longer than 9 MiB together";
     if (message->is_sharded && !router_relay_takes_sharded(router->relay))
-        return "ERR SPUBLISH needs feature level 18: run `torc-admin upgrade`";
+        return CLUSTER_LEVEL_TEXT("ERR SPUBLISH needs feature level ", FIELDS,
+                                  ": run `torc-admin upgrade`");
     return NULL;
 }
 

@@ -7,6 +7,7 @@
  * turns. The reply comes when this router's copy has the change.
  */
 #include "lib/base/assert.h"
+#include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
@@ -161,7 +162,9 @@ static void attempt(struct router *router, struct router_change *change)
         fail_for_time(router);
     } else if (change->sets_events && map->feature_level < CLUSTER_LEVEL_CACHES) {
         fail(router, "error",
-             "ERR keyspace notifications need feature level 13: run `torc-admin upgrade`", "");
+             CLUSTER_LEVEL_TEXT("ERR keyspace notifications need feature level ", CACHES,
+                                ": run `torc-admin upgrade`"),
+             "");
     } else if (change->sets_events) {
         sent.keyspace_events = &change->events;
         change->is_sent = true;
@@ -172,7 +175,10 @@ static void attempt(struct router *router, struct router_change *change)
         base_builder_append(&router->scratch, base_builder_bytes(&change->after));
         end(router, "error");
     } else if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
-        fail(router, "error", "ERR users need feature level 9: run `torc-admin upgrade`", "");
+        fail(router, "error",
+             CLUSTER_LEVEL_TEXT("ERR users need feature level ", ACCESS,
+                                ": run `torc-admin upgrade`"),
+             "");
     } else {
         if (change->deletes)
             deletion_prepare(router, change, &sent);

@@ -1,6 +1,7 @@
 #include "router/transaction/code/functions.h"
 
 #include "lib/base/glob.h"
+#include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "router/rdb/library.h"
 #include "router/command/handlers.h"
@@ -137,8 +138,8 @@ static struct router_libraries *libraries_get_to_add(const struct router_executi
     execution->batch->router->scratch.size = 0;
     if (router_catalog_exists(execution->batch->router))
         return libraries_get(execution->batch);
-    router_reply_error(execution->out,
-                       "ERR functions need feature level 13: run `torc-admin upgrade`");
+    router_reply_error(execution->out, CLUSTER_LEVEL_TEXT("ERR functions need feature level ",
+                                                          CACHES, ": run `torc-admin upgrade`"));
     return NULL;
 }
 

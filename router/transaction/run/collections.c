@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
+#include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "lib/base/number.h"
 #include "lib/collection/commands/call.h"
@@ -184,7 +185,7 @@ static void opening_free(struct router_opening *opening)
     opening->first = opening->last = opening->too_long = NULL;
 }
 
-static bool nodes_have_level_18(const struct router_batch *batch)
+static bool nodes_have_fields_level(const struct router_batch *batch)
 {
     const struct router_map *map = router_courier_map(batch->router->courier);
     return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS;
@@ -207,12 +208,14 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
         else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
             error = "ERR key is too large: it is longer than the limit key_size_max";
         else if (at->change != COLLECTION_UNCHANGED && collection_is_timed(&at->collection) &&
-                 !nodes_have_level_18(opening->batch))
-            error = "ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`";
+                 !nodes_have_fields_level(opening->batch))
+            error = CLUSTER_LEVEL_TEXT("ERR the expiry of fields needs feature level ", FIELDS,
+                                       ": run `torc-admin upgrade`");
         else if (at->change != COLLECTION_UNCHANGED && at->collection.head.is_extended &&
-                 !nodes_have_level_18(opening->batch))
-            error = "ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level 18: "
-                    "run `torc-admin upgrade`";
+                 !nodes_have_fields_level(opening->batch))
+            error = CLUSTER_LEVEL_TEXT(
+                "ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level ", FIELDS,
+                ": run `torc-admin upgrade`");
     }
     return error;
 }

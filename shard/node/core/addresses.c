@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/levels.h"
 #include "shard/node/core/core.h"
 
 /* The value is an AnnounceAddresses. Earlier versions ignore the row. */
@@ -109,7 +110,8 @@ static const char *take_own(struct node_core *node, const Torc__Wire__AnnounceAd
     /* Earlier versions would drop the announcement, and the map would refuse the address. */
     if (strlen(message->own) >= CLUSTER_SHORT_ADDRESS_SIZE &&
         node->map.feature_level < CLUSTER_LEVEL_PLACES)
-        return "an address of more than 63 bytes needs feature level 10";
+        return CLUSTER_LEVEL_TEXT("an address of more than 63 bytes needs feature level ", PLACES,
+                                  "");
     if (self == NULL || !cluster_node_has_address(self))
         return "this node was removed from the cluster";
     if (before != NULL && strcmp(before->address, message->own) == 0 &&

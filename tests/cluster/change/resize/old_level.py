@@ -57,7 +57,7 @@ def the_tool_takes_the_steps(cluster):
     cluster.unpack()
     cluster.zones = {4: "d", 5: "d"}  # The archived nodes have zones.
     grow = ["grow", cluster.boot_machine(4, nodes=2), "--shards", 8]
-    assert "need level 20" in cluster.run(*grow, "--detach", "--yes").finish(expect=1)
+    assert "needs level 20" in cluster.run(*grow, "--detach", "--yes").finish(expect=1)
     interrupt(cluster, *grow)
     assert cluster.json(*grow, "--throttle", "off", "--yes")["done"]
     cluster.check_size(nodes=5, shards=8)

@@ -94,7 +94,7 @@ def data_of_level_3(old):
     subprocess.run(["tar", "-C", old.dir, "--transform", r"s/^s\([123]\)/data\1/", "-xf", ARCHIVE], check=True)
     old.id, old.storages = json.loads((old.dir / "cluster.json").read_text())["cluster"], dict.fromkeys(NODES)
     old.start_all()
-    assert "backups need level 4" in old.admin("backup", old.dir / "refused", expect=1)[1]
+    assert "needs level 4 for backups" in old.admin("backup", old.dir / "refused", expect=1)[1]
     old.client().set("when", "before")
     assert on_node(old, 1, PACK) != 0 and not (old.dir / "node-1.tar.gz").exists()
     stop_all(old)

@@ -18,6 +18,8 @@ torc_unit_test(name = "bytes_test")
 
 torc_unit_test(name = "glob_test")
 
+torc_unit_test(name = "level_refusal_test")
+
 torc_unit_test(name = "number_test")
 
 torc_unit_test(name = "units_test")

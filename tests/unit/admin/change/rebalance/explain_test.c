@@ -43,7 +43,7 @@ Test(explain, says_what_a_key_waits_for, .timeout = 60)
     cr_assert_not_null(strstr(text, expected), "%s", text);
     mock.map->feature_level = 1; /* Each further reason has a line of its own. */
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", NULL), 0);
-    cr_assert_not_null(strstr(text, "continue\n        the cluster runs at feature level 1"), "%s",
+    cr_assert_not_null(strstr(text, "continue\n        the cluster has feature level 1"), "%s",
                        text);
     cr_assert_eq(mock_run(&mock, admin_explain_main, text, sizeof(text), "bash", "--json", NULL),
                  0);

@@ -138,7 +138,7 @@ Test(moves, reasons_are_named, .init = set_up)
     replicas[1].n_moves = 0;
     settings.paused = 0;
     map.feature_level = 1;
-    expect_reason("feature level 1, and vnodes move from level 2 on; `torc-admin upgrade`");
+    expect_reason("feature level 1, and needs level 2 for moving vnodes. `torc-admin upgrade`");
     map.feature_level = 2;
     replicas[2].serving = 0;
     expect_reason("shard 2 has no leader that serves");

@@ -6,7 +6,7 @@
 
 static struct admin_rdb files[2];
 static struct admin_holdings holdings;
-static bool lacks_level_18;
+static bool lacks_fields_level;
 
 static bool entry_count(void *file, const struct rdb_entry *entry, struct base_bytes key)
 {
@@ -28,7 +28,7 @@ static enum torc_status survey(const char *first, const char *second, uint64_t n
                                               .key_size_max = REWRITE_KEY_SIZE_MAX,
                                               .value_size_max = REWRITE_VALUE_SIZE_MAX,
                                               .page_size = COLLECTION_PAGE_SIZE,
-                                              .lacks_level_18 = lacks_level_18,
+                                              .lacks_fields_level = lacks_level_18,
                                               .see = entry_count,
                                               .context = &files[i]};
         cr_assert_eq(admin_rdb_read(&files[i], &reading), TORC_OK);
@@ -44,7 +44,7 @@ TEST(admin_holdings, keys_and_lacks_are_told)
 {
     char *text;
     size_t size;
-    lacks_level_18 = true;
+    lacks_fields_level = true;
     cr_assert_eq(survey("valkey-9.1-keys", "redis-8.8-lacks", 0), TORC_OK);
     json_t *json = admin_holdings_json(&holdings);
     json_t *types = json_loads(

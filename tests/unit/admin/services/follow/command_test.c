@@ -25,6 +25,6 @@ Test(command, following_needs_the_feature_level)
     cr_assert_eq(mock_run(&mock, admin_import_main, text, sizeof(text), "redis://127.0.0.1:1",
                           "--follow", "--spool", "unused", "--temp-dir", ".", NULL),
                  1);
-    cr_assert_not_null(strstr(text, "needs feature level 19"), "%s", text);
+    cr_assert_not_null(strstr(text, "needs level 19 for --follow"), "%s", text);
     mock_stop(&mock);
 }

@@ -11,6 +11,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/names.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 
 enum {

@@ -2,6 +2,7 @@
 #include "admin/services/record/changes_int.h"
 #include "admin/services/record/gaps.h"
 #include "admin/services/record/names.h"
+#include "ring/token.h"
 #include "tests/sim/planted/narrow.h"
 #include "tests/sim/planted/wrap.h"
 

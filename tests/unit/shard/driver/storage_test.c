@@ -1,3 +1,4 @@
+#include "lib/base/version.h"
 #include "shard/driver/storage.h"
 
 #include <criterion/criterion.h>
@@ -276,10 +277,13 @@ TEST_BODY(shard_driver_storage, a_newer_level_is_refused, set_up, tear_down)
 {
     struct store_superblock superblock;
     superblock_read(0, &superblock);
-    superblock.feature_level = 21;
+    superblock.feature_level = TORC_LEVEL_MAX + 1;
     superblock_write(0, &superblock);
     superblock_write(1, &superblock);
-    EXPECT_REFUSAL("feature level of at most 20, found 21");
+    char words[64];
+    snprintf(words, sizeof(words), "feature level of at most %d, found %d", TORC_LEVEL_MAX,
+             TORC_LEVEL_MAX + 1);
+    EXPECT_REFUSAL(words);
 }
 
 /* A directory that another process has open is refused. */

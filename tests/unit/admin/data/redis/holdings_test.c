@@ -28,7 +28,7 @@ static enum torc_status survey(const char *first, const char *second, uint64_t n
                                               .key_size_max = REWRITE_KEY_SIZE_MAX,
                                               .value_size_max = REWRITE_VALUE_SIZE_MAX,
                                               .page_size = COLLECTION_PAGE_SIZE,
-                                              .lacks_fields_level = lacks_level_18,
+                                              .lacks_fields_level = lacks_fields_level,
                                               .see = entry_count,
                                               .context = &files[i]};
         cr_assert_eq(admin_rdb_read(&files[i], &reading), TORC_OK);

@@ -1,5 +1,6 @@
 /* A node marks its data with a feature level before it takes a map of that level. */
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/version.h"
@@ -184,8 +185,11 @@ Test(node_level, a_newer_cluster_ends_the_node, .init = set_up)
     cr_assert_eq(trio_receive(trio, 1, true, envelope), TORC_OK);
     trio_run(trio, 1);
     cr_assert_null(trio_node(trio, 1));
-    cr_assert_str_eq(trio_fatal(trio, 1),
-                     "the cluster has feature level 21, and this torc-shard (version " TORC_VERSION
-                     ") runs levels 1 to 20: start a newer torc-shard; the data here is good");
+    char words[256];
+    snprintf(words, sizeof(words),
+             "the cluster has feature level %d, and this torc-shard (version " TORC_VERSION
+             ") runs levels 1 to %d: start a newer torc-shard; the data here is good",
+             TORC_LEVEL_MAX + 1, TORC_LEVEL_MAX);
+    cr_assert_str_eq(trio_fatal(trio, 1), words);
     trio_free(trio);
 }

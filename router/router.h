@@ -219,7 +219,6 @@ bool router_drained(const struct router *router);
 /* ---- Nodes ---- */
 
 void router_receive(struct router *router, const struct wire_envelope *envelope);
-void router_peer_lost(struct router *router, uint32_t peer);
 /* See router_courier_report. */
 size_t router_report(struct router *router, Torc__Wire__RouterReport *report);
 

@@ -281,12 +281,6 @@ bool router_courier_unwrap(struct router_courier *courier, const struct wire_env
     return true;
 }
 
-void router_courier_peer_lost(struct router_courier *courier, uint32_t peer)
-{
-    for (size_t i = 0; i < courier->group_count; i++)
-        router_group_peer_lost(courier, courier->groups[i], peer);
-}
-
 /* ---- Sending ---- */
 
 static void lanes_release(struct router_courier *courier)

@@ -328,9 +328,6 @@ bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
  * `outer`, and until the next call. False: the message is rejected. */
 bool router_courier_unwrap(struct router_courier *courier, const struct wire_envelope *outer,
                            struct wire_envelope *ret_inner);
-/* If the peer leads a group, gives up its requests and asks the other replicas at once. Only tests and the demo call it,
- * to skip the timeouts by which the courier notices a dead leader. */
-void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);
 
 /* Sends the report to the voters of the placement group, and returns their number. Each answers with a MAP.
  * Sends nothing while router_courier_trouble has a text. */

@@ -685,8 +685,6 @@ void router_group_update(struct router_courier *courier, struct router_group *gr
                          const struct router_map_group *row);
 /* Called when the map no longer has the group. Its sent requests wait again. */
 void router_group_retire(struct router_courier *courier, struct router_group *group);
-void router_group_peer_lost(struct router_courier *courier, struct router_group *group,
-                            uint32_t peer);
 /* Stops waiting for answers to copies that were sent up to `sent_until_us`. Their requests move to
  * the front of the waiting ones, in their order. They are in doubt, since a copy may still run. */
 void router_leader_give_up_copies(struct router_courier *courier, struct router_group *group,

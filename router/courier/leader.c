@@ -131,13 +131,6 @@ void router_group_retire(struct router_courier *courier, struct router_group *gr
     leader_set(courier, group, ROUTER_NO_LEADER);
 }
 
-void router_group_peer_lost(struct router_courier *courier, struct router_group *group,
-                            uint32_t peer)
-{
-    if (group->leader != ROUTER_NO_LEADER && group->replicas[group->leader].peer == peer)
-        leader_set(courier, group, ROUTER_NO_LEADER);
-}
-
 /* ---- Messages of replicas ---- */
 
 uint32_t router_group_sender(struct router_courier *courier, struct router_group *group,

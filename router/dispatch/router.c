@@ -282,11 +282,6 @@ size_t router_report(struct router *router, Torc__Wire__RouterReport *report)
     return router_courier_report(router->courier, report);
 }
 
-void router_peer_lost(struct router *router, uint32_t peer)
-{
-    router_courier_peer_lost(router->courier, peer);
-}
-
 /* ---- Looking ---- */
 
 const struct router_courier *router_courier(const struct router *router)

@@ -14,6 +14,14 @@ cc_library(
 )
 
 cc_library(
+    name = "forget_leader",
+    testonly = True,
+    srcs = ["forget_leader.c"],
+    hdrs = ["forget_leader.h"],
+    deps = ["//router/courier"],
+)
+
+cc_library(
     name = "simple_map",
     testonly = True,
     srcs = ["simple_map.c"],

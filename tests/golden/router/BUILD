@@ -21,6 +21,7 @@ cc_binary(
         "//router",
         "//router/courier",
         "//tests/lib:counting",
+        "//tests/lib:forget_leader",
         "//tests/lib:simple_map",
         "//tests/lib/presets:router",
     ],

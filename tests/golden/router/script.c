@@ -18,7 +18,7 @@
  *         [disk=NODE free=BYTES needed=BYTES] [owners=VNODE:GROUP:EPOCH;...] : NUMBER ANSWER, ...
  *                                more: it announces more answers than it has; owners: the new
  *                                owners of moved vnodes
- *   lost NODE                    the connection to the node breaks
+ *   lost NODE                    the router forgets that the node leads
  *   drain | drained              begins to stop; prints whether all replies are written
  *
  *   ANSWER is one of: ok | nil | int N | value TEXT | stat SIZE EXPIRY_MS
@@ -38,6 +38,7 @@
 #include "router/router.h"
 #include "ring/token.h"
 #include "tests/lib/counting.h"
+#include "tests/lib/forget_leader.h"
 #include "tests/lib/presets/router.h"
 #include "tests/lib/simple_map.h"
 #include "lib/wire/body.h"
@@ -728,7 +729,7 @@ static void play(struct player *player, char *line)
     } else if (strncmp(line, "reply ", 6) == 0) {
         play_reply(player, line);
     } else if (strncmp(line, "lost ", 5) == 0) {
-        router_peer_lost(player->router, (uint32_t)strtoul(line + 5, NULL, 10) - 1);
+        forget_leader(router_courier(player->router), (uint32_t)strtoul(line + 5, NULL, 10) - 1);
     } else if (strcmp(line, "drain") == 0) {
         router_drain(player->router, 1000 /* finish_ms */);
         printf("  drained: %s\n", router_drained(player->router) ? "yes" : "no");

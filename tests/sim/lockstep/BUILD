@@ -27,6 +27,7 @@ cc_library(
         "//shard/node",
         "//shard/txn",
         "//tests/lib:counting",
+        "//tests/lib:forget_leader",
         "//tests/lib:simple_map",
         "//tests/lib/presets:courier",
         "//tests/lib/presets:node",

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "tests/lib/forget_leader.h"
 #include "tests/lib/presets/courier.h"
 #include "tests/lib/simple_map.h"
 #include "tests/sim/lockstep/lockstep_int.h"
@@ -126,6 +127,6 @@ void world_client_disconnect(struct world *world, uint32_t node)
 {
     for (uint32_t peer = 0; peer < router_courier_peer_count(world->courier); peer++) {
         if (node_of(world, peer) == node)
-            router_courier_peer_lost(world->courier, peer);
+            forget_leader(world->courier, peer);
     }
 }

@@ -75,6 +75,7 @@ torc_unit_test(
     deps = [
         ":courier_world",
         "//ring",
+        "//tests/lib:forget_leader",
     ],
 )
 
@@ -294,6 +295,7 @@ torc_unit_test(
         ":small_router",
         "//lib/wire:body",
         "//router/connection",
+        "//tests/lib:forget_leader",
         "//tests/lib:simple_map",
     ],
 )
@@ -366,6 +368,7 @@ cc_library(
             ":with_shard",
             "//router/command",
             "//router/transaction",
+            "//tests/lib:forget_leader",
             "//tests/unit/lib/collection:stored",
         ],
     )

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/lib/forget_leader.h"
 #include "tests/unit/router/slow_shards.h"
 #include "tests/unit/router/small_router.h"
 
@@ -240,7 +241,7 @@ Test(throttle, nothing_fails_in_a_failover)
     slow_shards[1].is_down = false;
     for (uint32_t peer = 0; peer < router_courier_peer_count(router_courier(slow_routers[0]));
          peer++)
-        router_peer_lost(slow_routers[0], peer);
+        forget_leader(router_courier(slow_routers[0]), peer);
     expect_rate(load, 1, 800);
     expect_rate(load, 5, 900);
     slow_end();
@@ -308,7 +309,7 @@ Test(throttle, a_client_that_leaves_before_a_failover_takes_nothing)
     slow_run(100);
     for (uint32_t peer = 0; peer < router_courier_peer_count(router_courier(slow_routers[0]));
          peer++)
-        router_peer_lost(slow_routers[0], peer);
+        forget_leader(router_courier(slow_routers[0]), peer);
     slow_run(7000);
     cr_expect_eq(taker->errors, TAKES, "%u", taker->errors);
     slow_end();

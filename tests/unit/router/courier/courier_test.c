@@ -4,6 +4,7 @@
 #include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "router/courier/courier_int.h"
+#include "tests/lib/forget_leader.h"
 #include "tests/unit/router/courier/courier_world.h"
 
 enum { BATCHES = 200 };
@@ -57,7 +58,7 @@ static void run_with_faults(struct world *world, uint64_t seed, bool moving)
         if (base_prng_chance(&world->prng, 1, 60))
             world->leader = (uint32_t)base_prng_range(&world->prng, 0, NODES);
         if (base_prng_chance(&world->prng, 1, 100))
-            router_courier_peer_lost(world->courier, (uint32_t)base_prng_range(&world->prng, 0, 2));
+            forget_leader(world->courier, (uint32_t)base_prng_range(&world->prng, 0, 2));
         if (base_prng_chance(&world->prng, 2, 3))
             add_random(world);
         if (batch_count < BATCHES && base_prng_chance(&world->prng, 1, 6))
@@ -389,7 +390,7 @@ Test(router_courier, a_request_that_may_have_run_goes_on_when_its_keys_are_separ
     world.unanswered[0] = 0;
     world.group_2_owns = true;
     world.leader = 0;
-    router_courier_peer_lost(world.courier, 0);
+    forget_leader(world.courier, 0);
     for (int i = 0; i < 3000; i++) {
         world.now_us += 100;
         world_turn(&world);

@@ -1,4 +1,5 @@
 #include "router/connection/connection.h"
+#include "tests/lib/forget_leader.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -13,7 +14,7 @@ static void send_to_dying_leader(const char *lines)
     router_ready(with_shard.router, &(struct router_ready){0});
     with_shard.holds_answers = true;
     for (uint32_t i = 0; i < router_courier_peer_count(with_shard.router->courier); i++)
-        router_peer_lost(with_shard.router, i);
+        forget_leader(router_courier(with_shard.router), i);
     with_shard_wait(300);
     router_connection_ended(with_shard.router, 1);
     with_shard.holds_answers = false;

@@ -1,5 +1,6 @@
 #include "router/transaction/commit/withdrawal.h"
 
+#include "tests/lib/forget_leader.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -51,7 +52,7 @@ static void leader_lose(void)
 {
     with_shard.holds_answers = true;
     for (uint32_t i = 0; i < router_courier_peer_count(with_shard.router->courier); i++)
-        router_peer_lost(with_shard.router, i);
+        forget_leader(router_courier(with_shard.router), i);
 }
 
 static void leader_find(void)

@@ -307,7 +307,8 @@ static void log_refusal(const struct host *host, const struct shard_node_ready *
  * turn that answers reads under those leases. */
 static void watch_clocks(struct host *host, uint32_t node, uint64_t wall_ms, uint64_t now)
 {
-    uint64_t missed_ms = shard_clock_watch(&host->clocks, node, wall_ms, now);
+    uint32_t clock = node == host->config->node ? SHARD_CLOCK_WATCH_OWN : node;
+    uint64_t missed_ms = shard_clock_watch(&host->clocks, clock, wall_ms, now);
     if (missed_ms == 0)
         return;
     shard_node_clock_stood(host->node, now);

@@ -17,7 +17,9 @@ uint64_t shard_clock_watch(struct shard_clock_watch *watch, uint32_t node, uint6
     int64_t ahead_ms = known ? lead_ms - watch->clocks[at].lead_ms : 0;
     if (!known)
         watch->clocks[watch->count++].node = node;
-    if (!known || lead_ms >= watch->clocks[at].lead_ms || since_ms > SHARD_CLOCK_WATCH_KEPT_MS) {
+    /* After the own wall clock was set back, its highest lead would hide a stop. */
+    if (!known || node == SHARD_CLOCK_WATCH_OWN || lead_ms >= watch->clocks[at].lead_ms ||
+        since_ms > SHARD_CLOCK_WATCH_KEPT_MS) {
         watch->clocks[at].lead_ms = lead_ms;
         watch->clocks[at].seen_ms = now_ms;
     }

@@ -9,7 +9,8 @@
  * too early.)
  *
  * A message that travels longer makes its sender's clock look slower. So a clock is compared with
- * its highest lead of late, which belongs to the fastest message.
+ * its highest lead of late, which belongs to the fastest message. This machine's own
+ * wall clock does not travel, and is compared with its last reading.
  */
 #ifndef TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
 #define TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
@@ -18,6 +19,7 @@
 #include <stdint.h>
 
 enum {
+    SHARD_CLOCK_WATCH_OWN = 0, /* In the place of a node: the wall clock of this machine. */
     SHARD_CLOCK_WATCH_NODES_MAX = 256,
     SHARD_CLOCK_WATCH_SLACK_MS = 10,     /* Clocks are read one after the other, rounded down. */
     SHARD_CLOCK_WATCH_DRIFT_PERCENT = 5, /* Leases allow for as much. */
@@ -35,7 +37,7 @@ struct shard_clock_watch {
 };
 
 /* Takes the time `wall_ms` that a node's wall clock showed at `now_ms` of our monotonic clock;
- * `node` may be this one. Returns how many milliseconds our monotonic clock has missed; 0: none.
+ * `node` is a peer, or SHARD_CLOCK_WATCH_OWN. Returns how many milliseconds our monotonic clock has missed; 0: none.
  * Clocks past the table's bound are not watched. */
 uint64_t shard_clock_watch(struct shard_clock_watch *watch, uint32_t node, uint64_t wall_ms,
                            uint64_t now_ms);

@@ -42,6 +42,23 @@ Test(clock_watch, a_clock_that_was_set_back_is_watched_again)
     cr_assert_eq(shard_clock_watch(&watch, 2, back + 12000 + 500, 12000), 500);
 }
 
+Test(clock_watch, the_own_clock_shows_a_stop_right_after_it_was_set_back)
+{
+    cr_assert_not(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, WALL + 1000, 1000));
+    uint64_t back = WALL - 1000;
+    cr_assert_not(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, back + 1050, 1050));
+    cr_assert_eq(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, back + 1100 + 300, 1100), 300);
+}
+
+/* The thread lost its CPU between the readings of the two clocks. That must not widen the allowance for drift. */
+Test(clock_watch, one_late_reading_of_the_own_clock_hides_no_stop)
+{
+    cr_assert_not(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, WALL + 1000 + 2, 1000));
+    for (uint64_t now = 1050; now <= 9000; now += 50)
+        cr_assert_not(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, WALL + now, now));
+    cr_assert_eq(shard_clock_watch(&watch, SHARD_CLOCK_WATCH_OWN, WALL + 9050 + 300, 9050), 300);
+}
+
 /* Impossible times, and more nodes than the table has room for, have no effect. */
 Test(clock_watch, impossible_times_and_many_nodes_have_no_effect)
 {

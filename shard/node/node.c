@@ -309,7 +309,7 @@ void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
     }
 }
 
-void shard_node_drain(struct shard_node *node, uint64_t now_ms)
+void shard_node_stop(struct shard_node *node, uint64_t now_ms)
 {
     node_set_time(&node->core, now_ms);
     node->status.is_stopping = true;
@@ -318,11 +318,6 @@ void shard_node_drain(struct shard_node *node, uint64_t now_ms)
         if (replica->state == NODE_REPLICA_RUNNING)
             node_hand_over_to(&node->core, replica, 0 /* any voter */, NODE_STOP_WHY);
     }
-}
-
-void shard_node_stop(struct shard_node *node, uint64_t now_ms)
-{
-    shard_node_drain(node, now_ms);
     node_stop_begin(node->health);
 }
 
@@ -476,13 +471,6 @@ void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *re
     wake_at_ms = base_earlier(wake_at_ms, node_send_beacons(core));
     node_sweep_replicas(node);
     finish_ready(node, wake_at_ms, ret_ready);
-}
-
-void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
-                     struct shard_node_ready *ret_ready)
-{
-    shard_node_work(node, now_ms, wall_ms);
-    shard_node_finish_turn(node, ret_ready);
 }
 
 void *shard_node_take_message(struct shard_node *node, size_t index)

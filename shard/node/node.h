@@ -138,16 +138,21 @@ void shard_node_processors(struct shard_node *node, struct move_processors proce
  * SHARD_SEND_LARGE_SIZE, and the caller must copy it. */
 void *shard_node_take_message(struct shard_node *node, size_t index);
 
-/* Does everything that is due. `wall_ms` is Unix time. */
-void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
-                     struct shard_node_ready *ret_ready);
-/* The same in two halves, for a driver that calls shard_node_was_busy between them, and nothing else. The
- * second half makes the replies, which can then say that their own turn was long. */
+/* A turn does everything that is due, in two halves. Between them the driver calls shard_node_was_busy, and nothing
+ * else. The second half makes the replies, which can then say that their own turn was long. `wall_ms` is Unix time. */
 void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms);
 void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *ret_ready);
 /* Tells that the loop has not waited for events during the last `busy_ms`. It only serves to explain slow
  * requests, and does not move the node's clock. */
 void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now_ms);
+
+/* Both halves at once, for a loop whose turns take no time. */
+static inline void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
+                                   struct shard_node_ready *ret_ready)
+{
+    shard_node_work(node, now_ms, wall_ms);
+    shard_node_finish_turn(node, ret_ready);
+}
 
 /* Tells that a message could not be sent along the route, because its connection has ended. The
  * messages of the last turn stay valid. */
@@ -159,9 +164,7 @@ void shard_node_key_refused(struct shard_node *node, const uint8_t key[ACCESS_KE
 /* Tells that the clock behind `now_ms` stood still for a while. Leases that this node holds end. */
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms);
 
-/* Tries once to hand over every leadership. */
-void shard_node_drain(struct shard_node *node, uint64_t now_ms);
-/* Begins a planned stop: drains the node, and repeats hand-overs that fail. */
+/* Begins a planned stop: hands over every leadership, and repeats hand-overs that fail. */
 void shard_node_stop(struct shard_node *node, uint64_t now_ms);
 /* Whether every hand-over has ended. After shard_node_stop each group must also have another leader,
  * unless its other members are all unreachable, or three election timeouts have passed. */

@@ -650,7 +650,24 @@ void trio_init_other(struct trio *trio)
 
 void trio_drain(struct trio *trio, uint32_t node)
 {
-    shard_node_drain(trio->hosts[node - 1].node, trio->now_ms);
+    const struct cluster_map *map = shard_node_map(trio->hosts[node - 1].node);
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        uint32_t group = map->groups[i].id, any_voter = 0;
+        Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+        transfer.groups = &group;
+        transfer.nodes = &any_voter;
+        transfer.n_groups = transfer.n_nodes = 1;
+        Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+        place.transfer_leaders = &transfer;
+        uint8_t body[32];
+        struct wire_envelope envelope = {
+            .type = WIRE_TYPE_PLACE,
+            .incarnation = 1,
+            .body = base_bytes_of(body, torc__wire__place__pack(&place, body))};
+        enum torc_status status = trio_receive(trio, node, false /* on_dealer */, envelope);
+        TORC_ASSERT(status == TORC_OK);
+    }
 }
 
 const struct cluster_map *trio_map(struct trio *trio)

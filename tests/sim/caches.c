@@ -299,9 +299,12 @@ bool caches_act(struct sim *sim, struct sim_router *router, const struct router_
 
 /* ---- Steps ---- */
 
-static void kept_check(struct sim *sim, const struct probe *probe)
+/* A router that stands still sends no invalidation, so the bound counts from when it runs again. */
+static void kept_check(struct sim *sim, const struct sim_router *router, const struct probe *probe)
 {
     uint64_t age_us = ROUTER_FEED_SILENCE_US + SLACK_US + probe->bound_ms * UINT64_C(1000);
+    if (sim->now_us < router->stalled_until_us + age_us && router->stalled_until_us != 0)
+        return;
     for (uint32_t key = 0; key < KEYS; key++) {
         int64_t least =
             probe->kept[key] == NOT_KEPT ? NOT_KEPT : value_before(sim, key, sim->now_us, age_us);
@@ -326,7 +329,10 @@ void caches_step(struct sim *sim)
         struct sim_router *router = &sim->routers[i / SIM_PROBES];
         struct probe *probe = &caches->probes[i / SIM_PROBES][i % SIM_PROBES];
         if (probe->life == router->life)
-            kept_check(sim, probe);
+            kept_check(sim, router, probe);
+        bool may_connect = router->stop == SIM_ROUTER_SERVES;
+        if (sim->now_us < router->busy_until_us || (probe->life != router->life && !may_connect))
+            continue;
         /* A further read of a kept key would repair the cache. So a tracking probe is often quiet. */
         bool is_quiet = probe->is_tracking && probe->life == router->life &&
                         (sim->now_us / REST_US + i / SIM_PROBES) % 3 != 0;

@@ -28,6 +28,7 @@ void check_lease(struct sim *sim, const struct sim_host *host, uint32_t group,
         const struct sim_host *other = &sim->hosts[i];
         struct consensus_info its;
         if (other == host || other->node == NULL || other->identity == SIM_LEFT_OUT ||
+            other->has_missed_time || /* It answers no read before its next turn. */
             !within_bound(sim, host, other) || !shard_node_replica_info(other->node, group, &its) ||
             its.role != CONSENSUS_LEADER)
             continue;

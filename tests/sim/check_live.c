@@ -27,6 +27,8 @@ void check_outcome_in_time(struct sim *sim, const struct sim_task *task)
     const struct sim_router *router = &sim->routers[sim->clients[task->client].router];
     uint64_t deaf_us = sim->clients[task->client].stream->deaf_until_us;
     uint64_t from_us = task->asked_us > deaf_us ? task->asked_us : deaf_us;
+    if (router->stalled_until_us > from_us) /* A suspended router answers nobody. */
+        from_us = base_earlier(router->stalled_until_us, sim->now_us);
     /* A whole router starts only some commands of a connection at once, and none while too many
      * bytes of replies are unread. Each command may have to wait for those before it. */
     uint32_t timeouts = router->is_whole ? task->index + 1 : 1;

@@ -293,6 +293,15 @@ void client_abandon(struct sim *sim, struct sim_task *task)
     client_end(sim, task);
 }
 
+void client_drop_undone(struct sim *sim, struct sim_task *task)
+{
+    recorder_end(sim, task, &(struct router_outcome){.type = ROUTER_NOTHING_DONE});
+    note_result(sim, task, ROUTER_NOTHING_DONE, false);
+    own_abandoned(sim, task);
+    sim->coverage->commands_not_begun++;
+    client_end(sim, task);
+}
+
 static void keep_final(struct sim *sim, struct sim_key *key, const struct wire_result *result)
 {
     key->final.read = true;

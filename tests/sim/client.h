@@ -81,6 +81,8 @@ void client_done(void *context, void *call, uint32_t part, const struct router_o
 void client_end(struct sim *sim, struct sim_task *task);
 /* Ends a task whose outcome will never be known. */
 void client_abandon(struct sim *sim, struct sim_task *task);
+/* Ends a task that gets no outcome, and is known not to have begun. */
+void client_drop_undone(struct sim *sim, struct sim_task *task);
 /* Returns true if every key was read after the faults, and nothing is in flight. */
 bool client_all_read(const struct sim *sim);
 
@@ -103,6 +105,8 @@ void transaction_done(struct sim *sim, struct sim_task *tasks,
 void library_ask(struct sim *sim, struct libtorc_client *library, struct sim_task *task);
 /* Takes the replies that the library has. */
 void library_hear(struct sim *sim, struct libtorc_client *library);
+/* The program closes its client, and learns the outcome of each call. */
+void library_close(struct sim *sim, struct libtorc_client *library);
 void library_free(struct libtorc_client *library);
 
 /* recorder.c */

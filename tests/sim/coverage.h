@@ -97,6 +97,28 @@ enum sim_need {
     X(incarnations_taken, SIM_BATCH) /* A node's own disk came back after its copy. */             \
     X(second_inits_refused, true)    /* A wiped node refused to become a second cluster. */        \
     X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \
+    /* Calls of the drivers that are not part of every turn. */                                    \
+    X(node_stops, true)        /* Planned stops that ended with an exit. */                        \
+    X(node_stops_judged, true) /* The node led a group when it got the signal. */                  \
+    X(node_stops_timed_out, false)                                                                 \
+    X(machines_frozen, true)     /* The monotonic clock stood still during a pause. */             \
+    X(clock_stops_noticed, true) /* Also by mistake, as when a wall clock jumps. */                \
+    X(long_node_turns, true)                                                                       \
+    X(routes_closed, true)    /* An answer found that its receiver had exited. */                  \
+    X(routes_broken, true)    /* A partition ended the connection of a router that lives on. */    \
+    X(settings_applied, true) /* A running node took changed settings. */                          \
+    X(access_records_stored, true)                                                                 \
+    X(access_records_loaded, true) /* A starting node found one in its file. */                    \
+    X(keys_refused, true)                                                                          \
+    X(router_stops, true) /* Planned stops that answered all commands that had begun. */           \
+    X(router_stops_timed_out, false)                                                               \
+    X(libraries_closed, true)                                                                      \
+    X(commands_not_begun, true) /* Such a stop or close says that they had no effect. */           \
+    X(long_router_turns, true)                                                                     \
+    X(routers_paused, true)                                                                        \
+    X(clients_gone, true)   /* The router ran the remaining commands of a client that had quit. */ \
+    X(reads_limited, false) /* The router left bytes in a socket. Needs --overload. */             \
+    X(answers_not_admitted, true) /* They came on the connection to another node. */               \
     /* Consensus. */                                                                               \
     X(group_messages, true) /* One message between nodes may carry many. */                        \
     X(elections, true)                                                                             \

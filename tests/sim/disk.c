@@ -243,6 +243,8 @@ static void tell_free_space(struct sim *sim, struct sim_host *host)
     bool low = !sim->healed && host->state_full_until_us > 0 &&
                sim->now_us < host->state_full_until_us + DISK_LOW_US;
     bool spent = host->state_full_until_us % 2 == 0;
+    shard_node_disk_facts(host->node, UINT64_C(2) * UINT32_MAX /* size */, host->id,
+                          sim->options.segment_size /* step */);
     shard_node_disk_room(host->node, !low ? UINT32_MAX : spent ? 10 : 900, 1000 /* needed */);
     host_turn_soon(sim, host);
 }

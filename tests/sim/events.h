@@ -35,14 +35,16 @@ enum sim_event_type {
     SIM_LYING_DISK_POWER, /* Power fails at a node whose disk ignored syncs. */
     SIM_CANDIDATE_DIES,
     SIM_ROUTER_DIES,
-    SIM_USURP,      /* See fault_usurpers. */
-    SIM_SUCCESSION, /* By now another leader must have been elected. */
-    SIM_HANDOVER,   /* A fault that was planned for a moving vnode. */
+    SIM_ROUTER_STOPS, /* A timer of a router's planned stop. */
+    SIM_USURP,        /* See fault_usurpers. */
+    SIM_SUCCESSION,   /* By now another leader must have been elected. */
+    SIM_HANDOVER,     /* A fault that was planned for a moving vnode. */
     /* The operator. */
     SIM_INIT,      /* Sends the first map. */
     SIM_UPGRADE,   /* Raises the feature level. */
     SIM_REPAIRS,   /* Changes nodes or replicas. */
     SIM_MOVES,     /* Changes which group should own which vnode. */
+    SIM_SETTINGS,  /* Changes a setting or the access record. */
     SIM_CACHES,    /* See caches.h. */
     SIM_BANDWIDTH, /* See bandwidth.h. */
     SIM_RECORDING, /* See recording.h. */

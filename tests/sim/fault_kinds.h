@@ -56,15 +56,15 @@
     /* Nodes and clocks. */                                                                        \
     X(pauses, true)      /* A process is suspended and continues. */                               \
     X(long_pauses, true) /* A process is suspended for longer than leases and request timeouts. */ \
-    X(slow_nodes, true)  /* Every turn of a node takes long for a while. */                        \
+    X(slow_nodes, true)  /* Every turn of a node or router takes long for a while. */              \
     X(memory, true)      /* A node's pool for entries has little room left. */                     \
     X(clocks, true)      /* Wall clocks are wrong, and clocks run a little fast or slow. */        \
     X(jumps, true)       /* A wall clock jumps, or one monotonic clock gains time. */              \
     X(drift, true)       /* A clock runs at half to twice its rate, where no lease trusts it. */   \
     X(wipes, true)       /* A node starts with an empty disk. */                                   \
     X(old_copies, true)  /* A node starts with an old copy of its disk. */                         \
-    X(drains, true)      /* A node hands over leadership, as before a planned stop. */             \
-    X(routers, true)     /* A router dies. */                                                      \
+    X(drains, true)      /* A node hands over leadership, or makes a planned stop. */              \
+    X(routers, true)     /* A router dies, or makes a planned stop. */                             \
     /* Clients. */                                                                                 \
     X(quitters, true)     /* A client closes its connection while requests are under way. */       \
     X(slow_readers, true) /* A client reads no replies for a while. */                             \

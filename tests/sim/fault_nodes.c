@@ -10,14 +10,43 @@
 enum {
     NODES_SLOW_US_MAX = 100000,
     NODES_WHILE_US_MAX = 3000000,
+    NODES_ROUTER_PAUSE_US_MAX = 6000000, /* Longer than most timeouts of requests. */
     NODES_RATE_MIN = 500, /* Per mille of true time, beyond any limit that leases trust. */
     NODES_RATE_MAX = 2000,
     NODES_LONE_STARTS_MAX = 3,
 };
 
+/* A clock that stands still is a wrong clock, and the product promises to outvote one. So each run has one machine that
+ * a hypervisor may pause. Nodes repair their time by node heartbeats, which older levels lack. */
+static bool may_freeze(const struct sim *sim, const struct sim_host *host)
+{
+    uint32_t wrong = sim->options.wrong_clock_node;
+    uint64_t chosen = wrong != 0 ? wrong : 1 + sim->options.seed / 3 % sim->options.nodes;
+    return host->id == chosen && !recover_is_wanted(sim) &&
+           shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS;
+}
+
+static struct sim_router *any_router(struct sim *sim)
+{
+    return &sim->routers[sim_driver_draw(sim, 0, sim->options.routers - 1)];
+}
+
+static void pause_router(struct sim *sim, uint64_t us)
+{
+    struct sim_router *router = any_router(sim);
+    if (!router->is_whole)
+        return;
+    router->pause_us = us < NODES_ROUTER_PAUSE_US_MAX ? us : NODES_ROUTER_PAUSE_US_MAX;
+    sim_trace(sim, "pause", SIM_NODES_MAX + router->index, router->life, router->pause_us, 0);
+}
+
 static void pause_for(struct sim *sim, struct sim_host *host, uint64_t us)
 {
+    if (sim_driver_chance(sim, 150))
+        pause_router(sim, us);
     host->paused = true;
+    if (may_freeze(sim, host) && sim_driver_chance(sim, 500))
+        host->frozen_ms = host_now_ms(sim, host);
     sim_trace(sim, "pause", host->index, host->life, us, 0);
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + us,
                                      .type = SIM_RESUME,
@@ -54,6 +83,13 @@ void fault_long_pauses(struct sim *sim)
 
 void fault_slow_nodes(struct sim *sim)
 {
+    if (sim_driver_chance(sim, 300)) {
+        struct sim_router *router = any_router(sim);
+        router->slow_us = (uint32_t)sim_driver_draw(sim, 1000, NODES_SLOW_US_MAX);
+        router->slow_until_us = sim->now_us + sim_driver_draw(sim, 10000, NODES_WHILE_US_MAX);
+        sim_trace(sim, "slow router", SIM_NODES_MAX + router->index, router->life, router->slow_us,
+                  0);
+    }
     struct sim_host *host = fault_some_host(sim);
     host->slow_us = (uint32_t)sim_draw(sim, 1000, NODES_SLOW_US_MAX);
     host->slow_until_us = sim->now_us + sim_draw(sim, 10000, NODES_WHILE_US_MAX);
@@ -113,6 +149,9 @@ void fault_jumps(struct sim *sim)
 {
     uint32_t wrong = sim->options.wrong_clock_node;
     sim_happened(sim, SIM_FAULT_jumps);
+    /* A router only displays its wall clock, so any error must be harmless. */
+    struct sim_router *router = any_router(sim);
+    router->wall_error_us = ((int64_t)sim_driver_draw(sim, 0, 200000) - 100000) * 1000000;
     if (wrong != 0 && may_gain_time(sim, &sim->hosts[wrong - 1]) && sim_chance(sim, 600)) {
         gain_time(sim, &sim->hosts[wrong - 1]);
         return;
@@ -411,17 +450,35 @@ void fault_drain(struct sim *sim, struct sim_host *host)
         return;
     sim_happened(sim, SIM_FAULT_drains);
     sim_trace(sim, "drain", host->index, host->life, 0, 0);
-    shard_node_drain(host->node, host_now_ms(sim, host));
-    host_turn_soon(sim, host);
+    uint32_t groups[SIM_GROUPS_MAX], any_voters[SIM_GROUPS_MAX] = {0};
+    for (uint32_t g = 0; g <= sim->group_last; g++)
+        groups[g] = g;
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.groups = groups;
+    transfer.nodes = any_voters;
+    transfer.n_groups = transfer.n_nodes = sim->group_last + 1;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.id = ++sim->tool_number;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = &transfer;
+    map_tool_send(sim, host->index, WIRE_TYPE_PLACE, &place.base);
 }
 
 void fault_drains(struct sim *sim)
 {
-    fault_drain(sim, fault_some_host(sim));
+    struct sim_host *host = fault_some_host(sim);
+    if (sim_driver_chance(sim, 500))
+        stops_begin(sim, host);
+    else
+        fault_drain(sim, host);
 }
 
 void fault_routers(struct sim *sim)
 {
     sim_happened(sim, SIM_FAULT_routers);
-    sim_router_kill(sim, &sim->routers[sim_draw(sim, 0, sim->options.routers - 1)]);
+    struct sim_router *router = &sim->routers[sim_draw(sim, 0, sim->options.routers - 1)];
+    if (sim_driver_chance(sim, 400))
+        router_stop_begin(sim, router);
+    else
+        sim_router_kill(sim, router);
 }

@@ -125,6 +125,8 @@ void faults_heal(struct sim *sim)
         if (host->identity == SIM_GENUINE && host->node == NULL && !host->lost)
             host_start(sim, host);
     }
+    for (uint32_t i = 0; i < sim->options.routers; i++)
+        sim_router_heal(sim, &sim->routers[i]);
     recover_heal(sim);
 }
 

@@ -55,6 +55,14 @@ void fault_mend(struct sim *sim);
  * one. */
 void faults_restore(struct sim *sim, struct sim_host *host);
 
+/* fault_stops.c */
+/* Sends a node SIGTERM. */
+void stops_begin(struct sim *sim, struct sim_host *host);
+/* Notes the groups for which a stopping node need not wait any more. Call it before each turn. */
+void stops_watch(struct sim *sim, struct sim_host *host);
+/* Call it after each turn. The node may be down afterwards. */
+void stops_exit_when_due(struct sim *sim, struct sim_host *host);
+
 /* fault_handovers.c */
 /* A vnode has reached a step of its way. */
 void handovers_at_step(struct sim *sim, const struct sim_move *move);
@@ -96,6 +104,7 @@ void fault_quiet(struct sim *sim, uint64_t until_us);
 void fault_stand_by(struct sim *sim, struct sim_host *host);
 /* Replaces a node's disk by an empty one. */
 void fault_wipe(struct sim *sim, struct sim_host *host);
+/* The operator asks a node to hand over all its groups. The node runs on. */
 void fault_drain(struct sim *sim, struct sim_host *host);
 /* Makes a leader's clock slow, where no lease depends on it: the leader then learns last that it
  * was deposed. */

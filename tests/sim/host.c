@@ -5,6 +5,8 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/monitor/page.h"
+#include "ring/cluster/addresses.h"
 #include "shard/store/state/filter.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/forwarded.h"
@@ -25,6 +27,7 @@ enum {
     /* Checks whose cost grows with the log run only once in so many turns. */
     HOST_CHECK_TURNS = 50,
     HOST_OVERLOAD_CHECK_TURNS = 500,
+    HOST_FREEZE_MS_MIN = 100,
 };
 
 void host_init(struct sim *sim, uint32_t index)
@@ -53,9 +56,30 @@ void host_defer(struct sim *sim, struct sim_host *host, const struct sim_event *
     host->deferred[host->deferred_count++] = *event;
 }
 
+/* Takes the pause out of the monotonic clock. The wall clock goes on, as if the hypervisor had set it.
+ *
+ * A lease is safe only if the node can see the gap (docs/use/promises.md). So with leases the gap is longer than what
+ * the node takes for drift, and the wall clock has not been set back meanwhile. */
+static void end_freeze(struct sim *sim, struct sim_host *host)
+{
+    uint64_t missed_ms = host_now_ms(sim, host) - host->frozen_ms;
+    bool is_visible =
+        missed_ms >= HOST_FREEZE_MS_MIN && host->wall_error_ms >= host->watched_error_ms;
+    if (sim->options.lease_ms != 0 && !is_visible)
+        return;
+    host_clock_set(sim, host, host->clock_rate);
+    host->clock_ms -= missed_ms;
+    host->has_missed_time = true;
+    sim->coverage->machines_frozen++;
+    sim_trace(sim, "clock stood", host->index, host->life, missed_ms, 0);
+}
+
 /* The deferred events happen now, in their order. */
 void host_resume(struct sim *sim, struct sim_host *host)
 {
+    if (host->frozen_ms != 0 && host->node != NULL)
+        end_freeze(sim, host);
+    host->frozen_ms = 0;
     host->paused = false;
     for (size_t i = 0; i < host->deferred_count; i++) {
         struct sim_event event = host->deferred[i];
@@ -88,6 +112,10 @@ static void close_process(struct sim *sim, struct sim_host *host, bool power)
     host->node = NULL;
     close_state(host);
     host->turn_us = UINT64_MAX;
+    host->woke_us = 0;
+    host->has_missed_time = false;
+    host->clock_watch.count = 0;
+    memset(&host->stop, 0, sizeof(host->stop));
     host_resume(sim, host);
 }
 
@@ -165,6 +193,7 @@ void host_heal(struct sim *sim, struct sim_host *host)
     host->drift_until_us = host->slow_until_us = host->slow_disk_until_us = 0;
     host->log_full_until_us = host->low_memory_until_us = host->state_full_until_us = 0;
     host->clock_steps.count = 0;
+    host->stop.signal_ms = 0; /* The exit would be a fault. */
     host->trap = (struct sim_trap){0};
     host->disk_fault = SIM_FAULT_COUNT;
     host->ignores_syncs = false;
@@ -207,6 +236,7 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
         config.replace_after_ms = 0;
     if (has_small_logs(sim))
         config.log_size_max = sim->options.small_log_size;
+    settings_give(sim, &config);
     config.cluster = sim->cluster;
     memcpy(config.storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     config.id = host->id;
@@ -354,6 +384,8 @@ void host_start(struct sim *sim, struct sim_host *host)
     if (status != TORC_OK)
         sim_fail(sim, "recovery", "node %u does not start: %s", host->id, text);
     store_cache_keep_written(host->cache, keeps_row, host->node);
+    access_load(sim, host);
+    host->settings_version = sim->settings.version;
     if (sim->options.seed % 11 == 0) /* On a busy machine, writes linger and moves rest. */
         shard_node_processors(host->node,
                               (struct move_processors){.count = 2, .busy_percent = 100});
@@ -367,6 +399,49 @@ void host_start(struct sim *sim, struct sim_host *host)
                                      .type = SIM_FACTS,
                                      .place = host->index,
                                      .life = host->life});
+}
+
+/* Only assertions and sanitizers judge the text. */
+static void write_metrics(struct sim *sim, struct sim_host *host)
+{
+    struct base_builder text = base_builder_empty(sim->allocator);
+    struct monitor_page page;
+    monitor_page_init(&page, sim->allocator);
+    shard_node_metrics(host->node, &page);
+    monitor_page_finish(&page, &text);
+    base_builder_fini(&text);
+}
+
+void host_look(struct sim *sim, struct sim_host *host)
+{
+    disk_ask_facts(sim, host);
+    struct shard_node_config config = node_config(sim, host, 0 /* batch */);
+    shard_node_reconfigure(host->node, &config);
+    sim->coverage->settings_applied += host->settings_version != sim->settings.version;
+    host->settings_version = sim->settings.version;
+    access_look(sim, host);
+    (void)shard_node_why_not_ready(host->node); /* The node remembers once that it has caught up. */
+    if (sim_driver_chance(sim, 50))
+        write_metrics(sim, host);
+}
+
+/* ---- Connections ---- */
+
+bool host_knows_peer(const struct sim_host *host, uint32_t peer)
+{
+    const struct cluster_map_node *node = cluster_map_find_node(shard_node_map(host->node), peer);
+    return node != NULL && peer != host->id &&
+           !cluster_address_is_placeholder(shard_node_address_of(host->node, node));
+}
+
+/* Ends leases if the monotonic clock has missed time by a wall clock. */
+static void watch_clocks(struct sim *sim, struct sim_host *host, uint32_t node, uint64_t wall_ms)
+{
+    uint64_t now_ms = host_now_ms(sim, host);
+    if (shard_clock_watch(&host->clock_watch, node, wall_ms, now_ms) == 0)
+        return;
+    sim->coverage->clock_stops_noticed++;
+    shard_node_clock_stood(host->node, now_ms);
 }
 
 /* ---- Turns ---- */
@@ -383,6 +458,8 @@ void host_turn_at(struct sim *sim, struct sim_host *host, uint64_t at_us)
 void host_turn_soon(struct sim *sim, struct sim_host *host)
 {
     uint64_t slow_us = 0;
+    if (host->woke_us == 0)
+        host->woke_us = sim->now_us;
     if (sim->now_us < host->slow_until_us) {
         sim_happened(sim, SIM_FAULT_slow_nodes);
         slow_us = host->slow_us;
@@ -445,7 +522,13 @@ static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_
         struct sim_head whole_path = head;
         envelope = forwarded_original(sim, &envelope, &whole_path);
         check_sent(sim, host, &whole_path, &envelope);
-        network_send(sim, head, send->message);
+        if (send->node == 0 && network_route_has_ended(sim, &head))
+            shard_node_route_closed(host->node, send->route);
+        else if (send->node == 0 || host_knows_peer(host, send->node))
+            network_send(sim, head, send->message);
+        if (send->node != 0)
+            base_free(check_work_allocator(sim), shard_node_take_message(host->node, i),
+                      send->message.size);
         if (faults_trip(sim, host, SIM_POINT_SENDING))
             return false;
     }
@@ -522,13 +605,39 @@ static void check_copies(struct sim *sim, const struct sim_host *host)
                  copy.vnode, copy.to, copy.from);
 }
 
+/* A turn takes no simulated time. The wait since the first event stands for the time of its work. */
+static void tell_busy(struct sim *sim, struct sim_host *host, uint64_t now_ms)
+{
+    enum { LONG_MS = 20 };
+    uint64_t busy_ms = host->woke_us == 0 ? 0 : (sim->now_us - host->woke_us) / 1000;
+    host->woke_us = 0;
+    sim->coverage->long_node_turns += busy_ms >= LONG_MS;
+    if (busy_ms > 0)
+        shard_node_was_busy(host->node, busy_ms, now_ms);
+}
+
+/* The driver reads the note before it starts a node. It must see from the note alone that the node was left out. */
+static void check_note(struct sim *sim, const struct sim_host *host)
+{
+    struct base_bytes note = base_bytes_of(host->note.bytes, host->note.size);
+    if (strcmp(host->fatal, SHARD_LOST_TEXT) == 0 &&
+        shard_node_check_note(note, sim->allocator) != TORC_CLOSED)
+        sim_fail(sim, "recover", "node %u retires, and its note does not say so", host->id);
+}
+
 /* Returns false if the node has ended during the turn. */
 static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
                       struct shard_node_ready *ret_ready)
 {
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
+    stops_watch(sim, host);
+    watch_clocks(sim, host, SHARD_CLOCK_WATCH_OWN, host_wall_ms(sim, host));
+    host->watched_error_ms = host->wall_error_ms;
+    host->has_missed_time = false;
     check_work_begin(host);
-    shard_node_turn(host->node, now_ms, host_wall_ms(sim, host), ret_ready);
+    shard_node_work(host->node, now_ms, host_wall_ms(sim, host));
+    tell_busy(sim, host, now_ms);
+    shard_node_finish_turn(host->node, ret_ready);
     check_work(sim, host, ret_ready);
     if (host->volume.config.disk_rate != 0)
         volume_write(&host->volume, store_sim_kv_counters(host->kv).written - before.written,
@@ -598,6 +707,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
         sim_trace(sim, "fatal", host->index, host->life, 0, 0);
         host->fatal = ready.fatal;
         check_refused(sim, host);
+        check_note(sim, host);
         host_crash(sim, host, false);
         return;
     }
@@ -622,12 +732,14 @@ void host_turn(struct sim *sim, struct sim_host *host)
     }
     note_info(sim, host);
     check_node_map(sim, host);
+    access_check(sim, host);
     faults_meet_stages(sim, host);
     bool has_large_windows = sim->options.narrowing.overload || sim->options.narrowing.partial;
     if (host->turns++ % (has_large_windows ? HOST_OVERLOAD_CHECK_TURNS : HOST_CHECK_TURNS) == 0)
         shard_node_check(host->node);
     if (has_stepped)
         repairs_crash_at_step(sim, host);
+    stops_exit_when_due(sim, host);
 }
 
 static void note_seen(struct sim_host *host, uint32_t from, const struct wire_envelope *envelope)
@@ -646,7 +758,8 @@ static void note_seen(struct sim_host *host, uint32_t from, const struct wire_en
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope)
 {
-    if (faults_stall(sim, host, envelope->type))
+    if (faults_stall(sim, host, envelope->type) ||
+        (head->on_dealer && !host_knows_peer(host, envelope->node)))
         return false;
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     enum torc_status status =
@@ -657,6 +770,10 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
         retire(sim, host);
         return false;
     }
+    if (status == TORC_OK && envelope->node != 0)
+        watch_clocks(sim, host, envelope->node, envelope->wall_ms);
+    if (status == TORC_OK && envelope->type == WIRE_TYPE_CONSENSUS)
+        host->stop.heard_ms[head->from] = host_now_ms(sim, host);
     if (status == TORC_STALE || status == TORC_FOREIGN)
         sim->coverage->messages_refused++;
     else if (status != TORC_OK)

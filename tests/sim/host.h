@@ -8,10 +8,12 @@
 #ifndef TORC_TESTS_SIM_HOST_H
 #define TORC_TESTS_SIM_HOST_H
 
+#include "shard/node/health/clock_watch.h"
 #include "shard/store/state/cache.h"
 #include "shard/store/state/gather.h"
 #include "shard/store/log/log.h"
 #include "tests/sim/store/sim_kv.h"
+#include "tests/sim/access.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/events.h"
 #include "tests/sim/network.h"
@@ -71,6 +73,13 @@ struct sim_host {
     struct sim_event *deferred; /* Events that arrived while the node was paused. */
     size_t deferred_count, deferred_capacity;
     struct sim_trap trap;
+    uint64_t woke_us;            /* Since when an event waits for the next turn. 0: none does. */
+    uint32_t settings_version;   /* See sim_settings. */
+    struct {                     /* See fault_stops.c. Times are those of its monotonic clock. */
+        uint64_t signal_ms;      /* 0: no stop is under way. */
+        uint32_t awaited_groups; /* Bits of groups that it led, and must wait for. */
+        uint64_t heard_ms[SIM_NODES_MAX]; /* The last message of consensus from each peer. */
+    } stop;
 
     /* Clocks. The monotonic one showed clock_ms at clock_at_us, and has run at clock_rate since. */
     uint64_t clock_ms, clock_at_us;
@@ -82,6 +91,10 @@ struct sim_host {
         bool moves_wall;
     } clock_steps;
     bool has_gained_time; /* Its monotonic clock has jumped ahead or run fast. */
+    uint64_t frozen_ms;   /* Not 0: a pause stops the monotonic clock, which shows this. */
+    bool has_missed_time; /* Such a pause has ended, and the node has not had a turn since. */
+    struct shard_clock_watch clock_watch;
+    int64_t watched_error_ms; /* wall_error_ms in the last turn. */
 
     /* Storage. */
     struct base_pool pool; /* Entries in memory. */
@@ -91,7 +104,8 @@ struct sim_host {
     struct sim_note note;
     struct sim_lineage_files files;
     uint32_t taken_incarnation; /* The next start takes a higher one. */
-    struct store_log *log;      /* NULL: down. */
+    struct sim_access_file access;
+    struct store_log *log; /* NULL: down. */
     struct store_kv *kv;
     /* In front of kv: each of these reads the one before it. NULL: down. */
     struct store_kv *fetcher, *filter, *cache, *gather;
@@ -170,6 +184,11 @@ void host_heal(struct sim *sim, struct sim_host *host);
 /* Keeps an event of a paused node for host_resume, as the operating system would. */
 void host_defer(struct sim *sim, struct sim_host *host, const struct sim_event *event);
 void host_resume(struct sim *sim, struct sim_host *host);
+
+/* Does what the driver does once per second. */
+void host_look(struct sim *sim, struct sim_host *host);
+/* Returns true if the node's driver has a connection to the peer. */
+bool host_knows_peer(const struct sim_host *host, uint32_t peer);
 
 void host_turn(struct sim *sim, struct sim_host *host);
 /* Plans a turn, unless an earlier one is planned. */

@@ -86,6 +86,23 @@ void library_hear(struct sim *sim, struct libtorc_client *library)
     }
 }
 
+void library_close(struct sim *sim, struct libtorc_client *library)
+{
+    libtorc_client_close(library);
+    sim->coverage->libraries_closed++;
+    for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
+        struct sim_task *task = call->context;
+        if (torc_reply_status(call->reply) != TORC_CLOSED)
+            fail(sim, task, call->reply);
+        if (torc_reply_outcome(call->reply) == TORC_DID_NOT_HAPPEN)
+            client_drop_undone(sim, task);
+        else
+            client_abandon(sim, task);
+        client_rest(sim, &sim->clients[task->client]);
+        libtorc_call_free(call);
+    }
+}
+
 /* The program dies, so nobody learns how its calls end. */
 void library_free(struct libtorc_client *library)
 {

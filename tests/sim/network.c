@@ -17,6 +17,7 @@ enum {
     NETWORK_MAPS_FACTOR = 8,
     NETWORK_LATE_US_MAX = 8000000,
     NETWORK_BURST_SIZE = 16 << 10,
+    NETWORK_BREAK_PER_MILLE = 50, /* Answers into a partition that end the connection. */
 };
 
 uint64_t sim_route(uint32_t place, uint32_t life)
@@ -250,6 +251,41 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
         recording_receive(sim, &packet->head, &envelope);
     else
         tool_receive(sim, &packet->head, &envelope);
+}
+
+/* The node forgets which messages of a closed route it has seen. That is safe because a new connection repeats no message
+ * of the old one. Messages that the node has not read yet may still arrive, unless `drops_all`. */
+static void end_connection(struct sim *sim, const struct sim_head *answer, bool drops_all)
+{
+    for (size_t i = 0; i < sim->heap_count; i++) {
+        struct sim_packet *packet = sim->heap[i].type == SIM_PACKET ? sim->heap[i].packet : NULL;
+        if (packet == NULL)
+            continue;
+        const struct sim_head *head = &packet->head;
+        bool asks = !head->on_dealer && head->to == answer->from && head->route == answer->to_route;
+        bool answers = head->from == answer->from && head->to_route == answer->to_route;
+        packet->is_dropped |= drops_all ? asks || answers : asks && packet->taken != 0;
+    }
+}
+
+bool network_route_has_ended(struct sim *sim, const struct sim_head *answer)
+{
+    uint32_t to = answer->to;
+    if (to >= SIM_TOOL)
+        return false;
+    bool is_router = to >= SIM_NODES_MAX;
+    uint32_t life = is_router ? sim->routers[to - SIM_NODES_MAX].life : sim->hosts[to].life;
+    bool has_exited =
+        answer->to_route != sim_route(to, life) || (!is_router && sim->hosts[to].node == NULL);
+    /* Across a cut link the node learns nothing of an exit, but its connection times out sooner or later. */
+    bool is_cut = sim->cut[answer->from][to] || sim->cut[to][answer->from];
+    if (is_cut ? !is_router || !sim_driver_chance(sim, NETWORK_BREAK_PER_MILLE) : !has_exited)
+        return false;
+    end_connection(sim, answer, is_cut /* drops_all */);
+    sim->coverage->routes_closed += has_exited;
+    sim->coverage->routes_broken += !has_exited;
+    sim_trace(sim, "route closed", answer->from, to, (uint32_t)answer->to_route, 0);
+    return true;
 }
 
 void network_drop_queues(struct sim *sim, uint32_t place)

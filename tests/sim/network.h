@@ -58,6 +58,8 @@ uint64_t sim_route(uint32_t place, uint32_t life);
 void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes);
 void network_deliver(struct sim *sim, struct sim_packet *packet);
 void network_unref(struct sim *sim, struct sim_packet *packet);
+/* Returns true if a node's answer finds its connection closed, as net_answer does. */
+bool network_route_has_ended(struct sim *sim, const struct sim_head *answer);
 /* A process has died: messages from it and to it that are still queued are lost. */
 void network_drop_queues(struct sim *sim, uint32_t place);
 /* Restores all links. */

@@ -277,10 +277,11 @@ static void hear_bytes(struct sim *sim, struct sim_stream *stream, struct base_b
 /* No more replies will come: the router closed the connection or died, or the client quits. */
 static void give_up(struct sim *sim, struct sim_stream *stream)
 {
+    bool are_undone = stream->has_all_replies && stream->state != SIM_STREAM_QUIT;
     for (size_t i = 0; i < stream->asked_count; i++) {
         struct sim_asked asked = stream->asked[(stream->asked_first + i) % STREAM_ASKED_MAX];
         for (uint32_t k = 0; k < asked.count; k++)
-            client_abandon(sim, &asked.task[k]);
+            (are_undone ? client_drop_undone : client_abandon)(sim, &asked.task[k]);
         if (asked.job != NULL)
             job_abandon(asked.job);
         else if (asked.task == NULL && asked.error == NULL)
@@ -292,8 +293,17 @@ static void give_up(struct sim *sim, struct sim_stream *stream)
 void resp_client_quit(struct sim *sim, struct sim_stream *stream)
 {
     stream->state = SIM_STREAM_QUIT;
-    give_up(sim, stream);
+    /* The router may still read and run the commands. They stay in flight until it has closed the connection. */
+    stream->leaves_commands = sim_driver_chance(sim, 500);
+    if (!stream->leaves_commands)
+        give_up(sim, stream);
     stream_send(sim, stream, &stream->in, SIM_PIECE_RESET, base_bytes_of(NULL, 0));
+}
+
+void resp_client_closed(struct sim *sim, struct sim_stream *stream)
+{
+    give_up(sim, stream);
+    stream_closed(sim, stream);
 }
 
 /* Returns true while the client writes and does not read, as programs do that write a whole
@@ -311,10 +321,9 @@ void resp_client_read(struct sim *sim, struct sim_client *client)
     if (sim->now_us < stream->deaf_until_us || stream->state == SIM_STREAM_QUIT ||
         is_writing(stream))
         return;
-    while (stream_take(&stream->out, &type, &bytes)) {
+    while (stream_take(&stream->out, SIZE_MAX, &type, &bytes)) {
         if (type != SIM_PIECE_BYTES) {
-            give_up(sim, stream);
-            stream_closed(sim, stream);
+            resp_client_closed(sim, stream);
             return;
         }
         hear_bytes(sim, stream, bytes);

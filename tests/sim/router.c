@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/monitor/page.h"
 #include "router/libtorc/client.h"
 #include "tests/lib/presets/courier.h"
 #include "tests/lib/presets/router.h"
@@ -17,7 +18,7 @@
 #include "tests/sim/stream.h"
 #include "lib/wire/bundle.h"
 
-/* The wall clock of all routers shows this at simulated time 0. */
+/* A right wall clock of a router shows this at simulated time 0. */
 static const uint64_t unix_us = UINT64_C(1000000000000000);
 
 enum {
@@ -32,6 +33,11 @@ enum {
 const struct router_courier *sim_router_courier(const struct sim_router *router)
 {
     return router->is_whole ? router_courier(router->whole) : router->courier;
+}
+
+static uint64_t wall_us(const struct sim *sim, const struct sim_router *router)
+{
+    return (uint64_t)((int64_t)(unix_us + sim->now_us) + router->wall_error_us);
 }
 
 /* ---- Life ---- */
@@ -153,6 +159,8 @@ void sim_router_start(struct sim *sim, uint32_t index)
     router->message_number = 0;
     router->wake_us = BASE_NEVER;
     router->turn_wanted = false;
+    router->stop = SIM_ROUTER_SERVES;
+    router->busy_until_us = router->pause_us = 0;
     router->request_count = 0;
     memset(router->windows, 0, sizeof(router->windows));
     memset(router->credits, 0, sizeof(router->credits));
@@ -170,8 +178,21 @@ void sim_router_start(struct sim *sim, uint32_t index)
     sim_router_turn(sim, router);
 }
 
+/* Only assertions and sanitizers judge the text. */
+static void write_metrics(struct sim *sim, const struct sim_router *router)
+{
+    struct base_builder text = base_builder_empty(sim->allocator);
+    struct monitor_page page;
+    monitor_page_init(&page, sim->allocator);
+    router_metrics(router->whole, &page);
+    monitor_page_finish(&page, &text);
+    base_builder_fini(&text);
+}
+
 static void free_cores(struct sim *sim, struct sim_router *router)
 {
+    if (router->is_whole)
+        write_metrics(sim, router);
     counters_router(sim, router);
     router_free(router->whole);
     if (router->library != NULL)
@@ -217,7 +238,31 @@ void sim_router_kill(struct sim *sim, struct sim_router *router)
     sim_router_start(sim, router->index);
 }
 
+void sim_router_heal(struct sim *sim, struct sim_router *router)
+{
+    router->slow_until_us = router->pause_us = 0;
+    if (router->stop != SIM_ROUTER_SERVES)
+        sim_router_kill(sim, router);
+}
+
 /* ---- Turns ---- */
+
+bool sim_router_defers(struct sim *sim, const struct sim_event *event)
+{
+    uint32_t index = SIM_ROUTERS_MAX;
+    if (event->type == SIM_PACKET && event->place >= SIM_NODES_MAX)
+        index = event->place - SIM_NODES_MAX;
+    else if (event->type == SIM_TO_ROUTER || event->type == SIM_ROUTER_WRITES)
+        index = sim->clients[event->place].stream->router;
+    else if (event->type == SIM_ROUTER_STOPS)
+        index = event->place;
+    if (index >= SIM_ROUTERS_MAX || sim->now_us >= sim->routers[index].busy_until_us)
+        return false;
+    struct sim_event later = *event;
+    later.at_us = sim->routers[index].busy_until_us;
+    sim_push(sim, later);
+    return true;
+}
 
 static uint32_t node_at(const struct sim *sim, const struct sim_router *router, uint32_t peer)
 {
@@ -301,6 +346,9 @@ static void send_message(struct sim *sim, struct sim_router *router,
 
 static void turn_at(struct sim *sim, struct sim_router *router, uint64_t at_us)
 {
+    /* After a long turn the loop first takes the events that have waited. */
+    if (at_us <= router->busy_until_us && sim->now_us < router->busy_until_us)
+        at_us = router->busy_until_us + 1;
     router->wake_us = at_us;
     sim_push(sim,
              (struct sim_event){
@@ -337,7 +385,8 @@ void sim_router_on_event(struct sim *sim, struct sim_router *router)
     if (router->turn_wanted)
         return;
     router->turn_wanted = true;
-    router_turn(router->whole, sim->now_us, unix_us + sim->now_us);
+    router->turn_began_us = sim->now_us;
+    router_turn(router->whole, sim->now_us, wall_us(sim, router));
     turn_at(sim, router, sim->now_us + sim_draw(sim, 0, ROUTER_TURN_US_MAX));
 }
 
@@ -351,14 +400,33 @@ static void report_sometimes(struct sim *sim, struct sim_router *router)
         return;
     Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
     report.listen = addresses[sim->options.narrowing.partial ? router->index : 0];
+    report.stopping = router->stop != SIM_ROUTER_SERVES;
+    report.clients = router_load(router->whole).clients;
     router->report_at_us = sim->now_us + 1000000;
     router_report(router->whole, &report);
 }
 
+static void tell_busy(struct sim *sim, struct sim_router *router)
+{
+    uint64_t busy_us = 0;
+    if (sim->now_us < router->slow_until_us) {
+        busy_us = sim_driver_draw(sim, 1, router->slow_us);
+        sim->coverage->long_router_turns++;
+    }
+    sim->coverage->routers_paused += router->pause_us != 0;
+    router->busy_until_us = sim->now_us + busy_us + router->pause_us;
+    router->pause_us = 0;
+    if (router->busy_until_us > sim->now_us)
+        router->stalled_until_us = router->busy_until_us;
+    router_was_busy(router->whole, router->turn_began_us, router->busy_until_us);
+}
+
 static void turn_whole(struct sim *sim, struct sim_router *router)
 {
-    if (!router->turn_wanted)
-        router_turn(router->whole, sim->now_us, unix_us + sim->now_us);
+    if (!router->turn_wanted) {
+        router->turn_began_us = sim->now_us;
+        router_turn(router->whole, sim->now_us, wall_us(sim, router));
+    }
     report_sometimes(sim, router);
     struct router_ready ready;
     for (;;) {
@@ -371,9 +439,10 @@ static void turn_whole(struct sim *sim, struct sim_router *router)
             break;
         router_turn(router->whole, sim->now_us,
                     /* A new turn, so that the same messages are not returned again. */
-                    unix_us + sim->now_us);
+                    wall_us(sim, router));
     }
     router->turn_wanted = false;
+    tell_busy(sim, router);
     wake_at(sim, router, ready.wake_at_us);
 }
 
@@ -391,6 +460,7 @@ void sim_router_turn(struct sim *sim, struct sim_router *router)
         turn_whole(sim, router);
         if (checks)
             router_check(router->whole);
+        router_stop_exit_when_drained(sim, router);
         return;
     }
     router_courier_turn(router->courier, sim->now_us);
@@ -416,7 +486,7 @@ void sim_router_add(struct sim *sim, struct sim_router *router, struct sim_task 
 
 void sim_router_add_call(struct sim *sim, struct sim_router *router, struct libtorc_call *call)
 {
-    libtorc_client_turn(router->library, sim->now_us, unix_us + sim->now_us);
+    libtorc_client_turn(router->library, sim->now_us, wall_us(sim, router));
     libtorc_client_add(router->library, call);
     if (router->wake_us != sim->now_us)
         turn_at(sim, router, sim->now_us);
@@ -467,14 +537,47 @@ static void receive(struct sim *sim, struct sim_router *router,
     }
     router_courier_turn(router->courier, sim->now_us);
     check_credit_heard(sim, router, envelope);
-    router_courier_receive(router->courier, envelope);
+    if (router->library != NULL)
+        libtorc_client_receive(router->library, envelope);
+    else
+        router_courier_receive(router->courier, envelope);
+}
+
+/* Returns true if the router admits a message that comes on its connection to this node. */
+static bool admits(const struct sim *sim, const struct sim_router *router, uint32_t node_index,
+                   const struct wire_envelope *envelope)
+{
+    const struct router_courier *courier = sim_router_courier(router);
+    for (uint32_t peer = 0; peer < router_courier_peer_count(courier); peer++) {
+        if (strcmp(router_courier_peer_address(courier, peer), sim->addresses[node_index]) == 0)
+            return router_courier_admits(courier, peer, envelope);
+    }
+    return false;
+}
+
+/* Sometimes another node sends a copy of the message, in the name of its true sender. If the router took it, whoever has
+ * one node's address could answer for all nodes. Maps may come from anywhere, and so may nodes that the map lacks. */
+static void impersonate_sometimes(struct sim *sim, const struct sim_router *router, uint32_t from,
+                                  const struct wire_envelope *envelope)
+{
+    const struct router_map *map = router_courier_map(sim_router_courier(router));
+    if (!sim_has(sim, SIM_FAULT_duplicates) || map == NULL || envelope->type == WIRE_TYPE_MAP ||
+        router_map_node_find(map, envelope->node) == NULL || !sim_driver_chance(sim, 10))
+        return;
+    uint32_t other = (from + 1) % sim->options.nodes;
+    if (other != from && admits(sim, router, other, envelope))
+        sim_fail(sim, "routes", "router %u takes a message of node %u from the address of node %u",
+                 router->index + 1, envelope->node, other + 1);
+    sim->coverage->answers_not_admitted++;
 }
 
 bool sim_router_receive(struct sim *sim, struct sim_router *router, const struct sim_head *head,
                         const struct wire_envelope *envelope)
 {
     struct wire_window *window = &router->windows[head->from];
-    if (!wire_envelope_is_for(envelope, 0, router->life) ||
+    impersonate_sometimes(sim, router, head->from, envelope);
+    if (!admits(sim, router, head->from, envelope) ||
+        !wire_envelope_is_for(envelope, 0, router->life) ||
         !wire_window_take(window, envelope->incarnation, envelope->number)) {
         sim->coverage->messages_refused++;
         return false;

@@ -12,6 +12,7 @@
 #include "lib/wire/dedup.h"
 
 struct libtorc_client;
+struct sim_event;
 struct sim_stream;
 struct sim_task;
 
@@ -57,6 +58,15 @@ struct sim_router {
     uint64_t message_number;                         /* The last message has it. */
     uint64_t report_at_us;                           /* A later turn sends a report. */
     struct wire_window windows[SIM_NODES_MAX];       /* Messages that nodes have sent. */
+    enum { SIM_ROUTER_SERVES, SIM_ROUTER_LEAVES, SIM_ROUTER_DRAINS } stop; /* See router_stop.c. */
+
+    /* A whole router may be slow. A turn then keeps it busy for up to slow_us, and all events wait. */
+    uint64_t turn_began_us, busy_until_us, slow_until_us;
+    uint32_t slow_us;
+    uint64_t
+        pause_us; /* Not 0: the process is suspended for so long at the end of its next turn. */
+    uint64_t stalled_until_us; /* The end of its last long turn or pause. */
+    int64_t wall_error_us;
 
     /* A REQUEST message to repeat long after its answers. */
     uint8_t *kept;
@@ -76,6 +86,10 @@ struct sim_router {
 void sim_router_start(struct sim *sim, uint32_t index);
 /* Kills the router, and starts it again at once. */
 void sim_router_kill(struct sim *sim, struct sim_router *router);
+/* Ends slow turns, and ends a planned stop at once. */
+void sim_router_heal(struct sim *sim, struct sim_router *router);
+/* If the event is for a router amid a long turn, plans it again for the end of that turn, and returns true. */
+bool sim_router_defers(struct sim *sim, const struct sim_event *event);
 void sim_router_free(struct sim *sim, struct sim_router *router);
 void sim_router_turn(struct sim *sim, struct sim_router *router);
 /* Call this before any event reaches a whole router: the first event of a turn sets the router's
@@ -85,6 +99,14 @@ void sim_router_on_event(struct sim *sim, struct sim_router *router);
 bool sim_router_receive(struct sim *sim, struct sim_router *router, const struct sim_head *head,
                         const struct wire_envelope *envelope);
 const struct router_courier *sim_router_courier(const struct sim_router *router);
+
+/* router_stop.c */
+/* Sends a router SIGTERM, or has a program close its client of the C library. Each starts again after its exit. */
+void router_stop_begin(struct sim *sim, struct sim_router *router);
+/* A timer of the stop is due. */
+void router_stop_continue(struct sim *sim, struct sim_router *router);
+/* Call it after each turn of a whole router. */
+void router_stop_exit_when_drained(struct sim *sim, struct sim_router *router);
 
 /* The next two are for programs with the C library. Each operation ends in client_done. */
 void sim_router_add(struct sim *sim, struct sim_router *router, struct sim_task *task);

@@ -17,6 +17,7 @@
  *   stages.h   long transactions              bandwidth.h large values on slow links
  *   recording.h a recorder and its archive    overload/   more writes than the disks take
  *   partial/   one lasting fault             resize/     orders to grow, shrink and replace
+ *   access.h   the access record              settings.h  settings that change at run time
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -30,6 +31,7 @@
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
 #include "tests/lib/history/text.h"
+#include "tests/sim/access.h"
 #include "tests/sim/bandwidth.h"
 #include "tests/sim/client.h"
 #include "tests/sim/coverage.h"
@@ -41,6 +43,7 @@
 #include "tests/sim/recover.h"
 #include "tests/sim/resize/resize.h"
 #include "tests/sim/router.h"
+#include "tests/sim/settings.h"
 #include "tests/sim/stages.h"
 #include "tests/sim/trace.h"
 #include "tests/sim/zones.h"
@@ -64,6 +67,7 @@ struct sim_owner {
 struct sim {
     struct sim_options options;
     struct base_prng prng;
+    struct base_prng driver_prng; /* See sim_driver_draw. */
     const struct base_allocator *allocator;
     uint64_t hash; /* Covers everything that has happened: equal runs have equal hashes. */
     bool born;     /* All groups serve, and faults may begin. */
@@ -144,6 +148,8 @@ struct sim {
     struct sim_recovery recovery;
     struct sim_stages stages;
     struct sim_bandwidth bandwidth;
+    struct sim_settings settings;
+    struct sim_access access;
     struct partial_verdict verdict;
     struct sim_owner owners[SIM_VNODES_MAX];
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
@@ -190,6 +196,10 @@ __attribute__((format(printf, 3, 4))) void sim_miss(struct sim *sim, const char 
 /* Every random decision of a run after its options. Both limits are included. */
 uint64_t sim_draw(struct sim *sim, uint64_t min, uint64_t max);
 bool sim_chance(struct sim *sim, uint32_t per_mille);
+/* The same from a second stream, for stops, settings and what else only drivers do. A change to these decisions leaves
+ * the numbers of the first stream as they are. */
+uint64_t sim_driver_draw(struct sim *sim, uint64_t min, uint64_t max);
+bool sim_driver_chance(struct sim *sim, uint32_t per_mille);
 /* Adds a number to the run's hash. */
 void sim_note(struct sim *sim, uint64_t number);
 

@@ -63,6 +63,7 @@ void stream_closed(struct sim *sim, struct sim_stream *stream)
     stream->life++;
     stream->state = SIM_STREAM_CLOSED;
     stream->deaf_until_us = 0;
+    stream->is_gone = stream->has_all_replies = stream->leaves_commands = false;
     stream->asked_first = stream->asked_count = 0;
     stream->unsent.size = stream->heard_size = 0;
     client_rest(sim, &sim->clients[stream->client]);
@@ -107,12 +108,19 @@ void stream_send(struct sim *sim, struct sim_stream *stream, struct sim_pipe *pi
     }
 }
 
-bool stream_take(struct sim_pipe *pipe, enum sim_piece_type *ret_type, struct base_bytes *ret_bytes)
+bool stream_take(struct sim_pipe *pipe, size_t size_max, enum sim_piece_type *ret_type,
+                 struct base_bytes *ret_bytes)
 {
     if (pipe->arrived == 0)
         return false;
-    pipe->arrived--;
-    struct sim_piece piece = pipe->pieces[pipe->first++];
+    struct sim_piece piece = pipe->pieces[pipe->first];
+    if (piece.size > size_max) {
+        pipe->pieces[pipe->first].size -= size_max;
+        piece.size = size_max;
+    } else {
+        pipe->arrived--;
+        pipe->first++;
+    }
     *ret_type = piece.type;
     *ret_bytes = base_bytes_of(pipe->bytes + pipe->start, piece.size);
     pipe->start += piece.size;

@@ -70,12 +70,15 @@ struct sim_stream {
     /* The router's end. */
     bool accepted;
     uint32_t connection;
-    bool paused;               /* The router reads no more for now. */
-    size_t window;             /* The socket takes so many bytes that the client has not read. */
+    bool paused;          /* The router reads no more for now. */
+    bool is_gone;         /* The router knows that no reply reaches the client. */
+    bool has_all_replies; /* It has closed the connection, and has answered all that it began. */
+    size_t window;        /* The socket takes so many bytes that the client has not read. */
     struct base_bytes writing; /* Bytes that the socket has not taken yet. */
 
     /* The client's end. */
-    bool writes_first; /* It reads nothing before the router has taken everything. */
+    bool writes_first;    /* It reads nothing before the router has taken everything. */
+    bool leaves_commands; /* It has quit, and the router still reads what it has sent. */
     struct resp_out unsent;
     struct sim_asked asked[STREAM_ASKED_MAX]; /* A ring. */
     size_t asked_first, asked_count;
@@ -93,8 +96,8 @@ void stream_closed(struct sim *sim, struct sim_stream *stream);
 void stream_event(struct sim *sim, const struct sim_event *event);
 void stream_send(struct sim *sim, struct sim_stream *stream, struct sim_pipe *pipe,
                  enum sim_piece_type type, struct base_bytes bytes);
-/* Takes the first piece that has arrived. Its bytes stay valid until more is sent into the pipe. */
-bool stream_take(struct sim_pipe *pipe, enum sim_piece_type *ret_type,
+/* Takes the first piece that has arrived, or its first `size_max` bytes. They stay valid until more is sent into the pipe. */
+bool stream_take(struct sim_pipe *pipe, size_t size_max, enum sim_piece_type *ret_type,
                  struct base_bytes *ret_bytes);
 /* Returns true if the newest piece that has arrived is a RESET. */
 bool stream_is_reset(const struct sim_pipe *pipe);
@@ -117,8 +120,12 @@ void resp_client_flush(struct sim *sim, struct sim_stream *stream);
 void resp_client_read(struct sim *sim, struct sim_client *client);
 /* Closes the connection without waiting for replies. */
 void resp_client_quit(struct sim *sim, struct sim_stream *stream);
+/* The router has closed the connection of a client that has quit. */
+void resp_client_closed(struct sim *sim, struct sim_stream *stream);
 
 /* connections.c */
+/* Returns how many bytes the router takes now from a socket that has some and is not paused. */
+size_t connections_read_max(struct sim *sim, const struct sim_router *router, uint32_t connection);
 void connections_read(struct sim *sim, struct sim_stream *stream);
 /* Continues to write after the client has read. */
 void connections_write_more(struct sim *sim, struct sim_stream *stream);
@@ -129,6 +136,8 @@ bool connections_act(struct sim *sim, struct sim_router *router,
  */
 bool connections_report_unread(struct sim_router *router, const uint32_t *connections,
                                size_t count);
+/* Closes all connections of a router that has drained. */
+void connections_router_drained(struct sim *sim, struct sim_router *router);
 void connections_router_died(struct sim *sim, struct sim_router *router);
 
 #endif /* TORC_TESTS_SIM_STREAM_H */

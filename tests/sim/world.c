@@ -77,6 +77,16 @@ bool sim_chance(struct sim *sim, uint32_t per_mille)
     return per_mille > 0 && base_prng_chance(&sim->prng, per_mille, 1000);
 }
 
+uint64_t sim_driver_draw(struct sim *sim, uint64_t min, uint64_t max)
+{
+    return base_prng_range(&sim->driver_prng, min, max);
+}
+
+bool sim_driver_chance(struct sim *sim, uint32_t per_mille)
+{
+    return base_prng_chance(&sim->driver_prng, per_mille, 1000);
+}
+
 bool sim_has(const struct sim *sim, enum sim_fault fault)
 {
     return (sim->options.faults >> fault & 1) != 0;
@@ -122,7 +132,20 @@ static void handle_host(struct sim *sim, const struct sim_event *event)
     else if (event->type == SIM_DISK)
         disk_done(sim, host);
     else if (event->type == SIM_FACTS)
-        disk_ask_facts(sim, host);
+        host_look(sim, host);
+}
+
+static void handle_router(struct sim *sim, const struct sim_event *event)
+{
+    struct sim_router *router = &sim->routers[event->place];
+    if (event->type == SIM_ROUTER_DIES) {
+        sim_router_kill(sim, router);
+    } else if (event->life == router->life && event->type == SIM_ROUTER_STOPS) {
+        router_stop_continue(sim, router);
+    } else if (event->life == router->life && event->at_us == router->wake_us) {
+        router->wake_us = BASE_NEVER;
+        sim_router_turn(sim, router);
+    }
 }
 
 static void handle_packet(struct sim *sim, const struct sim_event *event)
@@ -151,16 +174,10 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_LYING_DISK_POWER:
         handle_host(sim, event);
         return;
-    case SIM_ROUTER: {
-        struct sim_router *router = &sim->routers[event->place];
-        if (event->life == router->life && event->at_us == router->wake_us) {
-            router->wake_us = BASE_NEVER;
-            sim_router_turn(sim, router);
-        }
-        return;
-    }
+    case SIM_ROUTER:
     case SIM_ROUTER_DIES:
-        sim_router_kill(sim, &sim->routers[event->place]);
+    case SIM_ROUTER_STOPS:
+        handle_router(sim, event);
         return;
     case SIM_CLIENT:
         client_act(sim, &sim->clients[event->place]);
@@ -207,6 +224,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_MOVES:
         moves_continue(sim);
         return;
+    case SIM_SETTINGS:
+        settings_continue(sim);
+        return;
     case SIM_REPAIRS:
         repairs_continue(sim);
         return;
@@ -221,7 +241,8 @@ void sim_run_until(struct sim *sim, uint64_t until_us)
     struct sim_event event;
     while (sim_pop(sim, until_us, &event)) {
         sim->now_us = event.at_us;
-        handle(sim, &event);
+        if (!sim_router_defers(sim, &event))
+            handle(sim, &event);
     }
     sim->now_us = until_us;
 }
@@ -233,6 +254,7 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
 {
     *sim = (struct sim){.options = *options, .coverage = coverage, .figures = figures};
     sim->prng = base_prng_seeded(options->seed ^ UINT64_C(0x73696D));
+    sim->driver_prng = base_prng_seeded(options->seed ^ UINT64_C(0x647269766572));
     sim->allocator = base_allocator_system();
     sim->now_us = 1000000;
     sim->cluster.bytes[0] = 0xC1;
@@ -347,6 +369,7 @@ static void create_cluster(struct sim *sim)
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + 1, .type = SIM_FAULT});
     upgrade_begin(sim);
     moves_begin(sim);
+    settings_begin(sim);
     repairs_continue(sim);
 }
 
@@ -418,8 +441,11 @@ static void run_overload(struct sim *sim)
 static void reach_rest(struct sim *sim)
 {
     uint64_t most_us = rest_limit_us(sim), deadline_us = sim->now_us + most_us;
-    while (!check_at_rest(sim)) {
+    while (!check_at_rest(sim) || access_find_behind(sim) != NULL) {
         if (sim->now_us >= deadline_us) {
+            if (check_at_rest(sim))
+                sim_fail(sim, "access", "node %u never stores the newest access record",
+                         access_find_behind(sim)->id);
             check_live_report(sim);
             sim_fail(sim, "liveness", "not at rest %llu us after the last fault",
                      (unsigned long long)most_us);
@@ -460,6 +486,10 @@ uint64_t sim_run(struct sim *sim)
     if (sim->options.narrowing.history)
         recording_await_overflow(sim);
     faults_heal(sim);
+    for (uint32_t i = 0; i < sim->options.routers; i++) {
+        if (sim->now_us < sim->routers[i].busy_until_us) /* A router's pause cannot be cut short. */
+            sim_run_until(sim, sim->routers[i].busy_until_us);
+    }
     if (sim->options.narrowing.caches)
         caches_end(sim);
     if (sim->options.narrowing.history)

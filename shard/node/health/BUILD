@@ -16,6 +16,7 @@ cc_library(
         "//shard/node/balancer:__pkg__",
         "//shard/node/repair:__pkg__",
         "//shard/node/status:__pkg__",
+        "//tests/sim:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -6,6 +6,7 @@
 #include "tests/sim/overload/writes.h"
 #include "tests/sim/resp.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/stream.h"
 
 enum {
     SECOND_US = 1000000,
@@ -145,7 +146,12 @@ static uint32_t command_write(const struct command *command, struct resp_out *ou
 static void socket_read(struct sim *sim, struct sender *sender)
 {
     struct base_builder bytes = base_builder_empty(sim->allocator);
+    size_t size_max = connections_read_max(sim, sender->router, sender->connection);
     for (uint32_t i = 0; i < READ_WRITES_MAX && sender->unread > 0; i++) {
+        if (bytes.size >= size_max) { /* A read here ends only between two commands. */
+            sim->coverage->reads_limited++;
+            break;
+        }
         struct command command;
         struct resp_out out;
         struct asked *asked = command_choose(sim, sender, &command);
@@ -155,6 +161,8 @@ static void socket_read(struct sim *sim, struct sender *sender)
         *(sender->first == NULL ? &sender->first : &sender->last->next) = asked;
         sender->last = asked;
     }
+    if (bytes.size == 0)
+        return;
     sim_router_on_event(sim, sender->router);
     router_connection_bytes(sender->router->whole, sender->connection, base_builder_bytes(&bytes));
     base_builder_fini(&bytes);

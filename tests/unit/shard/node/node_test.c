@@ -786,7 +786,7 @@ Test(node, draining_hands_over)
 {
     struct trio *trio = serving(1);
     uint32_t leader = trio_leader(trio, 1);
-    trio_drain(trio, leader);
+    shard_node_stop(trio_node(trio, leader), trio_now_ms(trio));
     cr_assert(!shard_node_is_drained(trio_node(trio, leader)));
     for (int i = 0; i < 500 && !shard_node_is_drained(trio_node(trio, leader)); i++)
         trio_run(trio, 1);
@@ -806,7 +806,7 @@ Test(node, draining_alone_does_not_wait)
             trio_kill(trio, id);
     }
     trio_run(trio, 200);
-    trio_drain(trio, leader);
+    shard_node_stop(trio_node(trio, leader), trio_now_ms(trio));
     trio_run(trio, 1000);
     cr_assert(shard_node_is_drained(trio_node(trio, leader)));
     trio_free(trio);

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Iterator
 import awaited
 import cycles
 import events
+import parity
 import planted
 import versions
 import words
@@ -206,6 +207,11 @@ def rule_planted_bugs(tree: Tree) -> Iterator[str]:
     for path, text in tree.items():
         if is_c(path) and not path.startswith("tests/") and os.path.basename(path) != "mutant.h":
             yield from planted.findings(path, code_only(text))
+
+
+def rule_parity(tree: Tree) -> Iterator[str]:
+    """The drivers and the simulator call the same entry points of the cores."""
+    return parity.findings(tree, code_only)
 
 
 def rule_node_core(tree: Tree) -> Iterator[str]:

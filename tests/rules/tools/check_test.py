@@ -34,6 +34,21 @@ def awaits(path, row, test, exception=""):
     return {path: row, "tests/cluster/x.py": test, "tests/cluster/inspect/events/uncaused.txt": exception}
 
 
+def sides(drivers="", simulator="", exception="", manual="", header="router/router.h", const="", core=""):
+    """Returns a tree with the entry point `tell`, and with these calls on each side."""
+    tree = dict.fromkeys(check.parity.CORES + check.parity.PARTS, "")
+    return tree | {
+        header: f"/* Comment. */\nbool tell({const}struct core *core,\n          int what) TORC_MUST_CHECK;\n",
+        "router/core.c": function("tell") + function("inner", core),
+        "router/driver/host.c": function("turn", drivers),
+        "tests/sim/router.c": function("turn", simulator),
+        "tests/sim/lockstep/nodes.c": function("turn", "tell()"),
+        "tests/unit/router/x_test.c": function("test", "tell()"),
+        "tests/sim/one_sided.txt": exception,
+        "docs/change/simulator.md": manual,
+    }
+
+
 def released(pages, version="0.2.0", sections="## 0.2.0 (not released yet)\n## 0.1.0\n"):
     table = "| 0.1.0 | `1234567` | 1 |\n| 0.2.0 | `89abcde` | 2 |\n"
     header = f'#define TORC_VERSION "{version}"\n'
@@ -87,6 +102,28 @@ SAMPLES = {
             {"ring/ring.h": GUARD.replace("RING_RING", "RING") + "#endif\n"},
             {"ring/ring.h": GUARD.replace("define TORC_RING", "define TORC_RINGS") + "#endif\n"},
             {"ring/ring.h": f"{GUARD}#endif\nint x;\n"},
+        ],
+    ),
+    "parity": (
+        [
+            sides("tell()", "tell()"),
+            sides("tell()", exception="drivers tell # for a log line", const="const "),
+            sides("tell()", exception="drivers tell # needs TLS", manual="No run calls `tell`."),
+            sides(simulator="tell()", header="router/courier/courier.h", core="tell()"),
+        ],
+        [
+            sides("tell()"),
+            sides(simulator="tell()", core="tell()"),
+            sides(),
+            sides("tell()", '/* tell() */ struct tell x = {.tell = y->tell}; puts("tell()")'),
+            sides("tell()", header="router/courier/courier.h", core="tell()"),
+            sides(simulator="tell()", header="router/courier/courier.h"),
+            sides("tell()", exception="drivers tell", const="const "),
+            sides("tell()", exception="simulator tell # for a checker", const="const "),
+            sides("tell()", exception="drivers tell # needs TLS"),
+            sides("tell()", "tell()", exception="drivers tell # for a log line", const="const "),
+            sides(exception="drivers tell # for a log line", const="const "),
+            {"tests/sim/one_sided.txt": ""},
         ],
     ),
     "awaited": (

@@ -159,6 +159,20 @@ static void handle_packet(struct sim *sim, const struct sim_event *event)
     network_unref(sim, event->packet);
 }
 
+static void handle_operator(struct sim *sim, enum sim_event_type type)
+{
+    if (type == SIM_INIT)
+        map_send(sim);
+    else if (type == SIM_UPGRADE)
+        upgrade_continue(sim);
+    else if (type == SIM_MOVES)
+        moves_continue(sim);
+    else if (type == SIM_SETTINGS)
+        settings_continue(sim);
+    else
+        repairs_continue(sim);
+}
+
 static void handle(struct sim *sim, const struct sim_event *event)
 {
     switch (event->type) {
@@ -216,19 +230,11 @@ static void handle(struct sim *sim, const struct sim_event *event)
         faults_check_succession(sim);
         return;
     case SIM_INIT:
-        map_send(sim);
-        return;
     case SIM_UPGRADE:
-        upgrade_continue(sim);
-        return;
     case SIM_MOVES:
-        moves_continue(sim);
-        return;
     case SIM_SETTINGS:
-        settings_continue(sim);
-        return;
     case SIM_REPAIRS:
-        repairs_continue(sim);
+        handle_operator(sim, event->type);
         return;
     case SIM_HANDOVER:
         handovers_continue(sim, event);

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from tests.cluster.lib import workload
 from tests.trial import bounds
 from tests.trial.record import (Audit, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record, Recovery, Session,
-                                Status, StepDone, Transaction, Trouble, Usage, Writes)
+                                Status, StepDone, Transaction, Trouble, Usage, Writes, ZoneLoss)
 
 PROBES = ("read", "write", "transaction")  # The light clients of the manual's table, which share no keys.
 READERS = ("read", "audit")
@@ -206,6 +206,23 @@ def check_status(record: Record) -> Verdict:
                    "answers", flaws)
 
 
+def check_zones(record: Record, pauses: dict[str, float]) -> Verdict:
+    """Judges only the losses that fell into a replacement. check_pauses judges each operation in them."""
+    flaws, losses = [], [one for one in record.all(ZoneLoss) if one.changing]
+    for loss in losses:
+        elected = loss.began + bounds.pause_seconds(pauses, ["crash"])
+        text = f"zone {loss.zone} was lost while the shards {loss.changing} replaced replicas"
+        answers = [one for one in record.all(Status) if one.is_primary and elected < one.began < one.ended < loss.ended]
+        served = {one.kind for one in record.all(Operation) if one.is_done and elected < one.began < one.ended
+                  < loss.ended}
+        if stopped := [one for one in answers if one.health == "unavailable"]:
+            flaws.append(Flaw(stopped[0].began, f"{text}, and the site was unavailable: {stopped[0].problems}"))
+        elif missing := [kind for kind in PROBES if kind not in served]:
+            flaws.append(Flaw(loss.began, f"{text}, and no {missing[0]} has succeeded until it came back"))
+    return Verdict("zones", "shards survive the loss of a zone while their replicas change", len(losses), "losses",
+                   flaws)
+
+
 # ---- Resources ----
 
 
@@ -249,5 +266,6 @@ def check_steps(record: Record) -> Verdict:
 
 def judge(record: Record, pauses: dict[str, float]) -> list[Verdict]:
     verdicts = [check_writes(record), check_order(record), check_restores(record), check_exits(record),
-                check_pauses(record, pauses), check_status(record), check_growth(record), check_steps(record)]
+                check_pauses(record, pauses), check_status(record), check_zones(record, pauses),
+                check_growth(record), check_steps(record)]
     return [one._replace(flaws=sorted(one.flaws)) for one in verdicts]

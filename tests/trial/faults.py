@@ -36,26 +36,27 @@ def make_leader(machine: Machine) -> None:
 # ---- Processes ----
 
 
-def killed(machine: Machine, *names: str) -> Iterator[None]:
-    for name in names:
-        machine.world.supervisor.stop(name, signal.SIGKILL)
+def killed(machine: Machine) -> Iterator[None]:
+    machine.world.supervisor.kill(machine.node)
     yield
     machine.setup("start")
 
 
 def kill(world: World, step: Step) -> Iterator[None]:
-    machine = world.primary.machine(step.zone)
-    return killed(machine, machine.node)
+    return killed(world.primary.machine(step.zone))
 
 
 def crash(world: World, step: Step) -> Iterator[None]:
-    machine = world.primary.machine(step.zone)
-    return killed(machine, machine.router, machine.node)
+    with world.primary.machines_lock:
+        machines = world.primary.machines_in(step.zone)
+        world.supervisor.kill(*(name for one in machines for name in one.processes))
+        yield
+        for machine in machines:
+            machine.setup("start")
 
 
 def standby(world: World, step: Step) -> Iterator[None]:
-    machine = world.standby.machine(step.zone)
-    return killed(machine, machine.node)
+    return killed(world.standby.machine(step.zone))
 
 
 def services(world: World, _: Step) -> Iterator[None]:
@@ -83,21 +84,25 @@ def clock(world: World, step: Step) -> Iterator[None]:
 # ---- Links ----
 
 
+def hosts_in(world: World, zone: int) -> list[int]:
+    return [one.host for one in world.primary.machines_in(zone)]
+
+
 def ends_of(world: World, step: Step) -> tuple[list[int], list[int]]:
-    return [world.primary.machine(step.zone).host], [world.primary.machine(step.other).host]
+    return hosts_in(world, step.zone), hosts_in(world, step.other)
 
 
 def repair_links(world: World) -> None:
-    for machine in {*world.primary.machines, world.primary.spare}:
+    for machine in world.primary.all_machines:
         run(world.hosts.on(machine.host, ["nft", "flush ruleset"]))
 
 
 def isolate(world: World, step: Step) -> Iterator[None]:
     """Clients still reach the zone's router, which must not give them old data."""
-    site, host = world.primary, world.primary.machine(step.zone).host
-    world.begin_outage(router=host)
-    world.hosts.separate([host], [one.host for one in {*site.machines, site.spare} if one.host != host])
-    world.hosts.drop([BRIDGE], [host], f"tcp dport {NODE_PORT}")
+    hosts = hosts_in(world, step.zone)
+    world.begin_outage(router=world.primary.machine(step.zone).host)
+    world.hosts.separate(hosts, [one.host for one in world.primary.all_machines if one.host not in hosts])
+    world.hosts.drop([BRIDGE], hosts, f"tcp dport {NODE_PORT}")
     yield
     repair_links(world)
 
@@ -125,8 +130,7 @@ def lossy(world: World, step: Step) -> Iterator[None]:
 
 def wipe(world: World, step: Step) -> Iterator[None]:
     machine = world.primary.machine(step.zone)
-    for name in machine.router, machine.node:
-        world.supervisor.stop(name, signal.SIGKILL)
+    world.supervisor.kill(*machine.processes)
     machine.erase()
     yield
     machine.install(step.zone)

@@ -36,7 +36,8 @@ def positive(text: str) -> float:
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
-    steps = "".join(f"\n  {name:11}{kind.title.format(zone='A', other='B')}" for name, kind in schedule.KINDS.items())
+    steps = "".join(f"\n  {name:11}{kind.title.format(zone='A', other='B', either='A or B')}"
+                    for name, kind in schedule.KINDS.items())
     parser = argparse.ArgumentParser("./dev trial", description=DESCRIPTION, epilog=f"steps:{steps}",
                                      formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
     add = parser.add_argument

@@ -39,7 +39,7 @@ def metrics_of(machine: Machine, port: int) -> dict[str, float]:
 
 def usage_of(world: World, name: str, pid: int) -> dict[str, float]:
     values, metrics = {"memory, MiB": resident_bytes(pid) / MIB, "descriptors": descriptor_count(pid)}, {}
-    for machine in (one for site in world.sites for one in (*site.machines, site.spare)):
+    for machine in (one for site in world.sites for one in site.all_machines):
         if name == machine.node:
             values["disk, MiB"] = shutil.disk_usage(machine.disk).used / MIB
         if name in (machine.node, machine.router):

@@ -63,6 +63,15 @@ class Outage(NamedTuple):
     only_writes: bool
 
 
+class ZoneLoss(NamedTuple):
+    """All processes of a zone of the primary site were down."""
+
+    began: float
+    ended: float
+    zone: int
+    changing: list[int]  # The shards that were replacing a replica at `began`.
+
+
 class Operation(NamedTuple):
     """The time from a client's first try to its next success."""
 
@@ -153,7 +162,7 @@ class Stall(NamedTuple):
 
 KINDS = {kind.__name__: kind for kind in (Began, Ended, Trouble, StepDone, Recovery, Calm, Outage, Operation,
                                           Transaction, Audit, Session, Writes, Keys, Catalog, Exit, Status, Usage,
-                                          Stall)}
+                                          Stall, ZoneLoss)}
 Entry = TypeVar("Entry")
 
 

@@ -14,7 +14,7 @@ from typing import Any, Optional
 from processes import Failure, wait_until
 
 from tests.cluster.lib import workload
-from tests.trial import bounds, catalog, faults, observers, work
+from tests.trial import bounds, catalog, faults, observers, work, zones
 from tests.trial.clients import COUNTERS, Clients, patiently
 from tests.trial.page import clock_text
 from tests.trial.record import Began, Calm, Ended, Keys, Recovery, StepDone, Trouble, Writer
@@ -52,7 +52,7 @@ class Run:
         began = time.time()
         self.say(f"{step.kind}: {step}")
         with self.reporting():
-            for _ in (faults.ALL | work.ALL)[step.kind](self.world, step):
+            for _ in (faults.ALL | work.ALL | zones.ALL)[step.kind](self.world, step):
                 is_under_way.set()
                 time.sleep(step.seconds if KINDS[step.kind].is_fault else 0)
         is_under_way.set()

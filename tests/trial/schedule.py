@@ -28,7 +28,7 @@ class Kind(NamedTuple):
 MACHINES = "process network disk clock"
 KINDS = {
     "kill": Kind("the node of zone {zone} is killed", "process"),
-    "crash": Kind("the node and the router of zone {zone} are killed", "process"),
+    "crash": Kind("all nodes and routers of zone {zone} are killed", "process"),
     "freeze": Kind("the node of zone {zone} freezes", "process"),
     "wipe": Kind("zone {zone} loses its disk, and is replaced", "process network disk order"),
     "isolate": Kind("zone {zone} is cut off", "network"),
@@ -42,9 +42,13 @@ KINDS = {
     "clock": Kind("the clock of zone {zone} is wrong", "clock"),
     "services": Kind("the recorder and the standby's loader are killed", "services"),
     "standby": Kind("the standby's node of zone {zone} is killed", "standby"),
-    "grow": Kind("a machine joins zone {other}", "order", 30),
+    "grow": Kind("a machine joins zone {either}", "order", 30),
     "shrink": Kind("the added machine leaves", "order", 30),
-    "cancel": Kind("a machine begins to join zone {other}, and the order is cancelled", "order", 25),
+    "cancel": Kind("a machine begins to join zone {either}, and the order is cancelled", "order", 25),
+    "swap": Kind("zone {zone} is lost while an order replaces the machines of zones {zone} and {other}",
+                 f"{MACHINES} order data", 70),
+    "repair": Kind("zone {zone} is lost while the cluster rebuilds the replicas of its dead node",
+                   f"{MACHINES} order data", 70),
     "restart": Kind("a rolling restart", f"{MACHINES} order", 25),
     "rotate": Kind("the cluster gets new keys", f"{MACHINES} order data", 40),
     "bulk": Kind("a bulk load", "data", 5),
@@ -64,9 +68,15 @@ class Step(NamedTuple):
     seconds: int
     seed: int  # For the step's further choices.
 
+    @property
+    def either(self) -> int:
+        """A new machine joins the zone of the round's fault as often as another."""
+        return (self.zone, self.other)[self.seed % 2]
+
     def __str__(self) -> str:
         kind = KINDS[self.kind]
-        return kind.title.format(zone=self.zone, other=self.other) + (f" ({self.seconds} s)" if kind.is_fault else "")
+        title = kind.title.format(zone=self.zone, other=self.other, either=self.either)
+        return title + (f" ({self.seconds} s)" if kind.is_fault else "")
 
 
 Round = tuple[Step, ...]
@@ -96,8 +106,8 @@ def obstacles(names: list[str], before: list[Round]) -> Iterator[str]:
         yield "upgrade must be in the first round"
     if "shrink" in names and not is_grown(before):
         yield "shrink needs an earlier grow of the same site"
-    if ("grow" in names or "cancel" in names) and is_grown(before):
-        yield "a site has one spare machine, so shrink it before another grow or cancel"
+    if {"grow", "cancel", "swap", "repair"} & set(names) and is_grown(before):
+        yield "grow, cancel, swap and repair need the spare machines, so shrink the site first"
 
 
 def round_of(names: list[str], dice: random.Random) -> Round:

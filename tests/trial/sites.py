@@ -6,6 +6,7 @@ import secrets
 import shutil
 import struct
 import subprocess
+import threading
 import time
 from pathlib import Path
 from typing import Any, Optional
@@ -20,6 +21,7 @@ from tests.trial.supervisor import Supervisor
 
 DISK_SIZE, DISK_MB_S, MEMORY = "1536m", 125, "1GiB"
 USER = "shop"
+SPARE_COUNT = 2
 STATUS_SECONDS_MAX = 30
 
 
@@ -31,6 +33,8 @@ class Machine:
         self.folder = site.folder / f"host{host}"
         self.disk, self.clock = self.folder / "disk", self.folder / "clock"
         self.node, self.router = (f"{site.name}/host{host}/{name}" for name in ("node-1", "router-1"))
+        self.processes = self.node, self.router
+        self.zone = 0  # Until the machine is installed.
         if host not in self.world.hosts.holders:
             self.world.hosts.add(host)
         self.disk.mkdir(parents=True)
@@ -44,17 +48,18 @@ class Machine:
             "env", f"LD_PRELOAD={libraries}", f"TORC_TEST_CLOCK={self.clock}", f"TORC_TEST_DIR={self.disk}",
             f"TORC_TEST_VOLUME_MB_S={DISK_MB_S}", f"{self.site.bin}/torc-setup", *map(str, words),
             "--dir", str(self.folder)]))
-        for name in self.node, self.router:
+        for name in self.processes:
             if pid := (self.world.folder / f"{name}.pid").read_text():
                 self.world.supervisor.adopt(name, int(pid))
 
     def install(self, zone: int) -> None:
+        self.zone = zone
         self.setup(self.site.profile / "invite", "--host", self.address, "--zone", f"zone{zone}", "--memory", MEMORY,
                    "--data", self.disk / "node", "--metrics", "on")
 
     def end_processes(self, *command: str) -> None:
         """The command is a `stop` or `restart` of torc-setup."""
-        for name in self.node, self.router:
+        for name in self.processes:
             self.world.supervisor.expect_exit(name)
         self.setup(*command)
 
@@ -77,13 +82,24 @@ class Site:
         self.folder: Path = world.folder / name
         self.profile: Path = self.folder / "profile"
         self.bin: Path = world.scratch / name
-        *self.machines, self.spare = (Machine(self, first_host + i) for i in range(len(ZONES) + 1))
+        self.all_machines = [Machine(self, first_host + i) for i in range(len(ZONES) + SPARE_COUNT)]
+        # A spare machine that a step has added to the cluster is in both lists.
+        self.machines, self.spares = self.all_machines[:len(ZONES)], self.all_machines[len(ZONES):]
+        self.machines_lock = threading.Lock()  # No machine retires while a fault keeps it down.
         self.recorder, self.loader = f"{name}/recorder", f"{name}/loader"
         self.last_healthy = 0.0
         self.are_invites_old = False
 
+    @property
+    def spare(self) -> Machine:
+        return self.spares[0]
+
+    def machines_in(self, zone: int) -> list[Machine]:
+        return [one for one in list(self.machines) if one.zone == zone]
+
     def machine(self, zone: int) -> Machine:
-        return self.machines[ZONES.index(zone)]
+        """Returns the zone's oldest machine, which its clients use."""
+        return self.machines_in(zone)[0]
 
     def command(self, *words: object) -> list[str]:
         return [f"{self.bin}/torc-admin", *map(str, words)]
@@ -95,8 +111,8 @@ class Site:
         programs.install(source, self.bin)
         hosts = ",".join(one.address for one in self.machines)
         self.world.supervisor.run(self.command("cluster", "new", self.profile, "--hosts", hosts))
-        for zone in ZONES:
-            self.machine(zone).install(zone)
+        for machine, zone in zip(self.machines, ZONES):
+            machine.install(zone)
         self.admin("init", "--consensus", consensus, "--yes")
         for service, role in ("recorder", "backup"), ("loader", "admin"):
             self.admin("access", "add", service, "--role", role, "--file", self.folder / f"{service}.key")

@@ -67,6 +67,13 @@ class Supervisor:
         os.kill(self.expect_exit(name, 0 if number == signal.SIGTERM else -number), number)
         self.await_exit(name)
 
+    def kill(self, *names: str) -> None:
+        """Kills the processes at one moment."""
+        for pid in [self.expect_exit(name, -signal.SIGKILL) for name in names]:
+            os.kill(pid, signal.SIGKILL)
+        for name in names:
+            self.await_exit(name)
+
     def await_exit(self, name: str) -> None:
         wait_until(lambda: name not in self.running(), f"{name} exits")
 

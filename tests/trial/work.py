@@ -11,7 +11,7 @@ from tests.trial import bounds, catalog, programs
 from tests.trial.clients import patiently
 from tests.trial.record import Keys
 from tests.trial.schedule import FAULT_SECONDS, Step
-from tests.trial.sites import Site, World
+from tests.trial.sites import Machine, Site, World
 
 RESTORE_DATABASE, RESTORE_AGE_SECONDS_MAX = 9, 180
 BANK_PATTERNS = ("account:*", "ledger:*", "job:*", "queue", "finished")
@@ -29,19 +29,20 @@ def order_growth(site: Site, zone: int, throttle: str) -> None:
     site.admin("grow", site.spare.address, "--throttle", throttle, "--detach", "--yes")
 
 
-def retire_spare(site: Site) -> None:
-    site.machines.remove(site.spare)
-    site.spare.end_processes("stop")
-    site.spare.erase()
+def retire(site: Site, machine: Machine) -> None:
+    with site.machines_lock:
+        site.machines.remove(machine)
+    machine.end_processes("stop")
+    machine.erase()
     path, edited = site.profile / "cluster.yaml", site.profile / "cluster.edited"
-    edited.write_text(re.sub(rf"  - tcp://{re.escape(site.spare.address)}:\d+\n", "", path.read_text()))
+    edited.write_text(re.sub(rf"  - tcp://{re.escape(machine.address)}:\d+\n", "", path.read_text()))
     edited.rename(path)
     site.admin("cluster", "invite")
     site.are_invites_old = True
 
 
 def grow(world: World, step: Step) -> Iterator[None]:
-    order_growth(world.primary, step.other, "auto")
+    order_growth(world.primary, step.either, "auto")
     yield
     world.primary.admin("grow", "--watch", *PATIENCE)
 
@@ -51,16 +52,16 @@ def shrink(world: World, _: Step) -> Iterator[None]:
     site.admin("shrink", site.spare.address, "--detach", "--yes")
     yield
     site.admin("shrink", "--watch", *PATIENCE)
-    retire_spare(site)
+    retire(site, site.spare)
 
 
 def cancel(world: World, step: Step) -> Iterator[None]:
     site = world.primary
-    order_growth(site, step.other, "32KiB")  # At full speed the order could be done before it is cancelled.
+    order_growth(site, step.either, "32KiB")  # At full speed the order could be done before it is cancelled.
     yield
     time.sleep(random.Random(step.seed).uniform(3, 10))
     site.admin("grow", "--cancel", "--throttle", "auto", "--yes", *PATIENCE)
-    retire_spare(site)
+    retire(site, site.spare)
 
 
 # ---- Restarts ----

@@ -14,9 +14,10 @@ from xml.etree import ElementTree
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from tests.cluster.lib.workload import ACCOUNTS, BALANCE  # noqa: E402
-from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, work  # noqa: E402
+from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, work, zones  # noqa: E402
 from tests.trial.record import (Audit, Began, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record,  # noqa: E402
-                                Recovery, Session, Stall, Status, StepDone, Transaction, Trouble, Usage, Writer, Writes)
+                                Recovery, Session, Stall, Status, StepDone, Transaction, Trouble, Usage, Writer, Writes,
+                                ZoneLoss)
 
 PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4, bounds.SWITCH: 3}
 
@@ -44,6 +45,7 @@ GOOD = [
     Transaction(1, 2, ["a", "b"], {"a": 1, "b": 1}), Audit(3, BALANCE * len(ACCOUNTS)),
     StepDone(10, 20, "kill", "a kill"), Exit(10, "node", -9, -9), Recovery(20, 23), status(22, "healthy"),
     Operation(10, 11.3, "write", 1, ["CONNECTION closed"]),
+    ZoneLoss(110, 130, 1, [2]), *(Operation(120, 120.1, kind, 2, []) for kind in checks.PROBES),
     Calm(200, 400),
     *(one._replace(owner="router") for one in usage("descriptors", lambda _: 9)), Ended(401),
 ]
@@ -56,7 +58,8 @@ class Schedule(unittest.TestCase):
         short = schedule.draw(1, 4)
         self.assertEqual(short, schedule.draw(1, 40)[:len(short)])
         self.assertEqual([step[:4] for steps in short[1:] for step in steps], [
-            ("grow", 2, 1, 30), ("slow", 2, 1, 15), ("freeze", 1, 2, 18), ("oneway", 1, 2, 14), ("hang", 3, 2, 19)])
+            ("grow", 1, 3, 30), ("slow", 1, 3, 19), ("kill", 3, 2, 13), ("lossy", 3, 2, 22), ("clock", 3, 1, 20),
+            ("full", 3, 1, 20)])
 
     def test_two_zones_stay_untouched(self):
         """The lists are independent of the schedule's own table: a new kind counts as a fault of its zone."""
@@ -71,7 +74,7 @@ class Schedule(unittest.TestCase):
                 self.assertLessEqual(max(len(set(primary)), len(set(standby))), 1, steps)
 
     def test_a_default_run_has_every_step_and_pairs(self):
-        self.assertEqual({*faults.ALL, *work.ALL}, set(schedule.KINDS))
+        self.assertEqual({*faults.ALL, *work.ALL, *zones.ALL}, set(schedule.KINDS))
         for seed in range(30):
             rounds = schedule.draw(seed, main.MINUTES)
             self.assertEqual({step.kind for steps in rounds for step in steps}, set(schedule.KINDS) - {"sabotage"})
@@ -80,7 +83,8 @@ class Schedule(unittest.TestCase):
     def test_chosen_steps_keep_the_rules(self):
         rounds = schedule.parse(1, "kill+grow,shrink")
         self.assertEqual([[step.kind for step in steps] for steps in rounds], [["grow", "kill"], ["shrink"]])
-        for text in "kill+restart", "kill+slow+clock", "grow,grow", "grow,switch,shrink", "kill,upgrade", "kil", "":
+        for text in "kill+restart", "kill+slow+clock", "grow,grow", "grow,switch,shrink", "kill,upgrade", "kil", "", \
+                "swap+kill", "grow,repair":
             with self.subTest(text), self.assertRaises(ValueError):
                 schedule.parse(1, text)
 
@@ -156,6 +160,13 @@ class Checks(unittest.TestCase):
         self.expect("status", *resting, status(41, "healthy"))
         self.expect("status", Recovery(60, 107), status(100, "degraded"), status(106, "healthy"))
 
+    def test_the_loss_of_a_zone(self):
+        self.expect("", status(110.5, "unavailable"), status(120, "degraded"))
+        self.expect("zones", status(120, "unavailable"))
+        self.expect("zones", ZoneLoss(140, 160, 1, [2]), Operation(150, 150.1, "read", 2, []))
+        missed = Record([ZoneLoss(140, 160, 1, [])])
+        self.assertEqual(checks.check_zones(missed, PAUSES).word, "not judged")
+
     def test_growth(self):
         for measure, (_, amount) in bounds.GROWTH.items():
             self.expect("growth", *usage(measure, lambda at: amount * at / 50))
@@ -166,7 +177,7 @@ class Checks(unittest.TestCase):
     def test_a_failed_or_unfinished_run(self):
         self.expect("steps", Trouble(5, "grow has failed"))
         interrupted = Record([Recovery(0, 1), Operation(2, 9, "write", 1, [])])
-        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 7 + ["FAILED"])
+        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 8 + ["FAILED"])
 
     def test_the_manual_has_the_bounds_and_the_old_version(self):
         self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))

@@ -28,6 +28,10 @@ enum monitor_limit {
 
 enum { MONITOR_PACING_PERIODS = 10, MONITOR_PACE_TEXT_SIZE = 96 };
 
+/* A voter that needs so long to catch up is *behind*: it does not count as a working replica. Leaders slow their
+ * writers for shorter lags already, so a follower that can keep up stays below this time. */
+enum { MONITOR_BEHIND_MS = 5000 };
+
 /* The CPUs beside a saturated loop. */
 struct monitor_cpu_room {
     uint32_t idle_cpus; /* 0: none, or unknown. */

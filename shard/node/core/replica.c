@@ -142,15 +142,67 @@ uint64_t node_replica_flushed(const struct node_replica *replica)
                                     : shard_placement_flushed(replica->placement);
 }
 
+void node_note_lags(struct node_replica *replica, const struct node_lag *lags, uint32_t count)
+{
+    TORC_ASSERT(count <= CONSENSUS_MEMBERS_MAX);
+    replica->lag_count = count;
+    for (uint32_t i = 0; i < count; i++)
+        replica->lags[i] = lags[i];
+}
+
+struct node_lag node_lag_on(const struct node_replica *replica, uint32_t node)
+{
+    const struct consensus_member *member = shard_group_member_on(replica->consensus, node);
+    for (uint32_t i = 0; member != NULL && i < replica->lag_count; i++) {
+        if (replica->lags[i].replica == member->replica)
+            return replica->lags[i];
+    }
+    return (struct node_lag){0};
+}
+
+/* The shard takes no writes until the target has all entries, and has stored its vote behind them. */
+bool node_lags_for_handover(const struct node_replica *replica, uint32_t node)
+{
+    enum { PAUSE_MS_MAX = 1000 };
+    return node_lag_on(replica, node).catch_up_ms >= PAUSE_MS_MAX;
+}
+
+/* Returns the voter that catches up soonest, or 0 if no voter lags, so that consensus chooses. Consensus knows only
+ * which entries a voter has in memory, and not for how long they wait for its disk. */
+static uint64_t least_lagging(const struct node_replica *replica)
+{
+    const struct consensus_members *members = shard_group_members(replica->consensus);
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    uint64_t best = 0, least_ms = UINT64_MAX;
+    bool has_lag = false;
+    shard_group_progress(replica->consensus, progress);
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct consensus_member *member = &members->list[i];
+        if (!member->voter || member->replica == replica->replica || !progress[i].answers ||
+            progress[i].installing)
+            continue;
+        uint64_t ms = node_lag_on(replica, member->node).catch_up_ms;
+        has_lag |= ms > 0;
+        if (ms < least_ms) {
+            least_ms = ms;
+            best = member->replica;
+        }
+    }
+    return has_lag ? best : 0;
+}
+
 enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
                                    uint32_t to_node, const char *why)
 {
     const struct consensus_member *to = shard_group_member_on(replica->consensus, to_node);
     if (to == NULL && to_node != 0)
         return TORC_NOT_FOUND;
+    if (to != NULL && node_lags_for_handover(replica, to_node))
+        return TORC_CONDITION;
     struct consensus_event event = {.type = CONSENSUS_TRANSFER,
                                     .now_ms = node->now_ms,
-                                    .u.transfer_to = to == NULL ? 0 : to->replica};
+                                    .u.transfer_to =
+                                        to == NULL ? least_lagging(replica) : to->replica};
     enum torc_status status = shard_group_step(replica->consensus, &event);
     if (status == TORC_OK) {
         replica->dirty = true;

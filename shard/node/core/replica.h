@@ -53,6 +53,13 @@ enum node_replica_state {
     NODE_REPLICA_ENDED,
 };
 
+struct
+    node_lag { /* The lag of one member, as its leader has measured it (shard/node/pace/lag.h). */
+    uint64_t replica;
+    uint64_t catch_up_ms;
+    bool is_heard; /* The member is reachable, and takes entries. */
+};
+
 struct node_replica {
     enum node_replica_state state; /* Changed by node_replica_enter alone. */
     uint32_t group;
@@ -61,7 +68,9 @@ struct node_replica {
     uint64_t trimmed; /* The log was told to drop entries up to this slot. */
     /* A recovery has stopped it. It gets no messages and no ticks, but applies decided entries. */
     bool is_stopped;
-    uint64_t write_cap; /* See node_cap_writes. */
+    uint64_t write_cap;                          /* See node_cap_writes. */
+    struct node_lag lags[CONSENSUS_MEMBERS_MAX]; /* See node_note_lags. */
+    uint32_t lag_count;
 
     /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;
@@ -109,8 +118,14 @@ void node_free_replicas(struct node_core *node);
 /* Passes an event that cannot fail to consensus, with the node's time. */
 void node_tell_replica(struct node_core *node, struct node_replica *replica,
                        struct consensus_event event);
-/* Hands the group over to a voter on that node (0: any). `why` must be static. Statuses of
- * CONSENSUS_TRANSFER. */
+/* Keeps the lags that the replica has measured as the leader. */
+void node_note_lags(struct node_replica *replica, const struct node_lag *lags, uint32_t count);
+/* Returns the lag of the member on that node. All zero: none was measured. */
+struct node_lag node_lag_on(const struct node_replica *replica, uint32_t node);
+/* Whether a handover to the member on that node would stop the shard's writes for too long. */
+bool node_lags_for_handover(const struct node_replica *replica, uint32_t node);
+/* Hands the group over to a voter on that node (0: the one that lags least). `why` must be static. TORC_CONDITION:
+ * the voter on that node lags too much. Otherwise the statuses of CONSENSUS_TRANSFER. */
 enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
                                    uint32_t to_node, const char *why);
 /* Describes the consensus of a group's replica; false: no replica of it runs here. */

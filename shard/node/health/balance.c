@@ -19,7 +19,6 @@ enum {
     YOUNG_MS = 15000,
     /* A node hands one shard over each second, and one more for so many that it leads too many. */
     EXCESS_FOR_ANOTHER = 32,
-    LAG_MAX = 256, /* Entries. The shard takes no writes while its next leader catches up. */
 };
 
 /* ---- Calm ---- */
@@ -171,19 +170,11 @@ static uint32_t count_unwanted(const struct node_core *node)
 
 /* ---- Hand-overs ---- */
 
-static bool has_caught_up(const struct node_replica *replica, uint32_t on_node)
+/* A balance can wait. So its target must catch up before the leader would give the handover up. */
+static bool has_caught_up(const struct node_core *node, const struct node_replica *replica,
+                          uint32_t on_node)
 {
-    const struct consensus_members *members = shard_group_members(replica->consensus);
-    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
-    struct consensus_info info;
-    shard_group_progress(replica->consensus, progress);
-    shard_group_info(replica->consensus, &info);
-    for (uint32_t i = 0; i < members->count; i++) {
-        if (members->list[i].node == on_node)
-            return !progress[i].amnesiac && !progress[i].installing &&
-                   progress[i].durable + LAG_MAX >= info.decided;
-    }
-    return false;
+    return node_lag_on(replica, on_node).catch_up_ms < node->config.timing.election_timeout_ms;
 }
 
 /* A new leader would begin the copies of moving vnodes again. Sets an item for each group of the map. */
@@ -215,7 +206,7 @@ static void hand_over(struct node_health *health, uint32_t due, bool to_wanted)
         uint32_t to = health->balance.preferred[g];
         if (replica == NULL || to == 0 || to == node->config.id || is_pinned(replica) ||
             (cluster_leaders_wanted(&node->map, &node->map.groups[g]) != 0) != to_wanted ||
-            copies[g] || !has_caught_up(replica, to) ||
+            copies[g] || !has_caught_up(node, replica, to) ||
             node_hand_over_to(node, replica, to, why) != TORC_OK)
             continue;
         /* The shard takes no writes during a try. If this one fails, the next one is far off. */

@@ -96,6 +96,7 @@ void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wi
     }
     const char *text = result == TORC_NOT_FOUND
                            ? "the group has no other voter there that answers its leader"
-                           : "this node does not lead the group";
+                       : result == TORC_CONDITION ? "the voter there has to catch up first"
+                                                  : "this node does not lead the group";
     node_send_result(node, route, place->id, result, result == TORC_OK ? "" : text, 0);
 }

@@ -60,7 +60,7 @@ static bool is_worse(const struct node_room *room, const struct node_room *than)
 }
 
 /* Returns the disk because of which the group refuses writes that add data; its node is 0 if the
- * group takes them. *ret_roomy: a voter with room; 0: none. */
+ * group takes them. *ret_roomy: a voter with room, if possible one that does not lag; 0: none. */
 static struct shard_shortage judge(struct node_health *health, const struct node_replica *replica,
                                    uint32_t *ret_roomy)
 {
@@ -70,7 +70,8 @@ static struct shard_shortage judge(struct node_health *health, const struct node
     *ret_roomy = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct node_room *room = room_of(health, voters[i]);
-        if (room != NULL && !room->full)
+        if (room != NULL && !room->full &&
+            (*ret_roomy == 0 || !node_lags_for_handover(replica, voters[i])))
             *ret_roomy = voters[i];
         if (room == NULL || !room->full)
             continue;

@@ -13,6 +13,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/monitor",
         "//paxos",
         "//shard/leader",
         "//shard/node/core",

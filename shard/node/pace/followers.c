@@ -4,33 +4,74 @@
 
 enum {
     PERIOD_MS = 1000,
-    WAITED_PERIODS_MAX = 9,
-    /* The rate falls from the majority's to nothing while a lag grows between these fractions of the horizon. */
-    LAG_FREE_SHARE = 32,
-    LAG_FULL_SHARE = 4,
+    SHORT_PROBE_MS = 200,
+    PROBE_PAUSE_MS = 2700,
+    /* One probe in so many lasts a whole period in any case. Only such a probe can show that the rate has fallen. */
+    WHOLE_PROBE_SHARE = 8,
 };
 
-static bool measures_majority(const struct shard_followers *followers)
+static void begin_period(struct shard_followers *followers)
 {
-    return followers->waited_periods == WAITED_PERIODS_MAX;
+    followers->period_ms = followers->period_size = 0;
+    followers->period_has_waited = false;
+}
+
+static void end_probe(struct shard_followers *followers)
+{
+    followers->is_probing = false;
+    followers->pause_ms = PROBE_PAUSE_MS;
+}
+
+static bool is_far_above(const struct shard_followers *followers, uint64_t rate)
+{
+    return rate > followers->free_rate / 2 * 3;
+}
+
+static void end_period(struct shard_followers *followers, uint64_t rate)
+{
+    /* The clients may have sent more only in a part of this period. So the next probe lasts a whole one. */
+    if (is_far_above(followers, rate) && (followers->is_probing || followers->period_has_waited))
+        followers->probe_count = WHOLE_PROBE_SHARE - 1;
+    /* One period with a flush must not set the rate of the next ones. Whole probes are rare, so they weigh more. */
+    if (rate > followers->free_rate)
+        followers->free_rate = rate;
+    else if (!followers->period_has_waited)
+        followers->free_rate -= (followers->free_rate - rate) / (followers->is_probing ? 4 : 8);
+    if (followers->is_probing)
+        end_probe(followers);
+    begin_period(followers);
+}
+
+/* The time in which clients leave the shard idle says nothing about what its majority can take. */
+static bool is_idle(const struct shard_followers *followers,
+                    const struct shard_followers_facts *facts)
+{
+    return !facts->is_writing && !facts->has_waited &&
+           facts->stored_size * 1000 <= followers->free_rate / 2 * facts->passed_ms;
 }
 
 static void measure(struct shard_followers *followers, const struct shard_followers_facts *facts)
 {
+    followers->pause_ms -=
+        facts->passed_ms < followers->pause_ms ? facts->passed_ms : followers->pause_ms;
+    if (facts->passed_ms == 0 || is_idle(followers, facts))
+        return;
     followers->period_ms += facts->passed_ms;
     followers->period_size += facts->stored_size;
-    followers->period_has_waited |= facts->has_waited;
-    if (followers->period_ms < PERIOD_MS)
-        return;
-    struct shard_followers next = {.free_rate = followers->free_rate};
-    if (followers->period_has_waited && !measures_majority(followers)) {
-        next.waited_periods = followers->waited_periods + 1;
-    } else {
-        /* One period with a flush, or a pause of the clients, must not set the rate of the next nine. */
-        uint64_t rate = followers->period_size * 1000 / followers->period_ms;
-        next.free_rate = rate > next.free_rate ? rate : (7 * next.free_rate + rate) / 8;
+    followers->period_has_waited |= facts->has_waited && !followers->is_probing;
+    uint64_t rate = followers->period_size * 1000 / followers->period_ms;
+    if (followers->period_ms >= PERIOD_MS) {
+        end_period(followers, rate);
+    } else if (followers->is_probing && followers->probe_count % WHOLE_PROBE_SHARE != 0 &&
+               followers->period_ms >= SHORT_PROBE_MS && !is_far_above(followers, rate)) {
+        end_probe(followers);
+        followers->period_has_waited = true;
     }
-    *followers = next;
+    if (facts->has_waited && !followers->is_probing && followers->pause_ms == 0) {
+        followers->is_probing = true;
+        followers->probe_count++;
+        begin_period(followers);
+    }
 }
 
 static struct shard_limit limit_of(const struct shard_follower *follower, uint64_t rate)
@@ -51,16 +92,6 @@ static struct shard_limit majority_limit(const struct shard_followers_facts *fac
             limit = shard_limit_lower(limit, limit_of(&facts->live[i], share));
     }
     return limit;
-}
-
-/* Returns 0 for a lag that sets no limit. */
-static uint64_t lag_rate(uint64_t lag_size, uint64_t horizon_size, uint64_t free_rate)
-{
-    uint64_t from = horizon_size / LAG_FREE_SHARE, to = horizon_size / LAG_FULL_SHARE;
-    if (lag_size <= from || to == from)
-        return 0;
-    uint64_t percent = lag_size < to ? (to - lag_size) / ((to - from) / 100 + 1) : 0;
-    return free_rate * percent / 100 + 1;
 }
 
 /* The floor protects a shard from a bad disk. A follower with three times the leader's shards has only a third of
@@ -88,13 +119,12 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
     free_rate = free_rate < rate_max ? free_rate : rate_max;
     for (uint32_t i = 0; i < facts->live_count; i++) {
         const struct shard_follower *follower = &facts->live[i];
-        uint64_t by_lag = lag_rate(follower->lag_size, facts->horizon_size, free_rate);
-        struct shard_limit limit =
-            shard_limit_lower(limit_of(follower, follower->share), limit_of(follower, by_lag));
+        struct shard_limit limit = shard_limit_lower(limit_of(follower, follower->share),
+                                                     limit_of(follower, follower->lag_rate));
         if (limit.cause == SHARD_LIMIT_NONE)
             continue;
         uint64_t rate_min =
-            measures_majority(followers) ? rate_max : floor_rate(facts, follower, free_rate);
+            followers->is_probing ? rate_max : floor_rate(facts, follower, free_rate);
         slowest = shard_limit_lower(
             slowest, limit.bytes_per_second < rate_min ? limit_of(follower, rate_min) : limit);
     }

@@ -3,8 +3,12 @@
  *
  * A leader follows its slowest live voter, but only down to half of the rate of its majority: one bad disk
  * must not take the shard's throughput. The majority's rate cannot be seen while the leader waits for the
- * slowest voter. So the leader ignores that voter for one second in ten, and measures. That second shows only a
- * burst, whose compactions come later, so the rate that the leader's own store can keep up is an upper bound.
+ * slowest voter. So the leader *probes*: it ignores that voter for a tenth of the time, and measures.
+ *
+ * A measured rate may only be what clients wanted at that time, and they may want far more now. So the first write that
+ * waits begins a probe, and further probes follow every few seconds. Most probes are short, and last a whole second only
+ * if the rate is far above the known one. A probe shows only a burst, whose compactions come later, so the rate that
+ * the leader's own store can keep up is an upper bound.
  */
 #ifndef TORC_SHARD_NODE_PACE_FOLLOWERS_H
 #define TORC_SHARD_NODE_PACE_FOLLOWERS_H
@@ -18,15 +22,15 @@ struct shard_followers_facts {
     struct shard_follower {
         uint32_t node;
         uint64_t share;       /* As in its pulse. 0: no limit. */
-        uint64_t lag_size;    /* See grown_size in lag.h. */
+        uint64_t lag_rate;    /* See rate_max in lag.h. */
         uint32_t shard_count; /* The shards on its node. Needed only with a share or a lag. */
     } live[CONSENSUS_MEMBERS_MAX];
     uint32_t live_count;
     uint32_t shard_count;  /* The shards on this node. */
     uint32_t voter_count;  /* With the leader, and with voters that are not live. */
-    uint64_t horizon_size; /* Lags are compared with so many bytes of the log. */
     uint64_t busiest_rate; /* The highest rate of any shard on this node. */
     uint64_t lasting_rate; /* The share at which this node's store would never rest. 0: unknown. */
+    bool is_writing;       /* The shard has entries under way. */
     /* Since the last update: */
     uint64_t passed_ms, stored_size;
     bool has_waited; /* A write has waited for SHARD_LIMIT_FOLLOWER. */
@@ -37,7 +41,9 @@ struct shard_followers {
     uint64_t free_rate; /* The rate without the slowest voter's limit. */
     uint64_t period_ms, period_size;
     bool period_has_waited;
-    uint32_t waited_periods;
+    bool is_probing;
+    uint32_t probe_count;
+    uint64_t pause_ms; /* The time until the next probe may begin. */
 };
 
 struct shard_limit shard_followers_update(struct shard_followers *followers,

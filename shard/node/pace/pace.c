@@ -13,6 +13,7 @@ enum {
 };
 
 struct leading {
+    uint64_t round; /* The round of this leadership. */
     struct shard_followers followers;
     struct shard_lag_marks marks;
     uint64_t replicas[CONSENSUS_MEMBERS_MAX]; /* The members that `lags` describe. */
@@ -33,19 +34,29 @@ struct node_replica_pace {
 struct usage {
     uint64_t passed_ms, stored_size;
     uint64_t total_rate, busiest_rate, lasting_rate;
-    uint64_t horizon_size;
+    uint64_t paced_from_ms;
 };
 
-static void end_leading(const struct node_core *node, struct node_replica_pace *state)
+static struct node_replica_pace *state_of(const struct node_core *node,
+                                          struct node_replica *replica)
 {
-    base_free(node->allocator, state->leading, sizeof(*state->leading));
-    state->leading = NULL;
+    if (replica->pace == NULL)
+        replica->pace = base_alloc_zero(node->allocator, sizeof(*replica->pace));
+    return replica->pace;
+}
+
+static void end_leading(const struct node_core *node, struct node_replica *replica)
+{
+    if (replica->pace == NULL || replica->pace->leading == NULL)
+        return;
+    base_free(node->allocator, replica->pace->leading, sizeof(*replica->pace->leading));
+    replica->pace->leading = NULL;
+    node_note_lags(replica, NULL, 0);
 }
 
 void node_pace_forget(const struct node_core *node, struct node_replica *replica)
 {
-    if (replica->pace != NULL)
-        end_leading(node, replica->pace);
+    end_leading(node, replica);
     base_free(node->allocator, replica->pace, sizeof(*replica->pace));
     replica->pace = NULL;
 }
@@ -62,9 +73,7 @@ static uint64_t rise_of(uint64_t *last, uint64_t total)
 
 static void measure(const struct node_core *node, struct node_replica *replica, struct usage *usage)
 {
-    if (replica->pace == NULL)
-        replica->pace = base_alloc_zero(node->allocator, sizeof(*replica->pace));
-    struct node_replica_pace *state = replica->pace;
+    struct node_replica_pace *state = state_of(node, replica);
     state->stored_size = rise_of(&state->stored_total, shard_group_stored_size(replica->consensus));
     state->rate =
         (state->rate * AVERAGE_MS + state->stored_size * 1000) / (AVERAGE_MS + usage->passed_ms);
@@ -95,6 +104,17 @@ static uint64_t compare_counts(struct node_pace *pace, const struct node_core *n
 static uint64_t part_of_busiest(uint64_t rate, const struct usage *usage)
 {
     return rate * (ONE * (usage->busiest_rate + 1) / (usage->total_rate + 1)) / ONE + 1;
+}
+
+/* The store's lasting rate describes a load that goes on. A pause lets the store catch up, so it takes the next burst
+ * much faster. And a compaction of older data during the pause would make the demand look like the store's limit. */
+static void watch_pauses(struct node_pace *pace, const struct usage *usage, bool has_held)
+{
+    enum { PAUSE_MS = 500, QUIET_RATE = STORE_INTAKE_RATE_MIN / 2 };
+    bool is_quiet = !has_held && usage->stored_size * 1000 <= QUIET_RATE * usage->passed_ms;
+    pace->quiet_ms = is_quiet ? pace->quiet_ms + usage->passed_ms : 0;
+    if (pace->quiet_ms >= PAUSE_MS)
+        pace->lasting = (struct node_lasting){0};
 }
 
 /* A store that compacts half of the time could keep up about twice the rate. */
@@ -161,15 +181,12 @@ static uint64_t count_busy_shards(const struct node_core *node, const struct usa
 /* ---- The shards that this node leads ---- */
 
 /* A lag does harm long before the follower falls off the log: if another node fails, the shard waits until the
- * follower has caught up. So lags are compared with about a minute of writes, unless the log is shorter. */
-static uint64_t horizon_size(const struct node_pace *pace, const struct node_core *node,
-                             const struct usage *usage)
+ * follower has caught up. So writers slow down for a lag of two seconds, or sooner if the log holds few seconds. */
+static uint64_t paced_from_ms(const struct node_core *node, const struct usage *usage)
 {
-    enum { SECONDS = 64, RATE_MIN = 1 << 20 };
-    uint64_t rate = pace->lasting.stored_size * 1000 / (pace->lasting.passed_ms + 1);
-    rate = rate > usage->total_rate ? rate : usage->total_rate;
-    uint64_t size = SECONDS * (rate > RATE_MIN ? rate : RATE_MIN);
-    return size < node->config.log_size_max ? size : node->config.log_size_max;
+    enum { MS_MAX = 2000, LOG_SHARE = 4 };
+    uint64_t ms = node->config.log_size_max / LOG_SHARE * 1000 / (usage->total_rate + 1);
+    return ms > MS_MAX ? MS_MAX : ms > SHARD_LAG_KEEPS_UP_MS ? ms : SHARD_LAG_KEEPS_UP_MS;
 }
 
 /* Returns the number of shards with a replica on that node. `known` saves the walk until the map changes. */
@@ -185,33 +202,82 @@ static uint32_t count_shards(const struct cluster_map *map, uint32_t id, struct 
     return known->count;
 }
 
-static void watch_followers(struct node_core *node, const struct node_replica *replica,
-                            struct shard_followers_facts *facts)
+/* A change of members shifts their places in the list. Each member that stays keeps what is known of its lag. */
+static void follow_members(struct leading *leading, const struct consensus_members *members)
+{
+    uint32_t same = 0;
+    while (same < members->count && leading->replicas[same] == members->list[same].replica)
+        same++;
+    if (same == members->count)
+        return;
+    const struct leading before = *leading;
+    for (uint32_t i = same; i < CONSENSUS_MEMBERS_MAX; i++) {
+        leading->replicas[i] = i < members->count ? members->list[i].replica : 0;
+        leading->lags[i] = (struct shard_lag){0};
+        for (uint32_t j = same; j < CONSENSUS_MEMBERS_MAX; j++) {
+            if (before.replicas[j] == leading->replicas[i])
+                leading->lags[i] = before.lags[j];
+        }
+    }
+}
+
+/* Measures the lag of each member, and tells the core. Shard 0 is never paced, but its lags matter as much. */
+static void watch_lags(struct node_core *node, struct node_replica *replica,
+                       const struct consensus_info *info, const struct usage *usage)
+{
+    struct node_replica_pace *state = state_of(node, replica);
+    if (state->leading != NULL && state->leading->round != info->generation.round)
+        end_leading(node, replica);
+    if (state->leading == NULL)
+        state->leading = base_alloc_zero(node->allocator, sizeof(*state->leading));
+    struct leading *leading = state->leading;
+    leading->round = info->generation.round;
+    shard_lag_mark(
+        &leading->marks,
+        (struct shard_lag_mark){info->applied, shard_group_stored_size(replica->consensus)});
+    const struct consensus_members *members = shard_group_members(replica->consensus);
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    struct node_lag results[CONSENSUS_MEMBERS_MAX];
+    shard_group_progress(replica->consensus, progress);
+    follow_members(leading, members);
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct node_peer *peer = node_find_peer(node, members->list[i].node);
+        bool is_heard = peer != NULL && node->now_ms - peer->heard_ms < SHARE_LIFE_MS &&
+                        (progress[i].answers || progress[i].decided > 0) &&
+                        !progress[i].installing && !progress[i].amnesiac;
+        if (peer != NULL)
+            shard_lag_update(&leading->lags[i], &leading->marks,
+                             &(struct shard_lag_facts){.now_ms = node->now_ms,
+                                                       .last = info->last,
+                                                       .majority_floor = info->majority_floor,
+                                                       .durable = progress[i].durable,
+                                                       .decided = progress[i].decided,
+                                                       .is_heard = is_heard,
+                                                       .paced_from_ms = usage->paced_from_ms});
+        results[i] = (struct node_lag){progress[i].replica, leading->lags[i].catch_up_ms, is_heard};
+    }
+    node_note_lags(replica, results, members->count);
+}
+
+static void list_followers(struct node_core *node, const struct node_replica *replica,
+                           struct shard_followers_facts *facts)
 {
     struct leading *leading = replica->pace->leading;
     const struct consensus_members *members = shard_group_members(replica->consensus);
-    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
-    shard_group_progress(replica->consensus, progress);
     for (uint32_t i = 0; i < members->count; i++) {
-        const struct node_peer *peer = node_find_peer(node, members->list[i].node);
-        struct shard_lag *lag = &leading->lags[i];
+        const struct shard_lag *lag = &leading->lags[i];
         facts->voter_count += members->list[i].voter;
-        bool counts = members->list[i].voter && peer != NULL && !progress[i].installing &&
-                      !progress[i].amnesiac && node->now_ms - peer->heard_ms < SHARE_LIFE_MS;
-        if (!counts || leading->replicas[i] != progress[i].replica)
-            *lag = (struct shard_lag){0};
-        leading->replicas[i] = progress[i].replica;
-        if (!counts)
+        if (!members->list[i].voter || !lag->is_live || TORC_MUTANT(OVERLOAD_FOLLOWER_IGNORED))
             continue;
-        shard_lag_update(lag, &leading->marks, progress[i].durable, node->now_ms);
-        if (!lag->is_live || TORC_MUTANT(OVERLOAD_FOLLOWER_IGNORED))
+        const struct node_peer *peer = node_find_peer(node, members->list[i].node);
+        if (peer == NULL)
             continue;
         struct shard_follower *follower = &facts->live[facts->live_count++];
         *follower = (struct shard_follower){
             .node = peer->id,
             .share = node->now_ms - peer->share_ms < SHARE_LIFE_MS ? peer->share : 0,
-            .lag_size = lag->grown_size};
-        if (follower->share == 0 && follower->lag_size == 0)
+            .lag_rate = lag->rate_max};
+        if (follower->share == 0 && follower->lag_rate == 0)
             continue;
         follower->shard_count = count_shards(&node->map, peer->id, &leading->shards[i]);
         facts->shard_count = count_shards(&node->map, node->config.id, &leading->own_shards);
@@ -220,24 +286,20 @@ static void watch_followers(struct node_core *node, const struct node_replica *r
 
 /* Sets the shard's limit. Returns what has held its writes back since the last turn. */
 static struct shard_pacing lead(struct node_core *node, struct node_replica *replica,
-                                struct shard_limit share, const struct usage *usage)
+                                const struct consensus_info *info, struct shard_limit share,
+                                const struct usage *usage)
 {
     struct node_replica_pace *state = replica->pace;
-    if (state->leading == NULL)
-        state->leading = base_alloc_zero(node->allocator, sizeof(*state->leading));
     struct shard_pacing pacing = shard_service_pacing(replica->service);
     pacing.held_ms = rise_of(&state->held_total_ms, pacing.held_ms);
-    struct shard_followers_facts facts = {.horizon_size = usage->horizon_size,
+    struct shard_followers_facts facts = {.is_writing = info->last > info->applied,
                                           .busiest_rate = usage->busiest_rate,
                                           .lasting_rate = usage->lasting_rate,
                                           .passed_ms = usage->passed_ms,
                                           .stored_size = state->stored_size,
                                           .has_waited = pacing.held_ms > 0 &&
                                                         pacing.limit.cause == SHARD_LIMIT_FOLLOWER};
-    uint64_t slot = shard_machine_applied_slot(shard_service_machine(replica->service));
-    shard_lag_mark(&state->leading->marks, (struct shard_lag_mark){slot, node->log.logged_bytes},
-                   usage->horizon_size / 2);
-    watch_followers(node, replica, &facts);
+    list_followers(node, replica, &facts);
     struct shard_limit followers = shard_followers_update(&state->leading->followers, &facts);
     shard_service_limit(replica->service, shard_limit_lower(share, followers), replica->write_cap);
     return pacing;
@@ -260,19 +322,26 @@ void node_pace_turn(struct node_pace *pace, struct node_core *node)
     struct shard_limit share =
         share_of(node->limits.store, compare_counts(pace, node, &usage), &usage);
     usage.lasting_rate = measure_lasting_rate(pace, node, &usage);
-    usage.horizon_size = horizon_size(pace, node, &usage);
+    usage.paced_from_ms = paced_from_ms(node, &usage);
     pace->log.busy_count = count_busy_shards(node, &usage);
     watch_contention(node, share, &usage);
     struct shard_pacing longest = {0};
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
+        struct consensus_info info = {.role = CONSENSUS_FOLLOWER};
+        if (replica->state == NODE_REPLICA_RUNNING)
+            shard_group_info(replica->consensus, &info);
+        if (info.role != CONSENSUS_LEADER) {
+            end_leading(node, replica);
+            continue;
+        }
+        watch_lags(node, replica, &info, &usage);
         if (replica->service != NULL && shard_service_leads(replica->service)) {
-            struct shard_pacing pacing = lead(node, replica, share, &usage);
+            struct shard_pacing pacing = lead(node, replica, &info, share, &usage);
             longest = pacing.held_ms > longest.held_ms ? pacing : longest;
-        } else if (replica->pace != NULL && replica->pace->leading != NULL) {
-            end_leading(node, replica->pace);
         }
     }
     longest.held_ms = longest.held_ms < usage.passed_ms ? longest.held_ms : usage.passed_ms;
+    watch_pauses(pace, &usage, longest.held_ms > 0);
     node_note_pacing(node, share.bytes_per_second, &longest);
 }

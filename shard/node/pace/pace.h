@@ -1,6 +1,6 @@
 /*
  * shard/node/pace/pace -- divides the rate of the node's store among its shards, and gives each shard that the
- * node leads the lowest of its limits (docs/understand/overload.md).
+ * node leads the lowest of its limits (docs/understand/overload.md). It also measures the lags of their members.
  */
 #ifndef TORC_SHARD_NODE_PACE_PACE_H
 #define TORC_SHARD_NODE_PACE_PACE_H
@@ -13,10 +13,13 @@ struct node_pace {
     uint64_t written_bytes; /* As in the store's facts at the last turn. */
     /* The bytes that the shards have stored lately, and those that the store has counted meanwhile. */
     uint64_t stored_size, written_size;
-    struct
-    { /* The last minute or so: what the shards have stored, and for how long the store has compacted. */
+    /* The last minute or so since the writes last paused: what the shards have stored, and for how long the store has
+     * compacted. */
+    struct node_lasting {
         uint64_t passed_ms, stored_size, compacting_ms;
     } lasting;
+    uint64_t
+        quiet_ms; /* For so long the shards have stored next to nothing, and no write has waited. */
     struct shard_shared_log log;
 };
 

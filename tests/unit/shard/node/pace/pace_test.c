@@ -13,7 +13,7 @@ enum { VALUE_SIZE = 2000, STEP_MS = 10, WRITES_PER_SECOND = STORE_INTAKE_RATE_MI
 static struct trio *trio; /* Each test is a process. */
 static struct trio_txn_keys keys;
 static uint64_t number;
-static bool is_behind[TRIO_NODES + 1], is_flushing;
+static bool is_behind[TRIO_NODES + 1], is_flushing, is_compacting;
 static uint32_t slow_node; /* Its syncs take up to 200 ms. */
 
 static void begin(enum trio_txn_layout layout)
@@ -33,7 +33,7 @@ static void step(void)
             .level0_files = is_behind[id] ? STORE_INTAKE_FILES_MAX : 0,
             .level0_backlog_bytes = is_behind[id] ? 1 << 30 : 0,
             .is_flushing = is_flushing,
-            .is_compacting = is_behind[id]};
+            .is_compacting = is_behind[id] || is_compacting};
         if (trio_node(trio, id) != NULL)
             shard_node_store_facts(trio_node(trio, id), &facts, trio_now_ms(trio));
     }
@@ -92,14 +92,25 @@ Test(pace, a_follower_halves_the_rate_until_it_dies)
     cr_assert_eq(shard_node_pacing(trio_node(trio, 1)).held_ms, 0);
     is_behind[3] = true;
     (void)flood(1, 2);
-    assert_near(flood(1, 2), 100);
+    assert_near(flood(1, 1), 100); /* Between two probes, which let the waiting writes pass. */
     struct shard_pacing pacing = shard_node_pacing(trio_node(trio, 1));
     cr_assert(pacing.limit.cause == SHARD_LIMIT_FOLLOWER && pacing.limit.node == 3 &&
               pacing.group == 1);
-    assert_near(pacing.held_ms, 4000);
+    assert_near(pacing.held_ms, 2000);
     trio_kill(trio, 3);
     (void)flood(1, 3);
     assert_near(flood(1, 1), 200);
+    trio_free(trio);
+}
+
+/* The leader's store has compacted older data while no client wrote. */
+Test(pace, a_compaction_in_a_quiet_period_is_not_the_limit_of_the_majority)
+{
+    begin(TRIO_TXN_REPLICATED);
+    is_behind[3] = is_compacting = true;
+    (void)flood(0, 20);
+    is_compacting = false;
+    cr_assert_geq(flood(1, 3), 100);
     trio_free(trio);
 }
 

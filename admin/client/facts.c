@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "admin/client/lag.h"
+
 struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply)
 {
     if (reply == NULL)
@@ -83,8 +85,12 @@ void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage
         shard->bytes = is_sized ? size->bytes : 0;
         shard->leader = leader == NULL ? 0 : leader->node;
         shard->stays = leader == NULL;
+        size_t at;
+        const Torc__Wire__ReplicaStatus *leading =
+            admin_status_leader(&view->status, group->id, &at);
         for (uint32_t i = 0; i < group->replica_count; i++) {
             bool is_unfit = admin_facts_obstacle(view, &group->replicas[i]) != NULL ||
+                            admin_lag_of(leading, group->replicas[i].id).is_behind ||
                             admin_facts_is_link_down(view, shard->leader, group->replicas[i].node);
             shard->unfit |= (uint32_t)is_unfit << i;
         }

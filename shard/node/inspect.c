@@ -7,6 +7,7 @@
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/vnodes/vnodes.h"
+#include "lib/monitor/pacing.h"
 #include "shard/node/node_int.h"
 
 bool shard_node_disk_is_full(const struct shard_node *node)
@@ -61,7 +62,10 @@ static bool is_degraded(const struct cluster_map_group *group, const struct node
     for (uint32_t i = 0; i < group->replica_count; i++)
         wanted += group->replicas[i].fate != CLUSTER_LEAVES;
     for (uint32_t i = 0; i < members->count; i++)
-        answering |= (uint32_t)(progress[i].answers && !progress[i].installing) << i;
+        answering |=
+            (uint32_t)(progress[i].answers && !progress[i].installing &&
+                       node_lag_on(leader, members->list[i].node).catch_up_ms < MONITOR_BEHIND_MS)
+            << i;
     return consensus_members_tally(members, answering).present < wanted;
 }
 

@@ -3,6 +3,7 @@
  * when somebody asks, in one pass over the groups of the map, and no turn depends on them.
  */
 #include "lib/base/hlc.h"
+#include "lib/monitor/pacing.h"
 #include "lib/monitor/page.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/transactions.h"
@@ -17,7 +18,7 @@ struct tally {
     uint64_t replicas[STATE_COUNT];
     uint64_t led, leaderless, degraded, misplaced, differing;
     uint64_t elections, moved_bytes, committed, aborted, transaction_oldest_ms;
-    uint64_t journal_bytes, led_journal_bytes_max;
+    uint64_t journal_bytes, led_journal_bytes_max, catch_up_ms_max;
     struct shard_backlog backlog;
     bool is_damaged;
     uint32_t silent[CLUSTER_MAP_NODES_MAX]; /* Ids of nodes. */
@@ -39,6 +40,8 @@ static const struct node_replica *running_replica(const struct node_core *node,
 
 /* ---- Readiness ---- */
 
+/* Under load, the leader has gone on while a replica learned what it had missed. So the replica's state must be recent
+ * too. A shard rests only once its members have all entries, and its rare heartbeats then let that state look old. */
 static bool has_caught_up(const struct node_core *node, const struct cluster_map_group *group)
 {
     const struct node_replica *replica = running_replica(node, group);
@@ -46,7 +49,8 @@ static bool has_caught_up(const struct node_core *node, const struct cluster_map
     if (replica == NULL)
         return false;
     shard_group_info(replica->consensus, &info);
-    return info.fresh_at_ms != 0;
+    return info.fresh_at_ms != 0 &&
+           (info.resting || node->now_ms < info.fresh_at_ms + MONITOR_BEHIND_MS);
 }
 
 const char *shard_node_why_not_ready(struct shard_node *node)
@@ -175,6 +179,16 @@ static void tally_journal(const struct node_replica *replica, struct tally *tall
         tally->led_journal_bytes_max = size;
 }
 
+static void tally_lags(const struct node_replica *replica, struct tally *tally)
+{
+    const struct consensus_members *members = shard_group_members(replica->consensus);
+    for (uint32_t i = 0; i < members->count; i++) {
+        struct node_lag lag = node_lag_on(replica, members->list[i].node);
+        if (members->list[i].voter && lag.is_heard && lag.catch_up_ms > tally->catch_up_ms_max)
+            tally->catch_up_ms_max = lag.catch_up_ms;
+    }
+}
+
 static void tally_replica(const struct node_core *node, const struct node_replica *replica,
                           struct tally *tally)
 {
@@ -184,6 +198,7 @@ static void tally_replica(const struct node_core *node, const struct node_replic
         shard_group_info(replica->consensus, &info);
         tally->elections += shard_group_counters(replica->consensus)->elections_started;
         tally->differing += info.contradicted_by != 0;
+        tally_lags(replica, tally);
     }
     if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
         return;
@@ -250,6 +265,8 @@ static void write_groups(struct shard_node *node, struct monitor_page *page)
     monitor_page_add(page, MONITOR_groups_led, tally.led);
     monitor_page_add(page, MONITOR_groups_leaderless, tally.leaderless);
     monitor_page_add(page, MONITOR_groups_degraded, tally.degraded);
+    monitor_page_add_time(page, MONITOR_replica_lag_seconds,
+                          (int64_t)(tally.catch_up_ms_max * 1000));
     monitor_page_add(page, MONITOR_groups_misplaced, tally.misplaced);
     monitor_page_add(page, MONITOR_peers_silent, tally.silent_count);
     monitor_page_add(page, MONITOR_state_damaged, tally.is_damaged);

@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "admin/client/lag.h"
 #include "admin/client/lookup.h"
 #include "admin/client/mark.h"
 #include "admin/client/members.h"
@@ -626,6 +627,25 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     }
 }
 
+/* A replica that is rebuilt or has other trouble is reported for that reason. */
+static void lag_judge(const struct admin_status *status, uint32_t node,
+                      const Torc__Wire__ReplicaStatus *replica, struct admin_health *health)
+{
+    char time[ADMIN_NUMBER_SIZE];
+    size_t leader_node;
+    if (replica->trouble[0] != '\0' || replica->rebuild != NULL)
+        return;
+    const struct admin_lag lag =
+        admin_lag_of(admin_status_leader(status, replica->group, &leader_node), replica->replica);
+    if (lag.is_behind)
+        admin_health_add(health, of_replica(ADMIN_REPLICA_BEHIND, node, replica->group),
+                         "node %u needs about %s to catch up with shard %u, and writes would wait "
+                         "that long if another node failed: " ADMIN_ADVICE
+                         "stop no other node. If the time does not fall, check the node's disk and "
+                         "link (docs/run/repair.md#a-replica-that-is-behind)",
+                         node, admin_duration(lag.catch_up_ms, time), replica->group);
+}
+
 static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
                        struct admin_health *health)
 {
@@ -668,6 +688,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         size_t leader_node;
         if (replica->contradicted_by != 0)
             contradiction_judge(status, id, replica, health);
+        lag_judge(status, id, replica, health);
         if (replica->trouble[0] == '\0' || replica->rebuild != NULL ||
             (replica->contradicted_by != 0 &&
              replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED))

@@ -6,6 +6,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/client/lag.h"
 #include "admin/client/lookup.h"
 #include "admin/client/pacing.h"
 #include "admin/configure/config/survey.h"
@@ -116,9 +117,13 @@ static void replica_print(const Torc__Wire__StatusReply *reply,
                  replica->generation->node, replica->generation->incarnation);
     uint64_t top = leader == NULL ? replica->decided : leader->decided;
     uint64_t lag = top > replica->applied ? top - replica->applied : 0;
-    admin_print(out, "%5u  %4u  %-9s  %-*s  %*" PRIu64 "  %*" PRIu64 "  %8" PRIu64 "%s%s%s\n",
+    char behind[64] = "", time[ADMIN_NUMBER_SIZE];
+    uint64_t catch_up_ms = admin_lag_of(leader, replica->replica).catch_up_ms;
+    if (catch_up_ms >= 1000)
+        snprintf(behind, sizeof(behind), "  catches up in %s", admin_duration(catch_up_ms, time));
+    admin_print(out, "%5u  %4u  %-9s  %-*s  %*" PRIu64 "  %*" PRIu64 "  %8" PRIu64 "%s%s%s%s\n",
                 replica->group, reply->node, role_name(replica->role), 10 + wider, generation,
-                10 + wider, replica->decided, 10 + wider, replica->applied, lag,
+                10 + wider, replica->decided, 10 + wider, replica->applied, lag, behind,
                 replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
                 replica->trouble[0] == '\0'
                     ? ""
@@ -307,7 +312,8 @@ static void rebuilds_add(json_t *json, const struct admin_rebuilds *from)
 }
 
 static json_t *replica_json(const Torc__Wire__StatusReply *reply,
-                            const Torc__Wire__ReplicaStatus *replica)
+                            const Torc__Wire__ReplicaStatus *replica,
+                            const Torc__Wire__ReplicaStatus *leader)
 {
     json_t *generation =
         replica->generation == NULL
@@ -322,6 +328,8 @@ static json_t *replica_json(const Torc__Wire__StatusReply *reply,
         (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", generation, "clock",
         (json_int_t)replica->clock, "state_hash", json_sprintf("%016" PRIx64, replica->state_hash),
         "trouble", replica->trouble, "trouble_since_ms", (json_int_t)replica->trouble_since_ms);
+    const struct admin_lag lag = admin_lag_of(leader, replica->replica);
+    json_object_set_new(json, "catch_up_ms", admin_json_number(lag.is_known, lag.catch_up_ms));
     replica_counters_add(json, replica);
     return json;
 }
@@ -445,7 +453,7 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
             if (reply->replicas[j]->group == group)
-                json_array_append_new(replicas, replica_json(reply, reply->replicas[j]));
+                json_array_append_new(replicas, replica_json(reply, reply->replicas[j], leader));
         }
     }
     const Torc__Wire__Group *mapped = admin_status_map_group(status, group);

@@ -117,6 +117,7 @@ int admin_status_main(int argc, char **argv)
         "    group, node, replica, role, serving, leader, ballot (round, node, incarnation)\n"
         "    state_hash                       equal where the same entries are applied\n"
         "    clock                            the shard's time of its newest entry\n"
+        "    catch_up_ms                      how long it needs to catch up; null: not known\n"
         "    trouble, trouble_since_ms        why it does not vote or serve; \"\": it "
         "does\n" REPLICA_COUNTERS_HELP,
         "  torc-admin status\n"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/lag.h"
 
 enum {
     MEMBERS_MAX = 2 * CLUSTER_REPLICAS_MAX, /* The map and the log may have different ones. */
@@ -146,7 +147,8 @@ static const char *flaw_of(const struct group *group, const struct member *membe
     if (!member->votes)
         return NULL; /* It becomes a voter only after it has caught up. */
     if (replica == NULL || replica->rebuild != NULL || replica->applied < mark ||
-        replica->leader != group->leader->replica)
+        replica->leader != group->leader->replica ||
+        admin_lag_of(group->leader, member->id).is_behind)
         return "has not caught up";
     return replica != group->leader && replica->trouble[0] != '\0'
                ? "has a replica that cannot vote"

@@ -133,7 +133,7 @@ struct shard_replica_facts {
     const char *hand_over_why; /* See struct node_replica. */
     uint64_t hand_over_age_ms;
     struct shard_snapshot_counts snapshots;
-    bool is_degraded; /* The replica leads, and fewer voters answer than the map wants. */
+    bool is_degraded; /* The replica leads, and fewer voters work than the map wants. */
 };
 
 struct

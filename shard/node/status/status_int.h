@@ -12,6 +12,7 @@
 struct node_repair_status {
     Torc__Wire__Rebuild rebuild;
     struct node_members_message members;
+    uint64_t catch_up_ms[CONSENSUS_MEMBERS_MAX];
 };
 void node_status_of_repair(const struct node_core *node, const struct node_replica *replica,
                            struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status);

@@ -14,6 +14,14 @@ void node_status_of_repair(const struct node_core *node, const struct node_repli
         status->members = memory->members.pointers;
         status->n_members = memory->members.count;
     }
+    if (status->role == CONSENSUS_LEADER) {
+        status->catch_up_ms = memory->catch_up_ms;
+        status->n_catch_up_ms = status->n_members;
+        for (size_t i = 0; i < status->n_members; i++) {
+            struct node_lag lag = node_lag_on(replica, status->members[i]->node);
+            memory->catch_up_ms[i] = lag.is_heard ? lag.catch_up_ms : 0;
+        }
+    }
     if (status->role == CONSENSUS_LEADER && node_change_obstacle(replica) != NULL)
         status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
     if (replica->service != NULL && node->map.feature_level >= CLUSTER_LEVEL_GUARDS) {

@@ -102,6 +102,7 @@ torc_unit_test(
         "node/repair/write_cap_test",
         "node/core/replica_test",
         "node/health/balance_test",
+        "node/health/handover_test",
         "node/health/peers_test",
         "node/health/progress_test",
         "node/health/slowness_test",

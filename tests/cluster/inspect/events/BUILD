@@ -8,6 +8,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     )
     for name in [
         "disks",
+        "lag",
         "members",
         "older_copy",
         "process",

@@ -46,6 +46,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "lag_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
     name = "keys_test",
     deps = ["//admin/client"],
 )

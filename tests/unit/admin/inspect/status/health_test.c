@@ -509,6 +509,28 @@ Test(health, measures_of_a_leader_have_codes, .init = set_up)
     expect_code("group_clock_wrong", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
 }
 
+/* A leader of an earlier version sends its members without their lags. */
+Test(health, a_voter_that_is_behind_is_a_problem, .init = set_up)
+{
+    uint64_t catch_up_ms[NODES] = {0, 4999, 29000};
+    for (uint32_t i = 0; i < NODES; i++) {
+        reported[i].replica = replicas[i].id;
+        replicas[i].voter = true;
+    }
+    reported[0].members = members;
+    reported[0].n_members = NODES;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    reported[0].catch_up_ms = catch_up_ms;
+    reported[0].n_catch_up_ms = NODES;
+    expect_code("replica_behind", 3, 0, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(strstr(health.problems[0].text, "node 3 needs about 29"));
+    replicas[2].voter = false;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+}
+
 Test(health, facts_of_the_map_have_codes, .init = set_up)
 {
     static Torc__Wire__MapSettings settings = TORC__WIRE__MAP_SETTINGS__INIT;

@@ -36,7 +36,7 @@ Test(problems, released_codes_stay)
         "node_mapless node_removed node_silent node_slow order_blocked recorder_missing "
         "recorder_stuck "
         "recovery_unfinished "
-        "replacement_blocked "
+        "replacement_blocked replica_behind "
         "replica_differs replica_lost requesters_refused restore_unfinished "
         "router_cut_off router_link_down "
         "router_refused router_unreachable standby_behind standby_loader_missing "

@@ -123,6 +123,26 @@ Test(stop_verdict, a_follower_must_have_what_the_leader_had_a_moment_ago)
     expect("3", ADMIN_STOP_NOT_NOW, "shard 1 has no leader");
 }
 
+/* The follower has applied all entries, but they still wait for its disk. */
+Test(stop_verdict, a_follower_that_its_leader_calls_behind_does_not_count)
+{
+    Torc__Wire__Replica members[3], *list[3];
+    uint64_t catch_up_ms[3] = {0, 4999, 0};
+    for (uint32_t i = 0; i < 3; i++) {
+        torc__wire__replica__init(list[i] = &members[i]);
+        members[i].id = replicas[i][1].replica;
+        members[i].node = i + 1;
+        members[i].voter = true;
+    }
+    replicas[0][1].members = list;
+    replicas[0][1].catch_up_ms = catch_up_ms;
+    replicas[0][1].n_members = replicas[0][1].n_catch_up_ms = 3;
+    expect("3", ADMIN_STOP_YES, "");
+    catch_up_ms[1]++;
+    expect("3", ADMIN_STOP_NOT_NOW, "node 2 has not caught up");
+    expect("2", ADMIN_STOP_YES, "");
+}
+
 /* Both followers hear the leader, but could not elect another. */
 Test(stop_verdict, the_voters_that_are_left_must_hear_each_other)
 {

@@ -1,0 +1,23 @@
+/*
+ * admin/client/lag -- reads from a leader's status how long its members need to catch up. `status`, `ok-to-stop` and
+ * the plans for leaders all take their judgement from here.
+ */
+#ifndef TORC_ADMIN_CLIENT_LAG_H
+#define TORC_ADMIN_CLIENT_LAG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/wire/torc.pb-c.h"
+
+struct admin_lag {
+    bool
+        is_known; /* False without a leader, for a leader of an earlier version, and for a replica that is no member. */
+    bool is_behind; /* The replica votes, and needs MONITOR_BEHIND_MS or more. */
+    uint64_t catch_up_ms;
+};
+
+/* `leader` may be NULL. */
+struct admin_lag admin_lag_of(const Torc__Wire__ReplicaStatus *leader, uint64_t replica);
+
+#endif /* TORC_ADMIN_CLIENT_LAG_H */

@@ -6,6 +6,7 @@ exports_files(
         "check.sh",
         "confirm.pml",
         "install.pml",
+        "joint.pml",
         "lease.pml",
         "log.pml",
         "points.pml",

@@ -1,6 +1,7 @@
 MODELS = [
     "//docs/models:confirm.pml",
     "//docs/models:install.pml",
+    "//docs/models:joint.pml",
     "//docs/models:lease.pml",
     "//docs/models:log.pml",
     "//docs/models:points.pml",
@@ -34,7 +35,25 @@ MODELS = [
     ("stages_test", "stages"),
     ("confirm_test", "confirm"),
     ("history_test", "history"),
+    ("joint_bugs_test", "joint_bugs"),
+    ("joint_long_test", "joint_long"),
 ]]
+
+# The smallest searches of joint consensus, for CI.
+sh_test(
+    name = "joint_test",
+    size = "medium",
+    srcs = ["models_test.sh"],
+    args = [
+        "$(location //docs/models:check.sh)",
+        "joint",
+    ],
+    data = [
+        "//docs/models:check.sh",
+        "//docs/models:joint.pml",
+    ],
+    tags = ["harness"],
+)
 
 sh_test(
     name = "names_test",

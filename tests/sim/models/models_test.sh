@@ -1,6 +1,6 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery|stages|confirm|history -- searches these models of docs/models completely, and
-# expects no error. With each planted bug, the search must find an error.
+# models_test.sh CHECK replication|recovery|stages|confirm|history|joint|joint_bugs|joint_long -- searches these models of
+# docs/models completely, and expects no error. With each planted bug, the search must find an error.
 set -uo pipefail
 
 check=$1
@@ -129,7 +129,60 @@ search_history() {
     done
 }
 
+# is_unsafe FLAGS BUG..., stops FLAGS BUG... -- each bug must violate safety, or stop a group that should survive.
+is_unsafe() {
+    for bug in "${@:2}"; do
+        finds joint.pml "$1 -DONLY_SAFETY -DBUG_$bug"
+    done
+}
+
+stops() {
+    for bug in "${@:2}"; do
+        finds joint.pml "$1 -DONLY_SURVIVAL -DBUG_$bug"
+    done
+}
+
+search_joint() {
+    export PAN_FLAGS="-O1 -DMEMLIM=1000"
+    states_min=50000
+    holds joint.pml ""
+    holds joint.pml "-DRAFT -DNG=3"
+    PAN_FLAGS="-O0 -DMEMLIM=1000"
+    is_unsafe "" NEW_ELECT OLD_DECIDE
+    stops "" PROMOTE_THEN_REMOVE
+    is_unsafe -DRAFT OLD_ELECT NEW_DECIDE NO_JOINT_STEP
+    stops -DRAFT LEARNER_WAITS
+}
+
+search_joint_bugs() {
+    export PAN_FLAGS="-O0 -DMEMLIM=1000"
+    local protocol
+    for protocol in "" -DRAFT; do
+        is_unsafe "$protocol" OLD_ELECT NEW_ELECT OLD_DECIDE NEW_DECIDE NEW_CONFIRM NO_JOINT_STEP NO_BARRIER \
+            DECIDED_MEMBERS LEASE_KEPT
+        is_unsafe "$protocol -DNG=1 -DS=2" SECOND_CHANGE
+        stops "$protocol" PROMOTE_THEN_REMOVE LEARNER_IS_DEAF STRANGER_IGNORED
+    done
+    stops "" OVER_HOLE
+    is_unsafe "-DRAFT -DNG=3" FIGURE_8 LONGER_LOG NO_PREVIOUS TAIL_KEPT
+    stops -DRAFT LEARNER_WAITS
+}
+
+search_joint_long() {
+    export PAN_FLAGS="-O2 -DMEMLIM=4000"
+    local flags
+    states_min=30000
+    for flags in -DS=4 "-DNG=3 -DS=2" -DSINGLES "-DN=3 -DFIRST=3 -DTURN=7 -DSINGLES" \
+        "-DRAFT -DNG=3 -DS=5" "-DRAFT -DOPERATIONS" "-DRAFT -DSINGLES" "-DRAFT -DN=3 -DFIRST=3 -DTURN=7 -DSINGLES" \
+        "-DRAFT -DN=5 -DTURN=30"; do
+        holds joint.pml "$flags"
+    done
+}
+
 case $2 in
+joint) search_joint ;;
+joint_bugs) search_joint_bugs ;;
+joint_long) search_joint_long ;;
 history) search_history ;;
 confirm) search_confirm ;;
 stages) search_stages ;;

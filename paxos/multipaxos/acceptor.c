@@ -57,7 +57,7 @@ enum torc_status paxos_on_prepare(struct replica *replica, uint32_t from,
     }
     if (order > 0)
         replica_generation_raise(replica, message->generation);
-    replica_await_candidate(replica, message->from);
+    replica_await_candidate(replica, from, message);
     struct consensus_message reply = {
         .type = PAXOS_PROMISE,
         .to = message->from,

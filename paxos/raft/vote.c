@@ -81,24 +81,38 @@ static void yield_to_rival(struct replica *replica, const struct consensus_messa
     replica_step_down(replica);
 }
 
+/* A candidate asks only the voters that its own log names. If this replica's log is newer, and makes it no voter, then
+ * the candidate may need a vote that it never gets, and the candidate may in turn refuse all other voters. So this
+ * replica must lead until its barrier has replaced the candidate's entries. It then hands over. */
+static void stand_in(struct replica *replica, const struct consensus_message *canvass)
+{
+    if (!replica_stands(replica) && raft_is_behind(replica, canvass))
+        replica_election_call(replica);
+}
+
 /* A refusal names the sender's term. A canvass names a term that nobody has entered yet. */
 void raft_received(struct replica *replica, const struct consensus_message *message)
 {
     if (message->type == REPLICA_REFUSED || message->type == REPLICA_CANVASS_REPLY)
         enter_term(replica, message->other.round);
-    else if (message->type == REPLICA_CANVASS)
+    if (message->type == REPLICA_CANVASS) {
         yield_to_rival(replica, message);
+        stand_in(replica, message);
+    }
 }
 
 /* ---- The voter ---- */
 
 /* A restarted replica does not repeat its vote: its record may also stand for a leader that it has
- * followed after a vote for another candidate. */
+ * followed after a vote for another candidate.
+ *
+ * A candidate's own vote counts for nothing until it is durable. So a candidate that still stores it gives up, and
+ * votes for a rival that was quicker. Otherwise all candidates that begin within one sync would split the votes. */
 static bool may_vote_for(const struct replica *replica, struct base_generation generation)
 {
     if (generation.round != replica->highest.round)
         return generation.round > replica->highest.round;
-    return replica->highest.node == 0 ||
+    return replica->highest.node == 0 || replica_stores_own_vote(replica) ||
            base_generation_equal(generation, raft_of_const(replica)->vote) ||
            PAXOS_MUTANT(VOTES_TWICE);
 }
@@ -112,12 +126,14 @@ static bool lease_forbids(const struct replica *replica, const struct consensus_
                                  given_up ? replica->grant_generation : none);
 }
 
-static void vote(struct replica *replica, const struct consensus_message *request)
+static void vote(struct replica *replica, uint32_t from, const struct consensus_message *request)
 {
+    if (replica_stores_own_vote(replica))
+        replica_step_down(replica);
     if (base_generation_compare(request->generation, replica->highest) > 0)
         replica_generation_raise(replica, request->generation);
     raft_of(replica)->vote = request->generation;
-    replica_await_candidate(replica, request->from);
+    replica_await_candidate(replica, from, request);
     struct consensus_message reply = {
         .type = RAFT_VOTE, .to = request->from, .generation = request->generation};
     replica_send_after(replica, replica->highest_seq, &reply);
@@ -141,7 +157,7 @@ enum torc_status raft_on_request_vote(struct replica *replica, uint32_t from,
         replica_refuse(replica, from, message, REPLICA_BEHIND);
         replica_election_now(replica);
     } else {
-        vote(replica, message);
+        vote(replica, from, message);
     }
     return TORC_OK;
 }

@@ -40,7 +40,7 @@ static void check_slots(const struct replica *replica)
 static void check_role(const struct replica *replica)
 {
     if (replica->role != CONSENSUS_FOLLOWER)
-        TORC_ASSERT(replica_stands(replica));
+        TORC_ASSERT(replica_may_stand(replica));
     if (replica->role != CONSENSUS_LEADER) {
         TORC_ASSERT(!replica->is_muted);
         TORC_ASSERT(replica->read_count == 0);

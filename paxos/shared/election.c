@@ -9,6 +9,10 @@
  *
  * A canvass changes no state on the voters. So a replica that cannot win, because it is cut off or
  * lags behind, can ask again and again without disturbing the leader.
+ *
+ * Each vote needs a sync, which may take much longer than the election timeout. A new try would only queue
+ * more syncs behind that one. So the timers do not count the time in which a vote is being stored: the voter
+ * neither stands nor supports a canvass meanwhile, and tells its candidate to wait (ADR 113).
  */
 #include "paxos/shared/replica_int.h"
 
@@ -21,13 +25,6 @@ static uint64_t backoff_ms(const struct replica *replica)
     uint64_t count =
         replica->leaderless_count - base_earlier(replica->leaderless_count, QUICK_TRIES);
     return base_earlier(count * replica->config.election_timeout_ms, BACKOFF_MS_MAX);
-}
-
-/* Gives the next tries the longest time, since a voter's log is too slow for shorter ones. */
-static void skip_short_tries(struct replica *replica)
-{
-    while (backoff_ms(replica) < BACKOFF_MS_MAX)
-        replica->leaderless_count++;
 }
 
 uint64_t replica_vote_deadline(const struct replica *replica)
@@ -44,6 +41,7 @@ void replica_generation_raise(struct replica *replica, struct base_generation ge
         replica_step_down(replica);
     replica->highest = replica->followed = generation;
     replica->highest_seq = replica_seq_next(replica);
+    replica->highest_ms = replica->now_ms;
     replica_record(replica, CONSENSUS_RECORD_GENERATION,
                    &(struct consensus_entry){.generation = generation});
     if (generation.round > replica->round_max)
@@ -67,6 +65,11 @@ void replica_generation_raise(struct replica *replica, struct base_generation ge
 void replica_refuse(struct replica *replica, uint32_t member,
                     const struct consensus_message *message, uint32_t flags)
 {
+    /* A refusal would depose the leader that hands over to this replica. The followers would then miss its
+     * heartbeats, and elect a rival before this replica's own vote is durable. */
+    if (replica_stores_own_vote(replica) &&
+        base_generation_equal(message->generation, replica->handover))
+        return;
     struct consensus_message *reply = replica_send(replica, member, REPLICA_REFUSED);
     reply->generation = message->generation;
     reply->other = replica->highest;
@@ -97,6 +100,7 @@ void replica_step_down(struct replica *replica)
         replica->fresh.round = 0;
     }
     replica->role = CONSENSUS_FOLLOWER;
+    replica->is_called = false;
     replica->leader = 0;
     replica->resend_at_ms = 0;
     replica->resting = false;
@@ -118,16 +122,21 @@ void replica_follow(struct replica *replica, uint32_t from, struct base_generati
     replica->leader = replica->peers[from].replica;
     replica->candidate = replica->missed = 0;
     replica->leaderless_count = 0;
+    replica->is_called = false;
     replica->resting = false;
     replica->heard_ms = replica->now_ms;
     replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
 }
 
-void replica_await_candidate(struct replica *replica, uint64_t id)
+void replica_await_candidate(struct replica *replica, uint32_t from,
+                             const struct consensus_message *request)
 {
     if (replica->role != CONSENSUS_FOLLOWER || replica->leader != 0)
         return;
-    replica->candidate = id;
+    /* Only a repeated request gets this answer, so a fast log sends none. */
+    if (replica->candidate == request->from && replica_stores_generation(replica))
+        replica_refuse(replica, from, request, REPLICA_LATE);
+    replica->candidate = request->from;
     replica->missed = 0;
     replica->heard_ms = replica->now_ms;
     replica->election_at_ms = replica_vote_deadline(replica);
@@ -145,16 +154,14 @@ static uint64_t silent_since_ms(const struct replica *replica)
                             replica->leader != 0 ? BASE_DELAY_ONE_WAY : BASE_DELAY_ROUND_TRIP);
 }
 
-/* Whether the candidate's time is up before its own vote is durable. It keeps waiting then, since the vote of a new
- * try would only queue behind this one. */
+/* Whether the candidate's time is up before its own vote is durable. */
 static bool own_vote_is_late(const struct replica *replica)
 {
-    return replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_VOTING &&
-           replica->now_ms >= replica->election_at_ms;
+    return replica_stores_own_vote(replica) && replica->now_ms >= replica->election_at_ms;
 }
 
 /* True if there is a leader, or a candidate past its canvass, other than `id`. `id` itself does
- * not count: it no longer leads if it asks for votes. */
+ * not count: it no longer leads if it asks for votes. But any candidate counts while the vote for it is being stored. */
 static bool hears_other_leader(const struct replica *replica, uint64_t id)
 {
     if (replica->role == CONSENSUS_LEADER)
@@ -163,6 +170,8 @@ static bool hears_other_leader(const struct replica *replica, uint64_t id)
     if (own_vote_is_late(replica) && replica->leaderless_count == 1)
         return false;
     if (replica->role == CONSENSUS_CANDIDATE && replica->stage != REPLICA_CANVASSING)
+        return true;
+    if (replica->candidate != 0 && replica_stores_generation(replica))
         return true;
     bool other = (replica->leader != 0 && replica->leader != id) ||
                  (replica->candidate != 0 && replica->candidate != id);
@@ -175,6 +184,20 @@ void replica_election_now(struct replica *replica)
     if (replica->role == CONSENSUS_FOLLOWER && replica_stands(replica) &&
         !hears_other_leader(replica, 0))
         replica->election_at_ms = replica->now_ms;
+}
+
+bool replica_may_stand(const struct replica *replica)
+{
+    return replica_stands(replica) ||
+           (replica->is_called && !replica->amnesiac && !replica->installing);
+}
+
+void replica_election_call(struct replica *replica)
+{
+    if (replica->role != CONSENSUS_FOLLOWER || hears_other_leader(replica, 0))
+        return;
+    replica->is_called = true;
+    replica->election_at_ms = replica->now_ms;
 }
 
 static void canvass_send(struct replica *replica, uint32_t member)
@@ -233,11 +256,6 @@ void replica_count_vote(struct replica *replica, uint32_t from)
 
 static void own_vote_durable(struct replica *replica)
 {
-    uint64_t sync_ms = replica->now_ms - replica->asked_ms;
-    /* A slow sync has used up the time of this try, and the logs of the voters may be as slow. */
-    if (sync_ms >= replica->config.election_timeout_ms)
-        replica->election_at_ms =
-            replica_vote_deadline(replica) + base_earlier(sync_ms, BACKOFF_MS_MAX);
     replica->stage = REPLICA_REQUESTING;
     replica->asked_ms = replica->now_ms;
     replica_count_vote(replica, replica->self);
@@ -250,23 +268,37 @@ static void own_vote_durable(struct replica *replica)
  * higher. */
 void replica_vote_begin(struct replica *replica, struct base_generation handover)
 {
-    TORC_ASSERT(replica_stands(replica));
+    TORC_ASSERT(replica_may_stand(replica));
     replica->generation = generation_above_all(replica);
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_VOTING;
     replica->asked_ms = replica->now_ms;
     replica->handover = handover;
-    replica->yes_votes = 0;
+    replica->yes_votes = replica->no_votes = 0;
     replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     replica_generation_raise(replica, replica->generation);
     if (replica->protocol->election_begins != NULL)
         replica->protocol->election_begins(replica);
 }
 
-void replica_election_persisted(struct replica *replica)
+static void wait_until(struct replica *replica, uint64_t at_ms)
 {
-    if (replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_VOTING &&
-        replica->highest_seq <= replica->seq_persisted)
+    if (replica->election_at_ms < at_ms)
+        replica->election_at_ms = at_ms;
+}
+
+void replica_election_persisted(struct replica *replica, uint64_t seq_before)
+{
+    if (replica->leader != 0 || replica->highest_seq <= seq_before ||
+        replica_stores_generation(replica))
+        return;
+    /* The time of this try begins only now, and the other logs may be as slow as this one. */
+    uint64_t sync_ms = base_earlier(replica->now_ms - replica->highest_ms, REPLICA_SYNC_MS_MAX);
+    if (replica->candidate != 0)
+        replica->heard_ms = replica->now_ms;
+    if (replica->candidate != 0 || replica_stores_own_vote(replica))
+        wait_until(replica, replica_vote_deadline(replica) + sync_ms);
+    if (replica_stores_own_vote(replica))
         own_vote_durable(replica);
 }
 
@@ -313,9 +345,7 @@ void replica_stretch(struct replica *replica, uint32_t stretch_ms)
 static void election_postpone(struct replica *replica, uint64_t wait_start_ms)
 {
     uint64_t rest_ms = replica_patience_ms(replica) - replica->config.election_timeout_ms;
-    uint64_t at_ms = wait_start_ms + replica->silence_max_ms + rest_ms;
-    if (replica->election_at_ms < at_ms)
-        replica->election_at_ms = at_ms;
+    wait_until(replica, wait_start_ms + replica->silence_max_ms + rest_ms);
 }
 
 /* The first news of a queue may come after the election timeout, while the heartbeats still wait behind a large
@@ -350,12 +380,12 @@ void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms)
 
 void replica_election_tick(struct replica *replica)
 {
-    if (!replica_stands(replica))
+    if (!replica_may_stand(replica))
         return;
-    if (replica->now_ms >= replica->election_at_ms && !own_vote_is_late(replica)) {
+    if (replica->now_ms >= replica->election_at_ms && !replica_stores_generation(replica)) {
         if (replica->role == CONSENSUS_CANDIDATE)
             replica_step_down(replica);
-        if (replica_stands(replica)) /* A reported change may have been its only reason. */
+        if (replica_may_stand(replica)) /* A reported change may have been its only reason. */
             canvass_begin(replica);
     } else if (replica->role == CONSENSUS_CANDIDATE && replica->now_ms >= replica->resend_at_ms) {
         ask_voters(replica);
@@ -390,8 +420,7 @@ enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
     reply->other = replica->highest;
     reply->echo = message->round;
     reply->decided = replica->decided;
-    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0) |
-                   (own_vote_is_late(replica) ? REPLICA_LATE : 0);
+    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0);
     return TORC_OK;
 }
 
@@ -405,12 +434,20 @@ enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from
         return TORC_STALE;
     if ((message->flags & REPLICA_YES) == 0)
         return TORC_OK;
-    if ((message->flags & REPLICA_LATE) != 0)
-        skip_short_tries(replica);
     replica->yes_votes |= replica_mask_of(from);
     if (replica->protocol->has_won(replica))
         replica_vote_begin(replica, (struct base_generation){.round = 0});
     return TORC_OK;
+}
+
+/* A voter has not voted for this candidate, or not yet. The candidate waits for a slow log only as long as a new try
+ * would need such a log too, which is until the voters that have answered are a majority. */
+static void vote_withheld(struct replica *replica, uint32_t from, bool is_late)
+{
+    if (!is_late)
+        replica->no_votes |= replica_mask_of(from);
+    else if (!replica_quorum_reached(replica->yes_votes | replica->no_votes, replica->quorum))
+        wait_until(replica, replica_vote_deadline(replica) + replica->config.retransmit_timeout_ms);
 }
 
 enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
@@ -418,6 +455,8 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 {
     bool mine = replica->role != CONSENSUS_FOLLOWER &&
                 base_generation_equal(message->generation, replica->generation);
+    if (mine && replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_REQUESTING)
+        vote_withheld(replica, from, (message->flags & REPLICA_LATE) != 0);
     /* During a change, the majority that won the canvass need not be enough for the votes. Such a candidate
      * could begin again for ever, and refuse the canvass of the voter that is ahead of it. */
     bool may_never_win = replica->role == CONSENSUS_CANDIDATE &&

@@ -29,7 +29,7 @@ enum {
     REPLICA_INSTALLING = 64,    /* HEARTBEAT_REPLY: the sender has given up its state. */
     REPLICA_RESTS = 128,        /* HEARTBEAT: the next one may come only after rest_interval_ms. */
     REPLICA_CONTRADICTED = 512, /* REFUSED: sender and receiver have decided different entries. */
-    REPLICA_LATE = 1024, /* CANVASS_REPLY: the sender's log is slow, so its vote will be late. */
+    REPLICA_LATE = 1024,        /* REFUSED: not yet, since the sender is still storing its vote. */
 };
 
 #endif /* TORC_PAXOS_SHARED_MESSAGES_H */

@@ -196,8 +196,8 @@ static uint64_t wake_at(const struct replica *replica)
             at = base_earlier(at, replica->widen_at_ms);
         if (replica->transfer_to != 0)
             at = base_earlier(at, replica->transfer_until_ms);
-    } else if (replica_stands(replica)) {
-        if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_VOTING)
+    } else if (replica_may_stand(replica)) {
+        if (!replica_stores_generation(replica))
             at = base_earlier(at, replica->election_at_ms);
         if (replica->role == CONSENSUS_CANDIDATE)
             at = base_earlier(at, replica->resend_at_ms);
@@ -227,8 +227,8 @@ static void seal_batch(struct replica *replica, struct consensus_ready *ready)
         return;
     ready->persist_seq = ++replica->seq_last;
     RESERVE(replica, replica->marks, replica->mark_capacity, replica->mark_count + 1);
-    replica->marks[replica->mark_count++] =
-        (struct replica_mark){.seq = replica->seq_last, .decided = replica->decided};
+    replica->marks[replica->mark_count++] = (struct replica_mark){
+        .seq = replica->seq_last, .decided = replica->decided, .sealed_ms = replica->now_ms};
 }
 
 void replica_ready(struct consensus *machine, struct consensus_ready *ret_ready)

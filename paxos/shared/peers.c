@@ -28,6 +28,7 @@ static uint32_t evict(struct replica *replica)
     } while (is_needed(replica, replica->peers[replica->peer_next].replica));
     uint32_t others = ~replica_mask_of(replica->peer_next);
     replica->yes_votes &= others;
+    replica->no_votes &= others;
     replica->round_asked &= others;
     replica->contradicting &= others;
     return replica->peer_next;

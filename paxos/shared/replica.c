@@ -114,7 +114,10 @@ static void persisted(struct replica *replica, uint64_t seq)
     TORC_ASSERT(seq <= replica->seq_last);
     if (seq <= replica->seq_persisted)
         return;
+    uint64_t seq_before = replica->seq_persisted;
     replica->seq_persisted = seq;
+    replica->synced_ms = replica->now_ms;
+    replica->sync_ms = replica->now_ms - replica->marks[0].sealed_ms;
     uint32_t done = 0;
     for (; done < replica->mark_count && replica->marks[done].seq <= seq; done++)
         replica->marked = replica->marks[done].decided;
@@ -124,7 +127,7 @@ static void persisted(struct replica *replica, uint64_t seq)
         memmove(replica->marks, replica->marks + done,
                 replica->mark_count * sizeof(*replica->marks));
     replica_pending_release(replica);
-    replica_election_persisted(replica);
+    replica_election_persisted(replica, seq_before);
     replica_leader_persisted(replica);
 }
 

@@ -19,6 +19,7 @@ enum {
     /* Room for the members before and after a change, and for replicas that are neither. */
     REPLICA_PEERS_MAX = 2 * CONSENSUS_MEMBERS_MAX + 4,
     REPLICA_SPAN_MAX = 1 << 20, /* Upper bound on slots in memory, whatever their size. */
+    REPLICA_SYNC_MS_MAX = 4000, /* A longer sync was a hang, and says nothing about the next one. */
 };
 
 /* Stages of a candidate. */
@@ -59,6 +60,7 @@ struct replica_pending {
 /* The decided slot that the log batch `seq` stores. */
 struct replica_mark {
     uint64_t seq, decided;
+    uint64_t sealed_ms;
 };
 
 struct replica_read {
@@ -138,15 +140,17 @@ struct replica {
      * term and vote of Raft. Invariant: no entry in the window has a higher generation. */
     struct base_generation highest;
     uint64_t highest_seq; /* The log batch that has the record of it. */
+    uint64_t highest_ms;  /* When that record was queued. */
     /* The same, except that Raft may follow another leader of the term than it voted for. */
     struct base_generation followed;
     uint64_t round_max; /* The next own generation has a higher round. */
     struct replica_window window;
     /* The newest batch that was given to the driver. The next ready has the number after it. */
     uint64_t seq_last;
-    uint64_t seq_persisted; /* The newest batch that is durable. */
-    size_t undecided_bytes; /* Bytes of values above the decided slot. */
-    size_t cached_bytes;    /* Bytes of slots up to `applied`, with overhead. */
+    uint64_t seq_persisted;      /* The newest batch that is durable. */
+    uint64_t synced_ms, sync_ms; /* When it became durable, and how long that took. */
+    size_t undecided_bytes;      /* Bytes of values above the decided slot. */
+    size_t cached_bytes;         /* Bytes of slots up to `applied`, with overhead. */
     /* Until then this replica votes only for grant_to, which may hold a lease. */
     uint64_t grant_until_ms;
     /* 0: the lease was granted before a restart, so its holder is not known. */
@@ -190,6 +194,8 @@ struct replica {
     uint64_t canvass; /* Number of the current canvass. Answers repeat it. */
     /* Bit mask of the members that agreed to the canvass, or gave their vote. */
     uint32_t yes_votes;
+    uint32_t no_votes;     /* Bit mask of the members that have refused their vote. */
+    bool is_called;        /* It stands once although it may be no voter (replica_election_call). */
     uint64_t asked_ms;     /* When the candidate's stage began, or last made progress. */
     uint64_t resend_at_ms; /* When a candidate repeats unanswered messages. */
     uint32_t
@@ -405,10 +411,27 @@ void replica_step_down(struct replica *replica);
 void replica_follow(struct replica *replica, uint32_t from, struct base_generation generation);
 /* When this replica gives up an election that has made progress just now. */
 uint64_t replica_vote_deadline(const struct replica *replica);
-/* This replica has voted for replica `id`, and gives it time to win. */
-void replica_await_candidate(struct replica *replica, uint64_t id);
+/* This replica has granted the request for its vote, and gives the candidate time to win. */
+void replica_await_candidate(struct replica *replica, uint32_t from,
+                             const struct consensus_message *request);
+/* Whether this replica has no leader, and the record of its generation is not durable. It begins no canvass then. */
+static inline bool replica_stores_generation(const struct replica *replica)
+{
+    return replica->leader == 0 && replica->highest_seq > replica->seq_persisted;
+}
+
+/* Whether this replica is a candidate whose own vote is not durable, so that it has asked for no votes yet. */
+static inline bool replica_stores_own_vote(const struct replica *replica)
+{
+    return replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_VOTING;
+}
+
 /* Starts an election at the next tick, unless this replica hears another leader or candidate. */
 void replica_election_now(struct replica *replica);
+/* The same for one try, also if this replica's own log says that it is no voter. */
+void replica_election_call(struct replica *replica);
+/* Whether this replica stands for election as a voter, or because it has been called. */
+bool replica_may_stand(const struct replica *replica);
 /* Takes a new generation and votes for it. `handover`: see replica_lease_forbids. */
 void replica_vote_begin(struct replica *replica, struct base_generation handover);
 /* Counts a vote for this candidate, which leads if the votes are enough. */
@@ -417,7 +440,8 @@ void replica_stretch(struct replica *replica, uint32_t stretch_ms);
 /* See CONSENSUS_DELAYED. */
 void replica_delayed(struct replica *replica, uint32_t node, uint32_t delay_ms);
 void replica_election_tick(struct replica *replica);
-void replica_election_persisted(struct replica *replica);
+/* The batches above `seq_before`, up to seq_persisted, have become durable. */
+void replica_election_persisted(struct replica *replica, uint64_t seq_before);
 enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
                                     const struct consensus_message *message);
 enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from,

@@ -20,15 +20,26 @@ static uint32_t most_advanced(const struct replica *replica)
     return best;
 }
 
+/* How long a batch has lately waited for the log. 0: the group is idle, so a transfer holds up no write. */
+static uint64_t recent_sync_ms(const struct replica *replica)
+{
+    uint64_t sync_ms = base_earlier(replica->sync_ms, REPLICA_SYNC_MS_MAX);
+    bool is_busy =
+        replica->decided < replica->window.last ||
+        replica->now_ms - replica->synced_ms < replica->config.election_timeout_ms + sync_ms;
+    return is_busy ? sync_ms : 0;
+}
+
 static void transfer_begin(struct replica *replica, uint32_t member)
 {
     TORC_ASSERT(member != replica->self);
     replica->transfer_to = replica->peers[member].replica;
     replica_change_drop(replica);
     replica_rest_end(replica);
-    /* Round trips: the last entries are decided, the target hears of that, and it takes over. */
-    replica->transfer_until_ms =
-        replica->now_ms + replica->config.election_timeout_ms + 3 * replica->peers[member].trip_ms;
+    /* Round trips: the last entries are decided, the target hears of that, and it takes over.
+     * Syncs: the last entries and the target's own vote, each of which may first wait for another write. */
+    replica->transfer_until_ms = replica->now_ms + replica->config.election_timeout_ms +
+                                 3 * replica->peers[member].trip_ms + 4 * recent_sync_ms(replica);
     replica->transfer_sent_ms = 0;
     replica->transfer_seq =
         replica->seq_persisted < replica->seq_last ? replica->seq_persisted + 1 : 0;

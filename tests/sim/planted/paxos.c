@@ -11,10 +11,12 @@
 /* Lets a candidate go on as if the record of its own vote were durable. */
 static void count_own_vote_early(struct replica *replica)
 {
-    uint64_t seq = replica->highest_seq;
-    replica->highest_seq = 0;
-    replica_election_persisted(replica);
-    replica->highest_seq = seq;
+    if (!replica_stores_own_vote(replica))
+        return;
+    uint64_t seq = replica->seq_persisted;
+    replica->seq_persisted = replica->highest_seq;
+    replica_election_persisted(replica, seq);
+    replica->seq_persisted = seq;
 }
 
 /* Raises a leader's floor as if the members that the bug overlooks needed no entries. */

@@ -59,6 +59,7 @@ cc_library(
             "shared/delay_test",
             "shared/election_test",
             "shared/rules_test",
+            "shared/slow_syncs_test",
             "shared/swap_test",
         ],
         ":raft_rig": [

@@ -106,6 +106,7 @@ TEST_BODY(paxos_receive, requests_start_at_slot_1, setup, teardown)
         .type = PAXOS_PREPARE, .generation = theirs, .first = 1, .last = 1};
     MALFORMED_WITH(prepare, first = 0);
     cr_assert_eq(rig_receive(&rig, 2, prepare), TORC_OK);
+    rig_sync(&rig);
 
     const struct base_generation ballot = rig_serve(&rig);
     const struct consensus_message learn = {

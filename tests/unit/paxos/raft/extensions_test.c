@@ -130,6 +130,43 @@ RAFT_RULE(thesis_4_2_2_a_removed_voter_leads_until_the_change_commits, REMOVED_L
     return holds;
 }
 
+/* Only replica 1 has the promotion of the learner 4, and only 4 has the barrier of the next leader, which has died.
+ * So 4 refuses 1, which needs its vote, and 1 refuses 3. The learner must lead, and then hand over. */
+RAFT_RULE(a_learner_leads_if_its_newer_log_blocks_the_voters, NONE)
+{
+    (void)rig;
+    const struct consensus_members promoted = {
+        .count = 4, .list = {{1, 11, true}, {2, 12, true}, {3, 13, true}, {4, 14, true}}};
+    struct group *group = group_start(0, LOGS("", "", "", ""));
+    struct rig *first = &group->rigs[1], *learner = &group->rigs[4];
+    for (uint32_t id = 1; id <= 4; id++) {
+        rig_stop(&group->rigs[id]);
+        group->rigs[id].members[3].voter = false;
+        log_start(&group->rigs[id], 1, "1");
+    }
+    struct base_generation old = rig_generation(1, 2);
+    struct consensus_entry change = rig_change_entry(first, 2, old, &promoted);
+    rig_receive(first, 2,
+                (struct consensus_message){.type = RAFT_APPEND,
+                                           .generation = old,
+                                           .other = old,
+                                           .first = 2,
+                                           .last = 2,
+                                           .decided = 1,
+                                           .entries = &change,
+                                           .entry_count = 1});
+    log_append(learner, 2, "12", 2, 1);
+    cr_assert_not(group_elect(group, 3, "134"));
+    cr_assert_not(group_elect(group, 4, "134"));
+    cr_assert_eq(consensus_counters(learner->machine)->elections_started, 0, "it stood unasked");
+    cr_assert_not(group_elect(group, 1, "134"));
+    cr_assert_not(group_elect(group, 4, "134"), "the driver must not see it lead");
+    bool holds = rig_info(learner).role == CONSENSUS_FOLLOWER &&
+                 (rig_info(first).serving || rig_info(&group->rigs[3]).serving);
+    group_fini(group);
+    return holds;
+}
+
 /* A voter that has granted a lease neither votes nor enters the candidate's term. */
 RAFT_RULE(thesis_4_2_3_a_candidate_does_not_disrupt_a_lease, LEASE_GRANT_FORGOTTEN)
 {
@@ -166,6 +203,7 @@ RAFT_RULE(section_7_a_follower_behind_the_log_gets_a_snapshot, NONE)
     for (uint32_t id = 1; id <= 2; id++) {
         rig_stop(&group->rigs[id]);
         rig_start(&group->rigs[id], &compacted);
+        rig_sync(&group->rigs[id]);
     }
     struct rig *follower = &group->rigs[3];
     cr_assert(group_elect(group, 1, "123"));
@@ -295,6 +333,20 @@ RAFT_RULE(pre_votes_that_cross_elect_one_leader, NONE)
         rig_info(&group->rigs[2]).serving && rig_info(&group->rigs[2]).generation.round == 1;
     group_fini(group);
     return holds;
+}
+
+/* A candidate gives its vote to a rival only while it has asked nobody, and then to no third one. */
+RAFT_RULE(a_candidate_that_stores_its_vote_votes_for_a_quicker_rival, VOTES_TWICE)
+{
+    rig_start(rig, NULL);
+    rig_canvass(rig);
+    bool gave_way = log_gets_vote(rig, rig_generation(1, 2), "") &&
+                    rig_sent(rig, RAFT_REQUEST_VOTE, 0) == NULL &&
+                    !log_gets_vote(rig, rig_generation(1, 3), "");
+    if (!gave_way)
+        return false;
+    rig_tick(rig, RIG_ELECTION_MS);
+    return !log_gets_vote(rig, rig_generation(rig_stand(rig).round, 3), "");
 }
 
 /* ---- Thesis 3.10: leadership transfer ---- */

@@ -274,6 +274,7 @@ RAFT_RULE(entries_that_left_the_memory_come_from_the_log, NONE)
     struct consensus_entry entries[LOG_MAX];
     log_make(rig, "111", entries);
     rig_start(rig, &(struct consensus_boot){.applied = 3, .barrier = rig_generation(1, 2)});
+    rig_sync(rig);
     struct base_generation generation = rig_serve(rig);
     rig_receive(
         rig, 3,

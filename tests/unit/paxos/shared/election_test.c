@@ -63,6 +63,7 @@ static bool canvasses_after_refusal(struct rig *rig, uint64_t from)
                 (struct consensus_message){.type = REPLICA_REFUSED,
                                            .generation = generation,
                                            .other = rig_generation(generation.round + 1, from)});
+    rig_sync(rig);
     rig_tick(rig, RIG_ELECTION_MS - 1);
     return rig_info(rig).role == CONSENSUS_CANDIDATE;
 }
@@ -94,25 +95,55 @@ RULE(a_candidate_whose_vote_is_late_lets_a_rival_stand)
     rig_canvass(rig);
     bool refused = !grants_canvass(rig);
     rig_canvass(rig);
-    return refused && grants_canvass(rig) &&
-           (rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags & REPLICA_LATE) != 0;
+    return refused && grants_canvass(rig);
 }
 
-/* That rival needs a vote from the slow log, so short tries would only lengthen the failover. */
-RULE(a_rival_waits_for_the_late_voter)
+/* Replica 2 says for five election timeouts that it is storing its vote. Returns whether the candidate still asks. */
+static bool waits_for_late_voter(struct rig *rig, struct base_generation generation)
+{
+    for (int i = 0; i < 10; i++) {
+        rig_receive(rig, 2,
+                    (struct consensus_message){.type = REPLICA_REFUSED,
+                                               .generation = generation,
+                                               .other = generation,
+                                               .flags = REPLICA_LATE});
+        rig_forget_messages(rig);
+        rig_tick(rig, RIG_ELECTION_MS / 2);
+    }
+    return rig_sent_vote_request(rig, 2) != NULL;
+}
+
+RULE(a_candidate_waits_for_a_late_voter_that_it_needs)
 {
     rig_start(rig, NULL);
-    rig_tick(rig, 2 * (uint64_t)RIG_ELECTION_MS);
-    const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
-    rig_receive(rig, 2,
-                (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
-                                           .generation = canvass->generation,
-                                           .echo = canvass->round,
-                                           .flags = REPLICA_YES | REPLICA_LATE});
+    return waits_for_late_voter(rig, rig_stand(rig));
+}
+
+/* Replica 3 may give its vote in a new try, and the log of replica 2 may hang for ever. */
+RULE(a_candidate_does_not_wait_if_a_majority_has_answered)
+{
+    rig_start(rig, NULL);
+    struct base_generation generation = rig_stand(rig);
+    rig_receive(rig, 3,
+                (struct consensus_message){.type = REPLICA_REFUSED, .generation = generation});
+    return !waits_for_late_voter(rig, generation);
+}
+
+RULE(a_voter_waits_until_its_vote_is_durable)
+{
+    rig_start(rig, NULL);
+    struct consensus_message request = rig_vote_request(rig, rig_generation(1, 2));
+    rig_receive(rig, 2, request);
+    bool was_silent = rig->message_count == 0;
+    rig_tick(rig, 20 * (uint64_t)RIG_ELECTION_MS);
+    rig_receive(rig, 2, request);
+    const struct consensus_message *notice = rig_sent(rig, REPLICA_REFUSED, 2);
+    bool waits = notice != NULL && notice->flags == REPLICA_LATE && !grants_canvass(rig) &&
+                 rig_sent(rig, REPLICA_CANVASS, 0) == NULL && rig->wake_at_ms > rig->now_ms;
     rig_sync(rig);
-    rig_forget_messages(rig);
-    rig_tick(rig, 10 * (uint64_t)RIG_ELECTION_MS);
-    return rig_sent_vote_request(rig, 2) != NULL;
+    bool awaits_result = !grants_canvass(rig);
+    rig_tick(rig, RIG_ELECTION_MS);
+    return was_silent && waits && awaits_result && grants_canvass(rig);
 }
 
 /* Otherwise slow replicas would depose each other for ever. */

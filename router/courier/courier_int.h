@@ -220,10 +220,11 @@ struct router_group {
     uint32_t id;
     struct router_replica replicas[CLUSTER_REPLICAS_MAX];
     uint32_t replica_count;
-    uint32_t leader; /* The index of the replica that claims to lead, or ROUTER_NO_LEADER. */
-    uint64_t led_us; /* When `leader` was last set. */
-    uint64_t clock;  /* The highest clock in any message; 0: none. */
-    uint64_t stamp;  /* The clock with which the leader would stamp an entry, at stamp_at_us. */
+    uint32_t voter_count; /* The map calls the first so many replicas voters. */
+    uint32_t leader;      /* The index of the replica that claims to lead, or ROUTER_NO_LEADER. */
+    uint64_t led_us;      /* When `leader` was last set. */
+    uint64_t clock;       /* The highest clock in any message; 0: none. */
+    uint64_t stamp; /* The clock with which the leader would stamp an entry, at stamp_at_us. */
     uint64_t stamp_at_us;
     uint64_t clock_ahead_ms;      /* As in the newest Reply of a leader. */
     uint64_t request_time_max_ms; /* 0: unknown. */

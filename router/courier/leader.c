@@ -106,15 +106,16 @@ void router_group_update(struct router_courier *courier, struct router_group *gr
                          const struct router_map_group *row)
 {
     struct router_group old = *group;
-    group->replica_count = row->voter_count;
+    group->replica_count = row->replica_count;
+    group->voter_count = row->voter_count;
     group->claimed_voters = 0;
     group->leader = ROUTER_NO_LEADER;
-    for (uint32_t i = 0; i < row->voter_count; i++) {
-        uint32_t before = router_group_replica(&old, row->voters[i]);
+    for (uint32_t i = 0; i < row->replica_count; i++) {
+        uint32_t before = router_group_replica(&old, row->nodes[i]);
         struct router_replica replica = {0};
         if (before != ROUTER_NO_LEADER && before < old.replica_count)
             replica = old.replicas[before];
-        replica.node = row->voters[i];
+        replica.node = row->nodes[i];
         replica.peer =
             router_courier_node_peer(courier, router_map_node_find(courier->map, replica.node));
         group->replicas[i] = replica;

@@ -16,12 +16,18 @@ static void take_nodes(struct router_map *map, const struct cluster_map *from)
     memcpy(map->nodes, from->nodes, map->node_count * sizeof(*map->nodes));
 }
 
-static struct router_map_group row_of(const struct cluster_map_group *group)
+static struct router_map_group row_of(const struct cluster_map *map,
+                                      const struct cluster_map_group *group)
 {
     struct router_map_group row = {.id = group->id};
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (group->replicas[i].voter)
-            row.voters[row.voter_count++] = group->replicas[i].node;
+            row.nodes[row.replica_count++] = group->replicas[i].node;
+    }
+    row.voter_count = row.replica_count;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (!group->replicas[i].voter && !cluster_map_is_place(map, &group->replicas[i]))
+            row.nodes[row.replica_count++] = group->replicas[i].node;
     }
     return row;
 }
@@ -30,9 +36,9 @@ static void take_groups(struct router_map *map, const struct cluster_map *from)
 {
     map->group_count = from->group_count - 1; /* The first is the placement group. */
     map->groups = base_alloc_zero(map->allocator, map->group_count * sizeof(*map->groups));
-    map->placement = row_of(&from->groups[0]);
+    map->placement = row_of(from, &from->groups[0]);
     for (size_t i = 0; i < map->group_count; i++)
-        map->groups[i] = row_of(&from->groups[i + 1]);
+        map->groups[i] = row_of(from, &from->groups[i + 1]);
 }
 
 static void take_ring(struct router_map *map, const struct cluster_map *from)

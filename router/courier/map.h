@@ -1,5 +1,5 @@
 /*
- * router/courier/map -- the routing tables of a router: the nodes, the voters of each group, and
+ * router/courier/map -- the routing tables of a router: the nodes, the replicas of each group, and
  * which group owns each vnode.
  *
  * They are made from a cluster map that a node has sent, and only ring/cluster/codec decides whether
@@ -23,8 +23,10 @@
 
 struct router_map_group {
     uint32_t id;
-    uint32_t voters[CLUSTER_REPLICAS_MAX]; /* Their nodes. Only a voter can lead. */
-    uint32_t voter_count;
+    /* The nodes of all replicas, the voters first. Any of them may lead: the group's own log says who votes, and the map
+     * learns of a promotion late, or not at all while the placement group has no majority. */
+    uint32_t nodes[CLUSTER_REPLICAS_MAX];
+    uint32_t voter_count, replica_count;
 };
 
 /* Open, but only map.c writes it. */

@@ -17,7 +17,7 @@ static void ask_other_nodes(struct router_courier *courier)
         const struct cluster_map_node *node = &map->nodes[courier->next_asked++ % map->node_count];
         bool is_voter = false;
         for (uint32_t i = 0; i < map->placement.voter_count; i++)
-            is_voter |= map->placement.voters[i] == node->id;
+            is_voter |= map->placement.nodes[i] == node->id;
         if (is_voter || node->lost)
             continue;
         router_courier_send(courier, router_courier_node_peer(courier, node), node->id,
@@ -40,7 +40,7 @@ static size_t ask_voters(struct router_courier *courier, Torc__Wire__RouterRepor
     size_t count = 0;
     for (uint32_t i = 0; i < placement->voter_count; i++) {
         const struct cluster_map_node *node =
-            router_map_node_find(courier->map, placement->voters[i]);
+            router_map_node_find(courier->map, placement->nodes[i]);
         if (node == NULL || node->lost)
             continue;
         if (courier->roster != NULL)

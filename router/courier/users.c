@@ -197,7 +197,7 @@ static const struct cluster_map_node *next_receiver(struct router_courier *couri
     if (node != NULL || group->voter_count == 0)
         return node;
     return router_map_node_find(courier->map,
-                                group->voters[users->voter_count++ % group->voter_count]);
+                                group->nodes[users->voter_count++ % group->voter_count]);
 }
 
 static void change_send(struct router_courier *courier, const struct cluster_map_node *node)

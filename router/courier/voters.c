@@ -124,14 +124,13 @@ static uint64_t rank_of(const struct router_courier *courier, const struct route
 /* Returns a bit for each replica that shall confirm. 0: the leader shall take a round. */
 static uint32_t choose(const struct router_courier *courier, const struct router_group *group)
 {
-    uint32_t voter_count =
-        group->claimed_voters != 0 ? group->claimed_voters : group->replica_count;
+    uint32_t voter_count = group->claimed_voters != 0 ? group->claimed_voters : group->voter_count;
     uint32_t chosen = 0;
     bool is_free = true;
     for (uint32_t left = voter_count / 2; left > 0; left--) {
         uint32_t best = 0;
         uint64_t best_rank = BASE_NEVER;
-        for (uint32_t i = 0; i < group->replica_count; i++) {
+        for (uint32_t i = 0; i < group->voter_count; i++) {
             const struct router_replica *replica = &group->replicas[i];
             if (i == group->leader || (chosen >> i & 1) != 0 || !is_usable(courier, group, replica))
                 continue;
@@ -171,7 +170,8 @@ static bool ask_voters(struct router_courier *courier, struct router_group *grou
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         struct router_replica *replica = &group->replicas[i];
-        if (is_due(courier, replica) && router_outbox_takes_question(courier, replica))
+        if ((i < group->voter_count || i == group->leader) && is_due(courier, replica) &&
+            router_outbox_takes_question(courier, replica))
             ask(courier, group, replica);
     }
     uint32_t chosen = choose(courier, group);
@@ -189,7 +189,7 @@ void router_voters_ask(struct router_courier *courier)
     for (size_t i = 0; i < courier->part_count; i++) {
         struct router_group *group = courier->parts[i].group;
         /* The round of a single voter takes no message. */
-        if (!courier->parts[i].takes_claim || group->replica_count < 2 ||
+        if (!courier->parts[i].takes_claim || group->voter_count < 2 ||
             courier->now_us < group->rounds_until_us)
             continue;
         courier->question = question;

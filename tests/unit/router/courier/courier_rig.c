@@ -45,6 +45,10 @@ static void map_give(struct rig *rig, struct rig_setup setup)
     map.lease_ms = setup.has_leases ? 200 : 0;
     map.limits.value_size_max = VALUE_SIZE_MAX;
     map.limits.request_size_max = 2 * VALUE_SIZE_MAX;
+    for (uint32_t g = 1; g < map.group_count && setup.leaders_are_learners; g++) {
+        map.groups[g].order = 1;
+        map.groups[g].replicas[rig_leader(g) - 1].voter = false;
+    }
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     rig_receive(rig, 1, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));

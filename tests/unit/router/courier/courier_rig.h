@@ -16,7 +16,8 @@ struct rig_setup {
     uint32_t level, shard_count, linger_us;
     enum router_confirm confirm;
     bool has_leases;
-    bool allows_failures; /* Otherwise every outcome must be an answer. */
+    bool leaders_are_learners; /* The map does not know yet that they vote. */
+    bool allows_failures;      /* Otherwise every outcome must be an answer. */
 };
 
 struct rig {

@@ -37,3 +37,14 @@ Test(courier_group, copies_keep_their_last_time_when_the_clock_jumps)
     base_builder_fini(&answer);
     rig_end(&rig);
 }
+
+/* Without the placement group, the map never learns of a promotion. */
+Test(courier_group, a_leader_that_the_map_calls_a_learner_gets_the_requests)
+{
+    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_MEMBERS,
+                                       .shard_count = 1,
+                                       .leaders_are_learners = true});
+    (void)rig_get(&rig, 1);
+    cr_assert_neq(sent_last_time(), 0);
+    rig_end(&rig);
+}

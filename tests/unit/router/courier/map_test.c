@@ -68,8 +68,8 @@ Test(router_map, serves_newer_clusters)
     counting_fini(&counting);
 }
 
-/* Learners cannot lead, so requests never go to them. */
-Test(router_map, has_only_the_voters_of_a_group)
+/* A learner of the map may have become a voter since, and may lead. */
+Test(router_map, has_the_voters_of_a_group_and_then_its_learners)
 {
     struct counting counting;
     struct cluster_map sample;
@@ -78,7 +78,8 @@ Test(router_map, has_only_the_voters_of_a_group)
     sample.groups[1].replicas[0].voter = false;
     cr_assert_eq(read(&sample, NULL, counting_init(&counting), &map), TORC_OK);
     cr_assert_eq(map->groups[0].voter_count, 1);
-    cr_assert_eq(map->groups[0].voters[0], 2);
+    cr_assert_eq(map->groups[0].replica_count, 2);
+    cr_assert(map->groups[0].nodes[0] == 2 && map->groups[0].nodes[1] == 1);
     router_map_free(map);
     cluster_map_fini(&sample);
     counting_fini(&counting);

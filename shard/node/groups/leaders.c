@@ -58,6 +58,21 @@ void node_leaders_prune(struct node_groups *groups)
     groups->leader_count = kept;
 }
 
+/* Returns the replica if it knows who leads, else NULL. Only a replica that may run for election notices that its leader
+ * is gone. One that its group has removed names its last leader until the map drops it, which needs the placement group. */
+static const struct node_replica *if_informed(const struct node_core *node,
+                                              const struct node_replica *replica)
+{
+    if (replica == NULL)
+        return NULL;
+    struct consensus_info info;
+    shard_group_info(replica->consensus, &info);
+    const struct consensus_member *self =
+        consensus_members_find(shard_group_members(replica->consensus), replica->replica);
+    bool stands = self != NULL && self->voter && !info.amnesiac;
+    return stands || info.leader_node == node->config.id ? replica : NULL;
+}
+
 /* Returns the node that leads the group: the one that the replica here follows, or without a
  * replica the one that last spoke for the group; 0: unknown. */
 static uint32_t leader_of(const struct node_groups *groups, const struct node_replica *replica,
@@ -206,7 +221,8 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
 {
     struct node_core *node = groups->node;
     struct node_replica *replica = find_running(node, message->to);
-    uint32_t leader = leader_of(groups, replica, message->to),
+    const struct node_replica *informed = if_informed(node, replica);
+    uint32_t leader = leader_of(groups, informed, message->to),
              recovery = recovery_of(node, message);
     if (cluster_map_has_closed(&node->map, message->to)) {
         node_answer_for_removed(groups, message);
@@ -222,7 +238,7 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
         struct shard_codec_transaction encoded;
         shard_codec_transaction_init(&encoded, message->transaction);
         encoded.body.recovery = recovery;
-        if (replica == NULL) {
+        if (informed == NULL) {
             leader = only_receiver(groups, message->transaction);
             encoded.body.origin = leader == 0 ? 0 : node->config.id;
         }
@@ -270,7 +286,7 @@ void node_receive_transaction(struct node_groups *groups, const struct node_peer
         return;
     note_leader(groups, message.from, origin);
     /* Only the first receiver passes a step on, so no step travels in a circle. */
-    uint32_t leader = leader_of(groups, replica, message.to);
+    uint32_t leader = leader_of(groups, if_informed(node, replica), message.to);
     if (body->origin == peer->id && leader != node->config.id)
         send_to_leader(groups,
                        &(struct shard_leader_message){.to = message.to, .transaction = &message},

@@ -164,7 +164,10 @@ cc_library(
     srcs = ["routes.c"],
     hdrs = ["routes.h"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//lib/base"],
+    deps = [
+        ":backlog",
+        "//lib/base",
+    ],
 )
 
 # ZeroMQ in a libuv loop.

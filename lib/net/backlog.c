@@ -9,6 +9,7 @@
 struct net_backlog {
     /* The bytes of the messages, and 1 until net_backlog_release. It is also the reference count. */
     atomic_size_t held;
+    struct net_backlog *total;
 };
 
 struct receipt {
@@ -16,10 +17,11 @@ struct receipt {
     size_t size;
 };
 
-struct net_backlog *net_backlog_new(void)
+struct net_backlog *net_backlog_new(struct net_backlog *total)
 {
     struct net_backlog *backlog = base_alloc(base_allocator_system(), sizeof(*backlog));
     atomic_init(&backlog->held, 1);
+    backlog->total = total;
     return backlog;
 }
 
@@ -43,6 +45,8 @@ static void on_closed(void *memory, void *context)
 {
     struct receipt *receipt = context;
     free(memory);
+    if (receipt->backlog->total != NULL)
+        give_back(receipt->backlog->total, receipt->size);
     give_back(receipt->backlog, receipt->size);
     base_free(base_allocator_system(), receipt, sizeof(*receipt));
 }
@@ -53,6 +57,8 @@ void net_backlog_add(struct net_backlog *backlog, void *memory, size_t size, zmq
     struct receipt *receipt = base_alloc(base_allocator_system(), sizeof(*receipt));
     *receipt = (struct receipt){backlog, size};
     backlog->held += size;
+    if (backlog->total != NULL)
+        backlog->total->held += size;
     int failed = zmq_msg_init_data(ret_message, memory, size, on_closed, receipt);
     TORC_ASSERT(failed == 0);
 }

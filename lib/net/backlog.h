@@ -1,5 +1,5 @@
 /*
- * lib/net/backlog -- counts the bytes that wait in ZeroMQ for one peer.
+ * lib/net/backlog -- counts the bytes that wait in ZeroMQ for one peer, or for one requester.
  *
  * ZeroMQ limits its queues only by the number of messages. But it calls a function when it no longer
  * needs a message. It may do so in any thread, and after the socket was closed.
@@ -13,7 +13,8 @@
 
 struct net_backlog; /* Opaque. */
 
-struct net_backlog *net_backlog_new(void);
+/* The messages also count in `total`, unless that is NULL. Release `total` after the last net_backlog_add. */
+struct net_backlog *net_backlog_new(struct net_backlog *total);
 /* The backlog is freed once its last message is closed too. */
 void net_backlog_release(struct net_backlog *backlog);
 

@@ -27,8 +27,11 @@ enum {
     NET_PROBE_MS = 900,     /* at each check of its connection, but not more often than this. */
     NET_SILENCE_MS = 5000,  /* If no node answers for so long, the name is looked up again. */
     NET_TROUBLE_MS = 10000, /* Least time between two reports about one peer. */
-    /* Smaller messages, such as heartbeats, do not count for queue_size_max. */
+    /* Smaller messages, such as heartbeats, do not count for queue_size_max and answers_size_max. */
     NET_COUNTED_SIZE_MIN = 256,
+    /* All answers may take so many times answers_size_max. From then on, each requester gets only this part of it. */
+    NET_ANSWERS_TOTAL = 4,
+    NET_ANSWERS_CROWDED_PART = 64,
     NET_RELOAD_MS = 1000, /* Time between two readings of the cluster file. */
 };
 
@@ -618,7 +621,7 @@ static struct net_peer *open_peer(struct net *net, const char *address)
     peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
     peer->watch.socket = dial.socket;
     peer->events.socket = dial.events;
-    peer->backlog = net_backlog_new();
+    peer->backlog = net_backlog_new(NULL /* total */);
     peer->dial = net_dial_new(&dial, address, uv_now(net->loop));
     watch_socket(net, &peer->watch, on_poll);
     if (dial.events != NULL)
@@ -803,6 +806,30 @@ enum torc_status net_send_given(struct net *net, struct net_peer *peer, void *me
     return send_message(net, peer, &message);
 }
 
+/* Requesters that are paused must not take the answers away from those that read. So each keeps a small part. */
+static bool has_room_for_answer(const struct net *net, const struct net_backlog *backlog)
+{
+    size_t size_max = net->config.answers_size_max;
+    if (net_backlog_size(net_routes_total_backlog(net->routes)) / NET_ANSWERS_TOTAL >= size_max)
+        size_max /= NET_ANSWERS_CROWDED_PART;
+    return net_backlog_size(backlog) < size_max;
+}
+
+/* Sends the second part of an answer. `backlog` is NULL if the answer does not count. */
+static int send_answer_body(struct net *net, struct net_backlog *backlog, struct base_bytes body)
+{
+    if (backlog == NULL)
+        return zmq_send(net->router.socket, body.data, body.size, ZMQ_DONTWAIT);
+    zmq_msg_t message;
+    void *copy = base_alloc(base_allocator_system(), body.size);
+    net_backlog_add(backlog, memcpy(copy, body.data, body.size), body.size, &message);
+    int sent = zmq_msg_send(&message, net->router.socket, ZMQ_DONTWAIT), error = errno;
+    if (sent < 0)
+        zmq_msg_close(&message);
+    errno = error;
+    return sent;
+}
+
 enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes message)
 {
     TORC_ASSERT(!net->closing);
@@ -820,10 +847,16 @@ enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes m
             return TORC_NOT_FOUND;
         }
     }
+    bool counts = net->config.answers_size_max != 0 && message.size >= NET_COUNTED_SIZE_MIN;
+    struct net_backlog *backlog = counts ? net_routes_backlog(net->routes, route) : NULL;
+    if (counts && !has_room_for_answer(net, backlog)) {
+        net->counters.dropped_full++;
+        return TORC_FULL;
+    }
     net->router.may_have_messages = true;
     if (zmq_send(net->router.socket, identity.data, identity.size, ZMQ_DONTWAIT | ZMQ_SNDMORE) < 0)
         return note_failure(net);
-    if (zmq_send(net->router.socket, message.data, message.size, ZMQ_DONTWAIT) < 0)
+    if (send_answer_body(net, backlog, message) < 0)
         return note_failure(net);
     return note_sent(net, message.size);
 }

@@ -86,6 +86,9 @@ struct net_config {
     /* While so many bytes wait for one peer, net_send and net_send_given drop all but small messages.
      * 0: no limit. */
     size_t queue_size_max;
+    /* While so many bytes wait for one requester, net_answer drops all but small messages. While four times as many
+     * wait for all requesters together, the limit for each is a 64th. 0: no limit. */
+    size_t answers_size_max;
     uint32_t message_size_max;
     /* A turn ends after the answer that exceeds this total size; the next turn delivers the rest.
      * 0: no limit. */

@@ -6,16 +6,19 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/hash_table.h"
+#include "lib/net/backlog.h"
 
 struct net_route {
     uint64_t number;
     uint64_t heard; /* Value of the `heard` counter when the sender was last heard. */
+    struct net_backlog *backlog;
     uint8_t identity_size;
     uint8_t identity[NET_IDENTITY_SIZE_MAX];
 };
 
 struct net_routes {
     struct base_hash_table by_identity, by_number;
+    struct net_backlog *backlog;
     size_t count_max;
     uint64_t last_number, heard;
 };
@@ -25,6 +28,7 @@ struct net_routes *net_routes_new(size_t count_max)
     TORC_ASSERT(count_max > 0);
     struct net_routes *routes = base_alloc_zero(base_allocator_system(), sizeof(*routes));
     routes->count_max = count_max;
+    routes->backlog = net_backlog_new(NULL /* total */);
     routes->by_identity = routes->by_number = base_hash_table_empty(base_allocator_system());
     return routes;
 }
@@ -39,13 +43,20 @@ static uint64_t number_hash(uint64_t number)
     return base_hash(base_bytes_of(&number, sizeof(number)));
 }
 
+static void free_route(struct net_route *route)
+{
+    net_backlog_release(route->backlog);
+    base_free(base_allocator_system(), route, sizeof(*route));
+}
+
 void net_routes_free(struct net_routes *routes)
 {
     if (routes == NULL)
         return;
     union base_hash_item item;
     for (size_t cursor = 0; base_hash_table_next(&routes->by_number, &cursor, &item);)
-        base_free(base_allocator_system(), item.pointer, sizeof(struct net_route));
+        free_route(item.pointer);
+    net_backlog_release(routes->backlog);
     base_hash_table_fini(&routes->by_identity);
     base_hash_table_fini(&routes->by_number);
     base_free(base_allocator_system(), routes, sizeof(*routes));
@@ -71,7 +82,7 @@ static void drop_oldest(struct net_routes *routes)
                            base_hash_pointer(oldest));
     base_hash_table_remove(&routes->by_number, number_hash(oldest->number),
                            base_hash_pointer(oldest));
-    base_free(base_allocator_system(), oldest, sizeof(*oldest));
+    free_route(oldest);
 }
 
 static struct net_route *find(const struct net_routes *routes, struct base_bytes identity)
@@ -95,6 +106,7 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
             drop_oldest(routes);
         route = base_alloc_zero(base_allocator_system(), sizeof(*route));
         route->number = ++routes->last_number;
+        route->backlog = net_backlog_new(routes->backlog);
         route->identity_size = (uint8_t)identity.size;
         memcpy(route->identity, identity.data, identity.size);
         base_hash_table_add(&routes->by_identity, base_hash(identity), base_hash_pointer(route));
@@ -105,14 +117,32 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
     return route->number;
 }
 
-struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t number)
+static const struct net_route *find_number(const struct net_routes *routes, uint64_t number)
 {
     struct base_hash_search search =
         base_hash_table_search(&routes->by_number, number_hash(number));
     while (base_hash_search_next(&search)) {
         const struct net_route *route = search.item.pointer;
         if (route->number == number)
-            return identity_of(route);
+            return route;
     }
-    return base_bytes_of(NULL, 0);
+    return NULL;
+}
+
+struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t number)
+{
+    const struct net_route *route = find_number(routes, number);
+    return route == NULL ? base_bytes_of(NULL, 0) : identity_of(route);
+}
+
+struct net_backlog *net_routes_backlog(const struct net_routes *routes, uint64_t number)
+{
+    const struct net_route *route = find_number(routes, number);
+    TORC_ASSERT(route != NULL);
+    return route->backlog;
+}
+
+const struct net_backlog *net_routes_total_backlog(const struct net_routes *routes)
+{
+    return routes->backlog;
 }

@@ -11,6 +11,7 @@
 
 #include "lib/base/bytes.h"
 
+struct net_backlog;
 struct net_routes; /* Opaque. */
 
 struct net_routes *net_routes_new(size_t count_max);
@@ -26,6 +27,9 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity);
 /* The identity with this number. Valid until the next net_routes_of. Size 0: unknown, or
  * forgotten. */
 struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t number);
+/* Return the backlog of the answers to one sender, whose number must be known, and that of the answers to all. */
+struct net_backlog *net_routes_backlog(const struct net_routes *routes, uint64_t number);
+const struct net_backlog *net_routes_total_backlog(const struct net_routes *routes);
 size_t net_routes_count(const struct net_routes *routes);
 
 #endif /* TORC_LIB_NET_ROUTES_H */

@@ -32,6 +32,7 @@
 #include "lib/base/status.h"
 
 enum { WIRE_ENVELOPE_SIZE = 96, WIRE_ENVELOPE_VERSION = 1, WIRE_ID_SIZE = 16 };
+enum { WIRE_MESSAGE_SIZE_MAX = 64 << 20 }; /* A larger message ends its connection. */
 
 /* The message types. lib/wire/torc.proto has their protobuf bodies. */
 #define WIRE_TYPE_LIST(X)                                                                          \

@@ -30,10 +30,9 @@
 #include "lib/wire/dedup.h"
 
 enum {
-    MESSAGE_SIZE_MAX = 64 << 20, /* One message, to a node or from it. */
-    PAYLOAD_SIZE_MAX = 1 << 20,  /* Requests in one message; a larger request is sent alone. */
-    ANSWERS_SIZE_MAX = 1 << 20,  /* Answers that are read in one turn. Clients wait meanwhile. */
-    QUEUE_MAX = 65536,           /* Messages that wait to be sent to one node. */
+    PAYLOAD_SIZE_MAX = 1 << 20, /* Requests in one message; a larger request is sent alone. */
+    ANSWERS_SIZE_MAX = 1 << 20, /* Answers that are read in one turn. Clients wait meanwhile. */
+    QUEUE_MAX = 65536,          /* Messages that wait to be sent to one node. */
     /* The first pause between rounds in which the router searches for a leader. */
     PROBE_MS = 50,
     PROBE_MAX_MS = 1000, /* The longest such pause. */
@@ -431,7 +430,7 @@ static bool open_net(struct host *host)
 {
     struct net_config config = {.keys = host->config->keys,
                                 .queue_max = QUEUE_MAX,
-                                .message_size_max = MESSAGE_SIZE_MAX,
+                                .message_size_max = WIRE_MESSAGE_SIZE_MAX,
                                 .turn_size_max = ANSWERS_SIZE_MAX};
     struct net_callbacks callbacks = {
         .on_answer = on_answer, .on_key_event = net_key_settings_log, .context = host};

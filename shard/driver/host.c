@@ -746,6 +746,13 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
     return status == TORC_OK;
 }
 
+/* A requester that reads must get all answers of a turn, and all that the relay allows it. */
+static size_t answers_size_max(const struct host *host)
+{
+    size_t share = host->config->split.memory_other / HOST_QUEUE_SHARE;
+    return share > WIRE_MESSAGE_SIZE_MAX ? share : WIRE_MESSAGE_SIZE_MAX;
+}
+
 static bool open_net(struct host *host)
 {
     struct net_config config = {.listen = host->config->listen,
@@ -753,7 +760,8 @@ static bool open_net(struct host *host)
                                 .queue_max = HOST_QUEUE_MAX,
                                 .queue_size_max =
                                     host->config->split.memory_other / HOST_QUEUE_SHARE,
-                                .message_size_max = 64 << 20,
+                                .answers_size_max = answers_size_max(host),
+                                .message_size_max = WIRE_MESSAGE_SIZE_MAX,
                                 .insecure = host->config->insecure};
     struct net_callbacks callbacks = {.on_request = on_request,
                                       .on_answer = on_answer,

@@ -16,9 +16,8 @@
 #include "lib/wire/loader.h"
 
 enum {
-    MESSAGE_SIZE_MAX = 64 << 20, /* One message, to a node or from it. */
-    PAYLOAD_SIZE_MAX = 1 << 20,  /* Requests in one message; a larger request is sent alone. */
-    QUEUE_MAX = 65536,           /* Messages that wait to be sent to one node. */
+    PAYLOAD_SIZE_MAX = 1 << 20, /* Requests in one message; a larger request is sent alone. */
+    QUEUE_MAX = 65536,          /* Messages that wait to be sent to one node. */
     SILENCE_MS = 150,    /* If a leader is silent for so long, all replicas are asked who leads. */
     PROBE_MS = 50,       /* The first pause between rounds that search for a leader. */
     PROBE_MAX_MS = 1000, /* The longest such pause. */
@@ -267,7 +266,7 @@ static void entropy(void *at, size_t size)
 static enum torc_status open_net(struct libtorc_io *io, char *text)
 {
     struct net_config config = {
-        .keys = io->config.keys, .queue_max = QUEUE_MAX, .message_size_max = MESSAGE_SIZE_MAX};
+        .keys = io->config.keys, .queue_max = QUEUE_MAX, .message_size_max = WIRE_MESSAGE_SIZE_MAX};
     struct net_callbacks callbacks = {.on_answer = on_answer, .context = io};
     char net_text[NET_TEXT_SIZE];
     enum torc_status status = net_open(&io->loop, &config, &callbacks, net_text, &io->net);

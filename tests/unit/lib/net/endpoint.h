@@ -16,7 +16,7 @@ enum { ENDPOINT_QUEUE_MAX = 1000, ENDPOINT_MESSAGE_SIZE_MAX = 4096, ENDPOINT_WAI
 struct endpoint {
     struct net *net;
     uint64_t requests, answers, turns, since_turn, turn_most;
-    size_t queue_size_max;
+    size_t queue_size_max, answers_size_max;
     size_t turn_size_max;
     uint64_t route; /* Route of the last request. */
     struct net_peer *answer_from;

@@ -117,6 +117,45 @@ TEST_BODY(net, a_queue_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
     zmq_ctx_term(context);
 }
 
+enum { ANSWER_SIZE = 1 << 20, ANSWERS_MAX = 32 };
+
+/* Connects a requester that takes one answer and reads no more. Returns how many large answers the server accepts. */
+static int answer_deaf_requester(struct endpoint *server, void *deaf)
+{
+    static const uint8_t large[ANSWER_SIZE];
+    uint64_t before = server->requests;
+    cr_assert_eq(zmq_setsockopt(deaf, ZMQ_RCVHWM, &(int){1}, sizeof(int)), 0);
+    cr_assert_eq(zmq_setsockopt(deaf, ZMQ_RCVBUF, &(int){4096}, sizeof(int)), 0);
+    cr_assert_eq(zmq_connect(deaf, net_address(server->net)), 0);
+    cr_assert_eq(zmq_send(deaf, "hello", 5, 0), 5);
+    ENDPOINT_RUN_UNTIL(server->requests > before);
+    int taken = 0;
+    for (int i = 0; i < 4 * ANSWERS_MAX; i++)
+        taken +=
+            net_answer(server->net, server->route, base_bytes_of(large, ANSWER_SIZE)) == TORC_OK;
+    cr_assert_eq(net_answer(server->net, server->route, text_of("small")), TORC_OK);
+    return taken;
+}
+
+/* Large answers wait only up to answers_size_max. Once many requesters are paused, a further one gets less. */
+TEST_BODY(net, answers_are_bounded_in_bytes, endpoint_setup, endpoint_teardown)
+{
+    enum { REQUESTERS = 7, BUFFERED_MAX = 20 }; /* The kernel's buffers take some answers too. */
+    struct endpoint server = {.answers_size_max = ANSWERS_MAX * (size_t)ANSWER_SIZE};
+    void *context = zmq_ctx_new(), *deaf[REQUESTERS];
+    int taken[REQUESTERS];
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    for (int i = 0; i < REQUESTERS; i++)
+        taken[i] = answer_deaf_requester(&server, deaf[i] = zmq_socket(context, ZMQ_DEALER));
+    cr_assert(taken[0] >= ANSWERS_MAX && taken[0] < ANSWERS_MAX + BUFFERED_MAX, "%d", taken[0]);
+    cr_assert(taken[REQUESTERS - 1] >= 1 && taken[REQUESTERS - 1] < BUFFERED_MAX, "%d",
+              taken[REQUESTERS - 1]);
+    endpoint_close(&server);
+    for (int i = 0; i < REQUESTERS; i++)
+        zmq_close(deaf[i]);
+    zmq_ctx_term(context);
+}
+
 /* net_connect returns the same peer for the same address, and another one for another address. */
 TEST_BODY(net, connect_gives_one_peer_per_address, endpoint_setup, endpoint_teardown)
 {

@@ -54,7 +54,8 @@
 #define CLUSTER_LEVEL_HISTORY 19
 /* From this one on, the map stores orders to grow, shrink and replace, and the leader of shard 0 carries them out. */
 #define CLUSTER_LEVEL_ORDERS 20
-/* From this one on, a group swaps voters in one step, by joint consensus (paxos/members.h). */
+/* From this one on, a group swaps voters in one step, by joint consensus (paxos/members.h).
+ * Proxies forward the reports for orders and balancing. */
 #define CLUSTER_LEVEL_JOINT 21
 
 /* A string literal with a level's number in it: CLUSTER_LEVEL_TEXT("zones need level ", PLACES, ""). The levels are

@@ -18,6 +18,7 @@ bool wire_leg_carries(enum wire_leg leg, enum wire_type type)
     case WIRE_TYPE_PLACE:
     case WIRE_TYPE_TRANSACTION:
     case WIRE_TYPE_MOVE:
+    case WIRE_TYPE_USAGE:
         return !wire_leg_has_answer(leg);
     case WIRE_TYPE_REPLY:
     case WIRE_TYPE_REPLIES:

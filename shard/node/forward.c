@@ -55,16 +55,16 @@ static void pass_to_target(struct shard_node *node, const struct node_sender *se
         body.key = (ProtobufCBinaryData){ACCESS_KEY_SIZE, caller.key};
     if (caller.address != NULL)
         body.address = (char *)(uintptr_t)caller.address;
-    node_send(&node->core, inner->to_node, 0, WIRE_TYPE_FORWARD, &body.base, inner->payload);
+    node_send_forward(&node->core, inner->to_node, 0, &body, inner->payload);
 }
 
 static void pass_to_origin(struct shard_node *node, const struct wire_forwarded *forwarded)
 {
     const struct wire_envelope *inner = &forwarded->inner;
     const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_TO_ORIGIN, inner);
-    if (take_budget(node, inner))
-        node_send(&node->core, 0, forwarded->body->route, WIRE_TYPE_FORWARD, &body.base,
-                  inner->payload);
+    /* The route comes from the target. One of an origin behind another proxy would make a second hop. */
+    if (forwarded->body->route < NODE_ORIGIN_ROUTES && take_budget(node, inner))
+        node_send_forward(&node->core, 0, forwarded->body->route, &body, inner->payload);
 }
 
 /* ---- The target ---- */

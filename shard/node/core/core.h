@@ -62,6 +62,7 @@ struct node_peer {
     /* The same for the connection that the peer has opened. A peer that connects to a wrong address
      * still answers on this node's connection, but none of its replicas is heard. */
     uint64_t reached_ms;
+    uint64_t unanswered_size; /* The payloads that were sent to it since heard_ms. */
     bool shares_group;        /* The map has a group with replicas on both nodes. */
     uint64_t share, share_ms; /* From its last pulse, and when that came. */
     bool has_queued_pulse;
@@ -401,6 +402,9 @@ void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_ty
 /* Queues a message along the route whose body is packed already. */
 void node_send_packed(struct node_core *node, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload);
+/* Queues a FORWARD to the next hop, which is named as in node_send. Drops and counts one that is too large. */
+void node_send_forward(struct node_core *node, uint32_t to, uint64_t route,
+                       const Torc__Wire__Forward *body, struct base_bytes payload);
 /* Queues the HELLO on the probe's path, which need not be the present one. */
 void node_send_probe(struct node_core *node, const struct wire_probe *probe,
                      const Torc__Wire__Hello *hello);

@@ -10,11 +10,32 @@
 #include "shard/node/core/core.h"
 
 enum {
-    NODE_MESSAGE_SIZE = 4 << 20,    /* A peer's outbox of this size is sent within the turn. */
-    NODE_SENDS_KEPT_MAX = 16 << 20, /* Memory for messages that is kept for the next turn. */
+    NODE_MESSAGE_SIZE = 4 << 20,         /* A peer's outbox of this size is sent within the turn. */
+    NODE_UNANSWERED_SIZE_MAX = 32 << 20, /* See admit_payload. */
+    NODE_SENDS_KEPT_MAX = 16 << 20,      /* Memory for messages that is kept for the next turn. */
 };
 
 /* ---- One message ---- */
+
+BASE_COUNTER(
+    shard_node_counters, dropped_unanswered, "dropped_unanswered", TOTAL, "messages",
+    "Messages with data that this node has not sent, because the peer has answered nothing "
+    "to the last 32 MiB.");
+
+/* Counts a payload for the peer, or returns false if the message must be dropped. While the loop of a peer hangs, ZeroMQ
+ * goes on receiving there, and its queues have no limit (lib/net/socket.c). So the senders keep that memory bounded. */
+static bool admit_payload(struct node_core *node, struct node_peer *peer, size_t size)
+{
+    if (peer == NULL || size == 0)
+        return true;
+    if (peer->unanswered_size >= NODE_UNANSWERED_SIZE_MAX &&
+        node->now_ms - peer->heard_ms >= node->config.timing.election_timeout_ms) {
+        node->counters.dropped_unanswered++;
+        return false;
+    }
+    peer->unanswered_size += size;
+    return true;
+}
 
 static bool has_own_memory(uint32_t to, size_t size)
 {
@@ -89,11 +110,25 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
 static void send_directly(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                           const ProtobufCMessage *body, struct base_bytes payload)
 {
+    if (to != 0 && payload.size > 0 && !admit_payload(node, node_find_peer(node, to), payload.size))
+        return;
     size_t body_size = protobuf_c_message_get_packed_size(body);
     uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body_size + payload.size);
     protobuf_c_message_pack(body, at + WIRE_ENVELOPE_SIZE);
     end_message(node, at, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size),
                 payload);
+}
+
+/* A FORWARD is larger than its message. The next hop would end the connection for one above the limit, and all other
+ * messages on that connection would be lost too. */
+void node_send_forward(struct node_core *node, uint32_t to, uint64_t route,
+                       const Torc__Wire__Forward *body, struct base_bytes payload)
+{
+    if (WIRE_ENVELOPE_SIZE + torc__wire__forward__get_packed_size(body) + payload.size >
+        WIRE_MESSAGE_SIZE_MAX)
+        node->counters.forwards_dropped++;
+    else
+        send_directly(node, to, route, WIRE_TYPE_FORWARD, &body->base, payload);
 }
 
 static void answer_origin(struct node_core *node, uint64_t route, const struct wire_envelope *inner)
@@ -103,7 +138,7 @@ static void answer_origin(struct node_core *node, uint64_t route, const struct w
         return;
     Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_TARGET, inner);
     body.route = origin->route_at_proxy;
-    send_directly(node, 0, origin->proxy_route, WIRE_TYPE_FORWARD, &body.base, inner->payload);
+    node_send_forward(node, 0, origin->proxy_route, &body, inner->payload);
     if (wire_envelope_size(inner) >= WIRE_BULK_SIZE_MIN)
         note_large_answer(node, route, wire_envelope_size(inner));
     struct node_peer *proxy = node_find_peer(node, origin->proxy);
@@ -122,9 +157,16 @@ static void pack_and_forward(struct node_core *node, uint32_t proxy, uint64_t ro
         answer_origin(node, route, &inner);
     } else {
         const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, &inner);
-        send_directly(node, proxy, 0, WIRE_TYPE_FORWARD, &body.base, inner.payload);
+        node_send_forward(node, proxy, 0, &body, inner.payload);
     }
     base_builder_fini(&packed);
+}
+
+/* Versions up to 0.20.3 refuse a FORWARD with a USAGE. */
+static bool may_take_proxy(const struct node_core *node, enum wire_type type)
+{
+    return wire_leg_carries(WIRE_LEG_FROM_ORIGIN, type) &&
+           (type != WIRE_TYPE_USAGE || node->map.feature_level >= CLUSTER_LEVEL_JOINT);
 }
 
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
@@ -135,7 +177,7 @@ void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_ty
         return;
     if (type == WIRE_TYPE_RESULT || type == WIRE_TYPE_BACKUP_REPLY)
         node_audit_answer(node, route, (const Torc__Wire__Result *)body);
-    uint32_t proxy = peer != NULL && wire_leg_carries(WIRE_LEG_FROM_ORIGIN, type)
+    uint32_t proxy = peer != NULL && may_take_proxy(node, type)
                          ? wire_paths_send(&node->paths, to, node->now_ms)
                          : 0;
     if (proxy == 0 && route < NODE_ORIGIN_ROUTES)
@@ -211,6 +253,9 @@ static struct base_bytes add_trailer(struct node_core *node, struct base_bytes b
 /* Sends what the groups of this node have for the peer, as one message. */
 static void send_outbox(struct node_core *node, struct node_peer *peer)
 {
+    /* The pulse leaves in any case, so that two nodes find each other again. */
+    if (!admit_payload(node, peer, shard_codec_outbox_payload_size(peer->outbox)))
+        shard_codec_outbox_clear(peer->outbox);
     add_queued_pulse(node, peer);
     struct base_bytes body = shard_codec_outbox_body(peer->outbox);
     if (body.size == 0)

@@ -230,6 +230,40 @@ Test(node_forward, a_proxy_drops_duplicates_and_what_exceeds_its_budget)
     cr_assert_eq(ask(&hello), WIRE_TYPE_WELCOME);
 }
 
+/* The target would end the connection, which also carries the proxy's entries and heartbeats. */
+Test(node_forward, a_proxy_drops_a_message_that_its_own_fields_would_make_too_large)
+{
+    const Torc__Wire__Forward body = wire_forward_wrap(WIRE_LEG_FROM_ORIGIN, &hello);
+    size_t size =
+        WIRE_MESSAGE_SIZE_MAX - WIRE_ENVELOPE_SIZE - torc__wire__forward__get_packed_size(&body);
+    void *value = calloc(1, size);
+    const struct wire_envelope outer = {.incarnation = 1, .payload = base_bytes_of(value, size)};
+    cr_assert_eq(give(PROXY, &body, outer), TORC_OK);
+    trio_run(trio, 10);
+    cr_assert_leq(trio_largest(trio), WIRE_MESSAGE_SIZE_MAX);
+    cr_assert_eq(core(PROXY)->counters.forwards_dropped, 1);
+    free(value);
+}
+
+/* Such a route would send the answer through a second proxy. */
+Test(node_forward, a_proxy_passes_no_answer_to_an_origin_of_its_own)
+{
+    Torc__Wire__Forward body =
+        wire_forward_wrap(WIRE_LEG_FROM_TARGET, &(struct wire_envelope){.type = WIRE_TYPE_WELCOME});
+    uint8_t packed[256];
+    body.route = NODE_ORIGIN_ROUTES + 1;
+    const struct wire_envelope outer = {
+        .type = WIRE_TYPE_FORWARD,
+        .node = TARGET,
+        .storage = core(TARGET)->config.storage,
+        .incarnation = core(TARGET)->config.incarnation,
+        .number = core(TARGET)->sends.number + 1,
+        .body = base_bytes_of(packed, torc__wire__forward__pack(&body, packed))};
+    size_t queued = core(PROXY)->sends.count;
+    cr_assert_eq(trio_receive(trio, PROXY, true /* on_dealer */, outer), TORC_OK);
+    cr_assert_eq(core(PROXY)->sends.count, queued);
+}
+
 Test(node_forward, a_silent_origin_loses_its_place)
 {
     size_t count = core(TARGET)->requesters.count;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/client/lag.h"
+#include "admin/client/members.h"
 
 struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply)
 {
@@ -14,6 +15,20 @@ struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply)
                                  .id = reply->disk_id};
 }
 
+/* The map hears of a promotion late, or not at all while shard 0 has no majority. The group's log knows. */
+static bool votes(const struct admin_view *view, const struct cluster_map_replica *replica,
+                  uint32_t group)
+{
+    struct consensus_members members;
+    if (replica->voter || !admin_members_logged(&view->status, group, &members))
+        return replica->voter;
+    for (uint32_t i = 0; i < members.count; i++) {
+        if (members.list[i].replica == replica->id)
+            return members.list[i].voter;
+    }
+    return false;
+}
+
 const char *admin_facts_obstacle(const struct admin_view *view,
                                  const struct cluster_map_replica *replica)
 {
@@ -23,7 +38,8 @@ const char *admin_facts_obstacle(const struct admin_view *view,
     const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
     if (node == NULL)
         return "does not answer";
-    if (status == NULL || !replica->voter || status->trouble[0] != '\0' || status->rebuild != NULL)
+    if (status == NULL || !votes(view, replica, status->group) || status->trouble[0] != '\0' ||
+        status->rebuild != NULL)
         return "has a replica that is not ready";
     if (replica->fate != CLUSTER_STAYS ||
         cluster_map_find_node(&view->map, replica->node)->state != CLUSTER_NODE_ACTIVE)

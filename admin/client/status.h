@@ -96,6 +96,9 @@ const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_
  * their version is 0.LEVEL.0 with the highest feature level that they run. */
 const char *admin_status_version(const Torc__Wire__StatusReply *reply,
                                  char buffer[ADMIN_VERSION_SIZE]);
+/* Returns for how long no node has heard node `id`, as far as the node of this reply knows. If that one leads shard 0,
+ * this is the time that counts for replace_after. 0: some node has heard it in the last seconds. */
+uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id);
 /* Returns 0 if the node has no such counter, as a node of an earlier version may. */
 uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name);
 /* Returns the replica that tells the size of a group: of those that know it, the one that has applied the

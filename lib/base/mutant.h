@@ -282,6 +282,8 @@
     X(OVERLOAD_LATE_SENT, "a router sends a write that has too little time left")                  \
     X(OVERLOAD_LOG_DROPPED, "a leader drops the log that a new replica needs after its copy")      \
     X(PARTIAL_NO_PROXY, "routers and nodes keep sending over a broken link")                       \
+    X(PARTIAL_ONE_JUDGE, "the leader of shard 0 alone decides which node is dead")                 \
+    X(PARTIAL_CUT_LEADER_STAYS, "a leader that cannot reach a new replica keeps its shard")        \
     X(PARTIAL_STALLS_IGNORED, "a node compares only its usual wait with its peers")                \
     X(PARTIAL_EQUAL_PEER_LEADS, "a node hands its shards to a peer that is no faster")             \
     X(PARTIAL_FAILURES_UNREPORTED, "a router reports no failures of its clients")                  \

@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "shard/node/health/links.h"
 #include "shard/node/node_int.h"
 #include "shard/node/recover/recover.h"
 #include "lib/wire/bundle.h"
@@ -460,6 +461,8 @@ static enum torc_status check_node(struct shard_node *node, uint64_t route, bool
     if (peer == NULL)
         return TORC_OK;
     enum torc_status status = node_check_peer(core, peer, on_dealer, envelope);
+    if (status == TORC_OK)
+        node_links_heard(node->health, peer, envelope);
     /* Neither a forwarded message nor the answer to a probe shows that the peer's replicas reach this node. */
     if (status == TORC_OK && envelope->proxy == 0 &&
         (envelope->type != WIRE_TYPE_WELCOME || !peer->welcomed)) {

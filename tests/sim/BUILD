@@ -113,6 +113,7 @@ cc_library(
         "partial/canaries.c",
         "partial/fault.c",
         "partial/plan.c",
+        "partial/repair.c",
         "partial/run.c",
         "partial/verdict.c",
         "protocol.c",
@@ -171,6 +172,7 @@ cc_library(
         "partial/canaries.h",
         "partial/fault.h",
         "partial/plan.h",
+        "partial/repair.h",
         "partial/run.h",
         "partial/verdict.h",
         "protocol.h",
@@ -481,10 +483,10 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, options, tags in [
-        ("partial_test", "medium", "--consensus mixed --seeds 1..12 --seconds 20", []),
-        ("partial_long_test", "large", "--consensus mixed --seeds 1..108", ["long"]),
-        ("partial_paxos_long_test", "large", "--consensus paxos --seeds 1..36", ["long"]),
-        ("partial_raft_long_test", "large", "--consensus raft --seeds 1..36", ["long"]),
+        ("partial_test", "medium", "--consensus mixed --seeds 1..13 --seconds 20", []),
+        ("partial_long_test", "large", "--consensus mixed --seeds 1..117", ["long"]),
+        ("partial_paxos_long_test", "large", "--consensus paxos --seeds 1..39", ["long"]),
+        ("partial_raft_long_test", "large", "--consensus raft --seeds 1..39", ["long"]),
     ]
 ]
 

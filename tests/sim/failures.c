@@ -14,7 +14,8 @@ enum sim_failure_class sim_failure_class_of(const char *text)
                "prompt ",
                word) != NULL)
         return FAILURE_EFFICIENCY;
-    if (strstr(" bounds liveness progress time served flapping verdict readiness ", word) != NULL)
+    if (strstr(" bounds liveness progress time served flapping verdict readiness kept repaired ",
+               word) != NULL)
         return FAILURE_LIVENESS;
     return FAILURE_SAFETY;
 }

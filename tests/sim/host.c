@@ -232,7 +232,7 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
                                             uint64_t batch)
 {
     struct shard_node_config config = sim->options.node;
-    if (!repairs_are_wanted(sim))
+    if (!repairs_are_wanted(sim) && !sim->options.narrowing.partial)
         config.replace_after_ms = 0;
     if (has_small_logs(sim))
         config.log_size_max = sim->options.small_log_size;

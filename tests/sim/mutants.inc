@@ -323,6 +323,8 @@
 
 /* Partial failures. The seeds are those of runs with --partial. */
 {"PARTIAL_NO_PROXY", "served", 1},
+{"PARTIAL_ONE_JUDGE", "kept", 13},
+{"PARTIAL_CUT_LEADER_STAYS", "repaired", 13},
 {"PARTIAL_STALLS_IGNORED", "prompt", 9},
 {"PARTIAL_EQUAL_PEER_LEADS", "flapping", 1},
 {"PARTIAL_FAILURES_UNREPORTED", "verdict", 10},

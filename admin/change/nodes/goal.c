@@ -117,7 +117,14 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
 
 #define LINK_HELP "Repair the network between them; `torc-admin status` lists the broken links"
 
-/* The leader of group 0 gives replicas only to nodes that it hears, and only if it hears a majority of the group. */
+/* Versions up to 0.20.3 need the tool's help. From this level on, no node runs one of them. */
+static bool nodes_avoid_broken_links(const struct admin_view *view)
+{
+    return view->map.feature_level >= CLUSTER_LEVEL_JOINT;
+}
+
+/* In those versions the leader of group 0 gives replicas only to nodes that it hears itself, and only if it hears a
+ * majority of the group. */
 static bool planner_is_cut_off(const struct admin_view *view, const struct cluster_spread *spread,
                                const struct cluster_map_group *group, uint32_t leaver,
                                struct admin_goal_rest *rest)
@@ -125,7 +132,7 @@ static bool planner_is_cut_off(const struct admin_view *view, const struct clust
     const struct cluster_map_replica *leaving = cluster_map_replica_on(group, leaver);
     uint32_t planner = admin_view_leader(view, &view->map.groups[0])->node, missed = 0;
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
-    if (leaving == NULL || leaving->fate == CLUSTER_LEAVES)
+    if (leaving == NULL || leaving->fate == CLUSTER_LEAVES || nodes_avoid_broken_links(view))
         return false;
     for (uint32_t i = 0; i < view->map.node_count; i++) {
         uint32_t id = view->map.nodes[i].id;
@@ -171,7 +178,7 @@ uint32_t admin_goal_better_leader(const struct admin_view *view, const struct ad
                                   const struct cluster_map_group *group)
 {
     const struct cluster_map_replica *leader = admin_view_leader(view, group);
-    if (leader == NULL)
+    if (leader == NULL || nodes_avoid_broken_links(view))
         return 0;
     uint32_t best = 0, fewest = count_missed(view, goal, group, leader->node);
     for (uint32_t i = 0; fewest > 0 && i < group->replica_count; i++) {

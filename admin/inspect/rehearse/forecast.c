@@ -61,17 +61,13 @@ static uint64_t find_replace_after(const struct play *play)
     return longest_ms;
 }
 
-/* Returns for how long the leader of the placement group has not heard the node. */
+/* Returns for how long no node has heard the node, as the leader of the placement group knows it. */
 static uint64_t silence_of(const struct admin_view *view, uint32_t node)
 {
     const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[0]);
     const Torc__Wire__StatusReply *judge =
         leader == NULL ? NULL : admin_view_node(view, leader->node);
-    for (size_t i = 0; judge != NULL && i < judge->n_silent_peers; i++) {
-        if (judge->silent_peers[i]->node == node)
-            return judge->silent_peers[i]->silent_ms;
-    }
-    return 0;
+    return judge == NULL ? 0 : admin_status_unheard_ms(judge, node);
 }
 
 static void lose_nodes(struct play *play, const bool *lost)

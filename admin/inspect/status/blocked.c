@@ -9,13 +9,10 @@ static enum cluster_liveness liveness_of(const struct admin_status *status,
     /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
     bool returns =
         reply != NULL && (reply->uptime_ms <= ADMIN_STARTED_MS || reply->trouble[0] != '\0');
-    for (size_t i = 0; i < judge->n_silent_peers; i++) {
-        if (judge->silent_peers[i]->node != id)
-            continue;
-        bool is_overdue = judge->replace_after_ms != 0 &&
-                          judge->silent_peers[i]->silent_ms >= judge->replace_after_ms;
+    uint64_t unheard_ms = admin_status_unheard_ms(judge, id);
+    bool is_overdue = judge->replace_after_ms != 0 && unheard_ms >= judge->replace_after_ms;
+    if (unheard_ms != 0)
         return is_overdue && !returns ? CLUSTER_DEAD : CLUSTER_SILENT;
-    }
     return reply != NULL && reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
 }
 

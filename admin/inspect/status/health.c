@@ -327,14 +327,13 @@ static const char *silence_text(const struct admin_status *status, uint32_t id,
     if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
         return text;
     const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
-    for (size_t i = 0; i < judge->n_silent_peers && judge->replace_after_ms > 0; i++) {
-        if (judge->silent_peers[i]->node == id)
-            snprintf(text, HELP_SIZE,
-                     ". It has been unreachable for %s; after %s, other nodes take its replicas if "
-                     "there are enough of them",
-                     admin_duration(judge->silent_peers[i]->silent_ms, silent),
-                     admin_duration(judge->replace_after_ms, after));
-    }
+    uint64_t unheard_ms = admin_status_unheard_ms(judge, id);
+    if (unheard_ms != 0 && judge->replace_after_ms > 0)
+        snprintf(text, HELP_SIZE,
+                 ". It has been unreachable for %s; after %s, other nodes take its replicas if "
+                 "there are enough of them",
+                 admin_duration(unheard_ms, silent),
+                 admin_duration(judge->replace_after_ms, after));
     return text;
 }
 

@@ -88,11 +88,9 @@ static void deadline_add(json_t *json, const struct admin_status *status, uint32
     if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
         return;
     const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
-    uint64_t silent_ms = json_is_true(json_object_get(json, "answers")) ? 0 : UNLISTED_MS;
-    for (size_t i = 0; i < judge->n_silent_peers; i++) {
-        if (judge->silent_peers[i]->node == id)
-            silent_ms = judge->silent_peers[i]->silent_ms;
-    }
+    uint64_t silent_ms = admin_status_unheard_ms(judge, id);
+    if (silent_ms == 0 && !json_is_true(json_object_get(json, "answers")))
+        silent_ms = UNLISTED_MS;
     if (silent_ms == 0 || judge->replace_after_ms == 0)
         return;
     number_set(json, "replace_after_ms", judge->replace_after_ms);

@@ -7,6 +7,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "shard/node/balancer/balancer_int.h"
+#include "shard/node/health/links.h"
 
 enum {
     /* The leader asks so often while an imbalance lasts, within the next two limits. */
@@ -157,7 +158,8 @@ enum torc_status node_balancer_receive(struct node_balancer *balancer, const str
         return TORC_MALFORMED;
     }
     if (message->report != NULL)
-        take_report(balancer, peer->id, peer->incarnation, message->report);
+        take_report(balancer, peer->id, node_life_of(balancer->health, peer).incarnation,
+                    message->report);
     else if (!balancer->node->greeting)
         answer(balancer, peer->id);
     return TORC_OK;
@@ -169,7 +171,7 @@ static void ask(struct node_balancer *balancer)
     struct node_core *node = balancer->node;
     const Torc__Wire__Usage question = TORC__WIRE__USAGE__INIT;
     for (size_t i = 0; i < node->peer_count; i++) {
-        if (node->now_ms - node->peers[i].heard_ms < NODE_SILENT_MS)
+        if (node_life_of(balancer->health, &node->peers[i]).silent_ms < NODE_SILENT_MS)
             node_send(node, node->peers[i].id, 0, WIRE_TYPE_USAGE, &question.base,
                       base_bytes_of(NULL, 0));
     }
@@ -181,7 +183,7 @@ static void ask(struct node_balancer *balancer)
 
 /* ---- The nodes as the core sees them ---- */
 
-/* Returns NULL if the node is unreachable, or its present process has not reported lately. A process that has
+/* Returns NULL if no node hears the node, or its present process has not reported lately. A process that has
  * not reported may run another version. */
 static const struct reporter *present_reporter(const struct node_balancer *balancer, uint32_t id)
 {
@@ -190,17 +192,18 @@ static const struct reporter *present_reporter(const struct node_balancer *balan
     const struct node_peer *peer = node_find_peer(node, id);
     if (reporter == NULL || node->now_ms - reporter->heard_ms > REPORT_AGE_MS_MAX)
         return NULL;
-    return peer == NULL || (peer->incarnation == reporter->incarnation &&
-                            node->now_ms - peer->heard_ms < NODE_SILENT_MS)
-               ? reporter
-               : NULL;
+    if (peer == NULL)
+        return reporter;
+    const struct node_life life = node_life_of(balancer->health, peer);
+    return life.incarnation == reporter->incarnation && life.silent_ms < NODE_SILENT_MS ? reporter
+                                                                                        : NULL;
 }
 
 static bool is_full(const struct node_balancer *balancer, uint32_t id)
 {
     const struct node_peer *peer = node_find_peer(balancer->node, id);
     return peer == NULL ? node_room(balancer->health)->full
-                        : node_peer_is_full(balancer->health, peer);
+                        : node_life_of(balancer->health, peer).is_full;
 }
 
 /* Returns false if the report of a node is missing. */
@@ -292,8 +295,8 @@ static void step(struct node_balancer *balancer)
 
 /* ---- The order ---- */
 
-/* Returns false if the report of a node is missing, unless the order calls that node dead. A broken link between two
- * other nodes does not stop an order, which an operator waits for. */
+/* Returns false if the report of a node is missing, unless the order calls that node dead. A broken link
+ * does not stop an order, which an operator waits for. */
 static bool describe_for_order(const struct node_balancer *balancer,
                                struct order_node ret_nodes[CLUSTER_MAP_NODES_MAX])
 {

@@ -8,6 +8,7 @@ cc_library(
     hdrs = [
         "clock_watch.h",
         "health.h",
+        "links.h",
         "slowness.h",
     ],
     copts = TORC_CORE_COPTS,

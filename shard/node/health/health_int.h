@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "shard/node/health/health.h"
+#include "shard/node/health/links.h"
 #include "shard/node/health/slowness.h"
 
 struct node_peer_pulse {
@@ -103,6 +104,7 @@ struct node_health {
     struct node_core *node;
     struct node_peer_health *peers; /* In the order of the core's peers. */
     size_t peer_count;
+    struct node_links *links;
     struct node_room room; /* This node's disk. */
     uint64_t disk_size_bytes, disk_id, disk_step_bytes;
     struct node_pulse pulse;

@@ -3,8 +3,8 @@
  *
  * Idle groups rest: their leaders send few heartbeats (docs/understand/consensus.md). The pulse
  * wakes them when a node falls silent, so they elect as quickly as busy groups. It also measures
- * round trips, tells each node how fast the others are (progress.c), and tells a node that has
- * started the time.
+ * round trips, tells each node how fast the others are (progress.c), and which nodes the sender
+ * hears (links.c), and tells a node that has started the time.
  */
 #include "shard/node/health/health_int.h"
 
@@ -75,6 +75,7 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
                                            .sent_after_ms = pulse->echo_ms,
                                            .is_overtaken = shard_link_is_behind(&peer->link)};
     shard_clocks_told(&node->clocks, &told, node->now_ms);
+    node_links_take_pulse(health, peer, pulse);
     node_waits_heard(health, peer, pulse);
     node_progress_heard(health, peer, pulse);
 }
@@ -92,6 +93,7 @@ static void send_pulse(struct node_health *health, struct node_peer *peer)
     if (known->arrived_ms != 0 && peer->shares_group &&
         unheard_ms > (uint64_t)health->pulse.tick_ms * 3 / 2)
         pulse.unheard_ms = (uint32_t)base_earlier(unheard_ms, UINT32_MAX);
+    node_links_tell(health, &pulse);
     node_progress_tell(health, peer, &pulse);
     pulse.share = node->limits.share;
     node_queue_pulse(peer, &pulse);
@@ -110,6 +112,7 @@ static void tick(struct node_health *health)
         pulse->to_all_at_ms = node_next_tick(node, STRANGER_INTERVAL_MS);
     for (size_t i = 0; i < node->peer_count; i++)
         watch(health, &node->peers[i]);
+    node_links_tick(health);
     node_progress_tick(health);
     for (size_t i = 0; i < node->peer_count; i++) {
         if (to_all || node->peers[i].shares_group)

@@ -10,6 +10,7 @@ struct node_health *node_health_new(struct node_core *node)
 {
     struct node_health *health = base_alloc_zero(node->allocator, sizeof(*health));
     health->node = node;
+    health->links = node_links_new(node);
     return health;
 }
 
@@ -17,6 +18,7 @@ void node_health_free(struct node_health *health)
 {
     const struct base_allocator *allocator = health->node->allocator;
     node_balance_fini(health);
+    node_links_free(health);
     base_free(allocator, health->peers, health->peer_count * sizeof(*health->peers));
     base_free(allocator, health, sizeof(*health));
 }
@@ -45,6 +47,7 @@ void node_health_map_changed(struct node_health *health)
     base_free(node->allocator, health->peers, health->peer_count * sizeof(*peers));
     health->peers = peers;
     health->peer_count = count;
+    node_links_map_changed(health);
 }
 
 void node_health_forget(struct node_health *health, struct node_replica *replica)

@@ -83,6 +83,7 @@ struct node_repairs {
     uint64_t idle_hash;      /* The map and liveness for which the last plan was empty. 0: none. */
     bool waits_for_room;     /* That plan lacked room, so new sizes call for a new one. */
     uint32_t last;           /* Position in the map of the last group with a lost replica. */
+    uint32_t next_stranded;  /* Chooses the next group for node_detours_plan_stranded. */
     struct shard_replacement_facts facts;
 };
 
@@ -223,6 +224,16 @@ void node_snapshot_room_report(struct node_repair *repair);
 
 /* members.c */
 uint64_t node_members_turn(struct node_repair *repair);
+
+/* detours.c */
+/* Hands over the groups whose change of members this node cannot finish because of a broken link. */
+void node_detours_hand_over(struct node_repair *repair);
+/* As node_space_plan_repair, but prefers the nodes that a group's voters reach. It may leave steps to the next call. */
+size_t node_detours_plan(const struct node_repair *repair, const enum cluster_liveness *liveness,
+                         struct cluster_replacement *ret_steps, size_t max);
+/* Plans another node for at most one successor that broken links have cut off for replace_after. */
+size_t node_detours_plan_stranded(struct node_repair *repair, const enum cluster_liveness *liveness,
+                                  struct cluster_replacement *ret_steps, size_t max);
 
 /* space.c */
 /* Asks the nodes for their sizes from time to time while one of them is not alive or is being drained, and forgets

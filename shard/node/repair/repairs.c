@@ -2,7 +2,7 @@
  * Orders successors for replicas without an operator:
  *
  *   - The leader of the placement group does so for replicas on nodes that are drained or removed,
- *     or that it has not heard for replace_after (ring/plan/nodes/repair.h).
+ *     or that no node has heard for replace_after (ring/plan/nodes/repair.h, health/links.h).
  *   - Every node does so for its own replicas that are lost, after a shorter wait.
  *
  * Every node also keeps its host and zone in the map up to date, since the plans depend on them.
@@ -11,6 +11,7 @@
 
 #include "lib/base/hash.h"
 #include "ring/plan/nodes/repair.h"
+#include "shard/node/health/links.h"
 #include "shard/node/repair/repair_int.h"
 
 enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256, GRACE_MS_MAX = 60000 };
@@ -26,13 +27,13 @@ static enum cluster_liveness liveness_of(struct node_repair *repair, uint32_t id
     const struct node_peer *peer = node_find_peer(node, id);
     if (peer == NULL)
         return node_room(repair->health)->full ? CLUSTER_FULL : CLUSTER_ALIVE;
-    if (node->now_ms - peer->heard_ms < NODE_SILENT_MS)
-        return peer->incarnation == 0                    ? CLUSTER_SILENT
-               : node_peer_is_full(repair->health, peer) ? CLUSTER_FULL
-                                                         : CLUSTER_ALIVE;
+    const struct node_life life = node_life_of(repair->health, peer);
+    if (life.silent_ms < NODE_SILENT_MS)
+        return life.incarnation == 0 ? CLUSTER_SILENT : life.is_full ? CLUSTER_FULL : CLUSTER_ALIVE;
     /* A new leader may have been cut off itself until now. */
     bool has_listened = node->now_ms - repair->repairs.followed_ms >= NODE_SILENT_MS;
-    return has_listened && is_overdue(node, peer->heard_ms, node->config.replace_after_ms)
+    return has_listened &&
+                   is_overdue(node, node->now_ms - life.silent_ms, node->config.replace_after_ms)
                ? CLUSTER_DEAD
                : CLUSTER_SILENT;
 }
@@ -126,6 +127,12 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     if (!node_space_watch(repair, liveness))
         return 0;
     uint32_t dead = grant_grace(repair, liveness);
+    if (node_detours_plan_stranded(repair, liveness, list, REPAIRS_MAX) > 0) {
+        note_order(repair, cluster_map_find_replica(&node->map, list[0].replica)->node, 1,
+                   "broken links have cut a new replica on that node off for replace_after, so "
+                   "another node gets the replica");
+        return 1;
+    }
     /* A zone may be down for days, and each plan then tries all nodes for all groups in vain. */
     uint64_t hash = base_hash_seeded(
         base_bytes_of(liveness, node->map.node_count * sizeof(*liveness)), node->map.version);
@@ -136,7 +143,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     repair->repairs.awaited_count = any && note_blocked(repair, liveness) ? dead : 0;
     if (!any)
         return 0;
-    size_t count = node_space_plan_repair(repair, liveness, list, REPAIRS_MAX);
+    size_t count = node_detours_plan(repair, liveness, list, REPAIRS_MAX);
     repair->repairs.waits_for_room = count == 0 && node_space_note_waits(repair, liveness, facts);
     if (count > 0) {
         repair->repairs.idle_hash = 0; /* The order may get lost. */
@@ -224,6 +231,7 @@ uint64_t node_repairs_turn(struct node_repair *repair)
         return repair->repairs.at_ms;
     }
     report_labels(node);
+    node_detours_hand_over(repair);
     size_t count = plan_for_cluster(repair, list);
     if (count > 0)
         order(node, node->config.id, list, count);

@@ -3,6 +3,7 @@
  */
 #include "lib/base/troubles.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/node/health/links.h"
 #include "shard/node/status/status_int.h"
 
 void node_status_of_repair(const struct node_core *node, const struct node_replica *replica,
@@ -62,6 +63,7 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
         torc__wire__silent_peer__init(silent);
         silent->node = node->peers[i].id;
         silent->silent_ms = node->now_ms - node->peers[i].reached_ms;
+        silent->unheard_ms = 1 + node_life_of(facts->health, &node->peers[i]).silent_ms;
         if (silent->silent_ms >= NODE_SILENT_MS)
             memory->pointers[reply->n_silent_peers++] = silent;
     }

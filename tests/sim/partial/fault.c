@@ -20,6 +20,11 @@ static void choose_nodes(struct sim *sim)
 {
     struct partial_fault *fault = &sim->partial;
     uint32_t nodes = sim->options.nodes;
+    if (sim->options.partial.kind == PARTIAL_REPAIR) {
+        fault->victim = partial_repair_choose(sim);
+        fault->other = fault->repair.leader - 1;
+        return;
+    }
     if (sim->options.partial.kind == PARTIAL_LOST_SHARD) {
         fault->victim = sim->groups[LOST_GROUP].replicas[0].node - 1;
         fault->other = sim->groups[LOST_GROUP].replicas[sim_draw(sim, 1, 2)].node - 1;
@@ -56,6 +61,8 @@ static bool is_faulty(const struct sim *sim, uint32_t near, uint32_t far)
     case PARTIAL_LOSS:
     case PARTIAL_MTU:
         return near == fault->victim && is_far_end;
+    case PARTIAL_REPAIR:
+        return near == fault->victim && partial_repair_cuts(sim, far);
     case PARTIAL_ROUTER_LINKS:
         return far >= FIRST_ROUTER && near == (is_far_end ? fault->victim : fault->other);
     case PARTIAL_ZONES_APART:

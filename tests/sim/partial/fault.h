@@ -8,6 +8,7 @@
 #define TORC_TESTS_SIM_PARTIAL_FAULT_H
 
 #include "tests/sim/network.h"
+#include "tests/sim/partial/repair.h"
 
 struct sim_host;
 
@@ -23,6 +24,7 @@ struct partial_fault { /* All zero: none. */
     uint32_t victim, other;                             /* Indexes of nodes. */
     bool loses_packets[SIM_PLACES_MAX][SIM_PLACES_MAX]; /* [from][to] */
     struct partial_stall stalls[SIM_PLACES_MAX][SIM_PLACES_MAX][PARTIAL_CHANNEL_COUNT];
+    struct partial_repair repair;
 };
 
 void partial_fault_begin(struct sim *sim);

@@ -4,6 +4,7 @@
 #include "tests/lib/presets/courier.h"
 #include "tests/lib/presets/node.h"
 #include "tests/sim/options.h"
+#include "tests/sim/partial/repair.h"
 
 enum {
     /* Leader balancing resumes after 30 s of calm, and a node counts as slow for 60 s before that. */
@@ -29,6 +30,10 @@ static struct partial_plan draw_plan(struct base_prng *prng, uint64_t seed)
         plan.far_end = round % 2;
         plan.loss = draw(prng, 10, 200);
     }
+    if (plan.kind == PARTIAL_REPAIR) {
+        plan.drains = round % 2 == 1;
+        plan.far_end = round / 2 % 2 == 0 ? PARTIAL_ALL_NODES : PARTIAL_ONE_NODE;
+    }
     if (plan.kind == PARTIAL_STUTTER)
         plan.disk_us = draw(prng, 700000, 1500000);
     if (plan.kind == PARTIAL_SLOW_SYNCS || plan.kind == PARTIAL_SLOW_READS)
@@ -45,11 +50,13 @@ static void draw_cluster(struct base_prng *prng, struct sim_options *options)
 {
     options->groups =
         draw(prng, options->partial.kind == PARTIAL_NODE_LINK ? 3 : 2, SIM_BORN_GROUPS_MAX);
-    if (options->partial.kind == PARTIAL_LOST_SHARD) {
+    bool is_large =
+        options->partial.kind == PARTIAL_LOST_SHARD || options->partial.kind == PARTIAL_REPAIR;
+    if (is_large) {
         options->nodes = SIM_NODES_MAX;
         options->groups = SIM_BORN_GROUPS_MAX;
     }
-    if (options->partial.kind == PARTIAL_LOST_SHARD || options->partial.kind == PARTIAL_ZONES_APART)
+    if (is_large || options->partial.kind == PARTIAL_ZONES_APART)
         options->replicas = PARTIAL_ZONES;
     options->routers = SIM_ROUTERS_MAX;
     options->vnode_bits = 4;
@@ -76,6 +83,8 @@ static void set_limits(struct sim_options *options)
     options->small_log_size = 0;
     *node = presets_node(PRESETS_MEMORY_SIZE);
     node->leader_balance = true;
+    if (options->partial.kind == PARTIAL_REPAIR)
+        node->replace_after_ms = PARTIAL_REPLACE_AFTER_MS;
     node->entry_bytes_max = options->batch_size_max - STORE_RECORD_HEADER_SIZE;
     node->flush_bytes = options->segment_size;
     node->log_size_max = 1024 * options->segment_size;
@@ -109,7 +118,7 @@ const char *partial_plan_name(const struct partial_plan *plan)
     static const char *const names[PARTIAL_KIND_LAST + 1] = {
         "none",     "node_link",   "router_link", "router_links", "loss",
         "mtu",      "zones_apart", "slow_syncs",  "slow_reads",   "stutter",
-        "minority", "lost_shard",  "all_syncs"};
+        "minority", "lost_shard",  "all_syncs",   "repair"};
     return names[plan->kind];
 }
 
@@ -120,5 +129,6 @@ void partial_plan_print(const struct partial_plan *plan, FILE *out)
     fprintf(out, " fault=%s direction=%s far_end=%s packet_loss=%u disk_us=%llu",
             partial_plan_name(plan), directions[plan->direction], ends[plan->far_end], plan->loss,
             (unsigned long long)plan->disk_us);
-    fprintf(out, " writes=%d subscriptions=%d", plan->has_writes, plan->has_subscriptions);
+    fprintf(out, " writes=%d subscriptions=%d drains=%d", plan->has_writes, plan->has_subscriptions,
+            plan->drains);
 }

@@ -26,7 +26,9 @@ enum partial_kind {
     PARTIAL_MINORITY,   /* The first router and the victim reach only each other. */
     PARTIAL_LOST_SHARD, /* Two of five nodes are cut off, and shard 2 has lost its majority. */
     PARTIAL_ALL_SYNCS,  /* All logs hang, so no node is slower than its peers. */
-    PARTIAL_KIND_LAST = PARTIAL_ALL_SYNCS,
+    /* Clients must not notice this one either. */
+    PARTIAL_REPAIR, /* Replicas are replaced while links of the victim are broken (repair.h). */
+    PARTIAL_KIND_LAST = PARTIAL_REPAIR,
 };
 
 enum partial_direction {
@@ -42,6 +44,7 @@ struct partial_plan {
     enum partial_far_end far_end; /* The faulty links lead there. */
     uint32_t loss;                /* Per mille of packets. */
     uint64_t disk_us;             /* How long a slow operation or one hang of a stutter takes. */
+    bool drains; /* With PARTIAL_REPAIR: the operator drains a node, and moves no single replica. */
     /* Other traffic can hide a gap: a write reveals a fault that no read reveals, for example. */
     bool has_writes, has_moves, has_subscriptions;
 };

@@ -77,8 +77,9 @@ static bool is_spared(const struct run *run, const struct canary *canary)
 
 static bool must_serve_all(const struct run *run)
 {
+    enum partial_kind kind = run->sim->options.partial.kind;
     return run->phase.is_settled &&
-           (!run->phase.has_fault || run->sim->options.partial.kind < PARTIAL_MINORITY);
+           (!run->phase.has_fault || kind < PARTIAL_MINORITY || kind == PARTIAL_REPAIR);
 }
 
 static uint64_t usual_failures(const struct sim *sim)
@@ -190,6 +191,8 @@ static void step(struct run *run)
     canaries_step(sim);
     if (sim->options.partial.has_moves)
         move_step(run);
+    if (sim->options.partial.kind == PARTIAL_REPAIR && run->phase.has_fault)
+        partial_repair_step(sim, run->phase.is_settled);
     bool ends_second = (sim->now_us + STEP_US) % SECOND_US < STEP_US;
     if (ends_second)
         partial_verdict_check(sim, STEP_US);

@@ -4,6 +4,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "admin/client/facts.h"
+
 enum { NODES = 4 };
 
 static struct admin_view view;
@@ -109,4 +111,22 @@ Test(admin_goal, the_planner_must_reach_a_free_node)
     cut_from_successor(2);
     expect(1, "node 2 chooses the new replica of group 0, and cannot reach node 4");
     cr_assert_eq(admin_goal_better_leader(&view, &(struct admin_goal){.leaver = 1}, &group), 3);
+}
+
+Test(admin_goal, from_level_21_on_the_nodes_avoid_broken_links_themselves)
+{
+    view.map.feature_level = CLUSTER_LEVEL_JOINT;
+    cut_from_successor(2);
+    cr_assert_eq(admin_goal_better_leader(&view, &(struct admin_goal){.leaver = 1}, &group), 0);
+}
+
+Test(admin_goal, a_successor_that_votes_by_the_log_can_lead)
+{
+    Torc__Wire__Replica self = TORC__WIRE__REPLICA__INIT, *members = &self;
+    self.id = self.node = NODES;
+    statuses[1].members = &members;
+    statuses[1].n_members = 1;
+    cr_assert_not_null(admin_facts_obstacle(&view, &group.replicas[NODES - 1]));
+    self.voter = true;
+    cr_assert_null(admin_facts_obstacle(&view, &group.replicas[NODES - 1]));
 }

@@ -72,6 +72,16 @@ static size_t find(void)
     return admin_blocked_find(&status, blocked);
 }
 
+Test(blocked, a_node_that_another_node_hears_needs_no_replacement)
+{
+    Torc__Wire__SilentPeer *cut = silence(3, REPLACE_AFTER_MS);
+    replies[3].disk_full = true;
+    cut->unheard_ms = 1 + 100;
+    cr_assert_eq(find(), 0);
+    cut->unheard_ms = 1 + REPLACE_AFTER_MS;
+    cr_assert_eq(find(), 1);
+}
+
 /* A silent node is blocked only when it is overdue, and no other node can take its replicas. */
 Test(blocked, a_dead_node_needs_a_free_one)
 {

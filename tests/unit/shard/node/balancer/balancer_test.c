@@ -328,3 +328,27 @@ Test(node_balancer, the_leader_carries_an_order_out_and_tells_what_it_waits_for)
               trio_owned(trio, 4) == VNODES / 4);
     cr_assert_null(trio_status(trio, 1)->order);
 }
+
+/* Node 2 gets its questions and sends its reports through node 3. */
+Test(node_balancer, an_order_ends_although_the_leader_cannot_reach_a_node)
+{
+    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
+    Torc__Wire__Place give = TORC__WIRE__PLACE__INIT;
+    const struct cluster_order wish = {.kind = CLUSTER_ORDER_GROW,
+                                       .node_count = 1,
+                                       .nodes = {1},
+                                       .roles = {CLUSTER_ROLE_JOINS},
+                                       .shards = 4};
+    Torc__Wire__Order message = cluster_order_message(&wish);
+    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
+    change.give = &message;
+    give.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER;
+    give.change_order = &change;
+    trio_cut(trio, 1, 2, true);
+    trio_cut(trio, 2, 1, true);
+    trio_run(trio, 5000);
+    trio_change(trio, &give);
+    trio_run(trio, 20000);
+    cr_assert_eq(trio_leader(trio, CLUSTER_PLACEMENT_GROUP), 1);
+    cr_assert_eq(trio_newest_map(trio)->order.state, CLUSTER_ORDER_DONE);
+}

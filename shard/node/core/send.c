@@ -17,10 +17,9 @@ enum {
 
 /* ---- One message ---- */
 
-BASE_COUNTER(
-    shard_node_counters, dropped_unanswered, "dropped_unanswered", TOTAL, "messages",
-    "Messages with data that this node has not sent, because the peer has answered nothing "
-    "to the last 32 MiB.");
+BASE_COUNTER(shard_node_counters, dropped_unanswered, "dropped_unanswered", TOTAL, "messages",
+             "Messages with data that this node has not sent, because the peer has answered "
+             "nothing to the last 32 MiB.");
 
 /* Counts a payload for the peer, or returns false if the message must be dropped. While the loop of a peer hangs, ZeroMQ
  * goes on receiving there, and its queues have no limit (lib/net/socket.c). So the senders keep that memory bounded. */

@@ -210,6 +210,19 @@ static uint64_t own_ms_of(const struct shard_clocks *clocks, uint64_t now_ms)
     return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
 }
 
+/* Whether a sample is far behind the time, and the last one of the same node was not. Each clock has to say so twice before
+ * the time goes back. Otherwise the late message of one peer would confirm that of another. */
+static bool falls_behind(const struct shard_clocks *clocks, struct shard_clock_sample sample)
+{
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        const struct shard_clock_sample *last = &clocks->samples[i];
+        if (last->node == sample.node && is_recent(clocks, last, sample.heard_ms) &&
+            clocks->offset_ms - last->offset_ms > SHARD_CLOCK_ERROR_MS)
+            return false;
+    }
+    return clocks->offset_ms - sample.offset_ms > SHARD_CLOCK_ERROR_MS;
+}
+
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
                         uint64_t now_ms)
 {
@@ -218,8 +231,10 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
     tick(clocks, now_ms);
     if (peer != NULL)
         peer->wall_ms = wall_ms < BASE_HLC_MS_MAX ? wall_ms : BASE_HLC_MS_MAX;
-    store_sample(clocks,
-                 (struct shard_clock_sample){node, machine, offset_of(wall_ms, now_ms), now_ms});
+    const struct shard_clock_sample sample = {node, machine, offset_of(wall_ms, now_ms), now_ms};
+    if (falls_behind(clocks, sample))
+        clocks->ahead_since_ms = 0;
+    store_sample(clocks, sample);
     update(clocks, AGE_UNKNOWN, now_ms);
     clock_peers_confirm(clocks, peer, own_ms_of(clocks, now_ms), now_ms);
 }

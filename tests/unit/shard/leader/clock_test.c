@@ -72,6 +72,18 @@ Test(clock, one_late_message_does_not_set_the_time_back)
     cr_assert_gt(stamp_error_ms(), -100);
 }
 
+/* The own clock is slow. After a partition, the first message of each peer is an old one. */
+Test(clock, late_messages_of_two_peers_do_not_confirm_each_other)
+{
+    RUN(1000, -MINUTE_MS, 0, 0);
+    RUN(3000, -MINUTE_MS, AWAY, AWAY);
+    RUN(STEP_MS, -MINUTE_MS, AWAY, -3000);
+    RUN(1000, -MINUTE_MS, AWAY, AWAY);
+    RUN(STEP_MS, -MINUTE_MS, -4000, AWAY);
+    RUN(5000, -MINUTE_MS, 0, AWAY);
+    cr_assert_gt(stamp_error_ms(), -100);
+}
+
 /* Late messages make the clocks of all peers look slow. */
 Test(clock, late_messages_hardly_move_the_time)
 {

@@ -54,7 +54,7 @@
 
     /* Lives of nodes, and the cluster map. */
     {"INCARNATION_REUSED", "ballots delivery", 2}, {"NO_GREETING", "amnesiac durable promises", 6},
-    {"LINEAGE_UNCHECKED", "amnesiac", 0}, {"SEEN_FORGOTTEN", "amnesiac", 0},
+    {"LINEAGE_UNCHECKED", "amnesiac", 3}, {"SEEN_FORGOTTEN", "amnesiac", 0},
     {"USED_REPLICA_BUILT", "durable promises amnesiac", 0},
     {"SECOND_CLUSTER", "agreement birth map", 2}, {"REPEATED_TAKEN", "delivery", 2},
     {"FORMER_LIFE_TAKEN", "delivery", 2}, {"GREETING_REFUSED", "amnesiac durable promises", 40},

@@ -75,7 +75,7 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     bool names_life = peer != NULL && (type == WIRE_TYPE_CONSENSUS || is_beacon);
     /* Until the handshake has passed, this disk may be an older copy, and must not change what a peer remembers. A
      * route may lead to any peer. */
-    bool tells_log = peer != NULL && node_may_exchange(node, peer, WIRE_TYPE_CONSENSUS);
+    bool tells_log = peer != NULL && peer->welcomed && node->works_with_peers;
     struct wire_envelope envelope = {.type = type,
                                      .cluster = node->config.cluster,
                                      .storage = node->config.storage,

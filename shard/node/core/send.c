@@ -74,8 +74,9 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     bool is_beacon = type == WIRE_TYPE_BEACON;
     bool names_life = peer != NULL && (type == WIRE_TYPE_CONSENSUS || is_beacon);
     /* Until the handshake has passed, this disk may be an older copy, and must not change what a peer remembers. A
-     * route may lead to any peer. */
-    bool tells_log = peer != NULL && peer->welcomed && node->works_with_peers;
+     * route may lead to any peer. And if a copy has used this incarnation, the peer would take that copy for the writer. */
+    bool tells_log =
+        peer != NULL && peer->welcomed && node->works_with_peers && node->taken_incarnation == 0;
     struct wire_envelope envelope = {.type = type,
                                      .cluster = node->config.cluster,
                                      .storage = node->config.storage,

@@ -224,7 +224,10 @@ Test(greeting, the_newest_directory_runs_after_its_copy)
         }
         roll_back(trio);
         trio_lose(trio, 0);
+        /* The driver is slow to start again. INTACT must not take the batches of this time for those of the copy. */
         trio_run(trio, 200);
+        if (starts == 1)
+            write_some(trio, 1);
         cr_assert(trio_skip_incarnations(trio, OLD));
         expect_accepted(trio);
         trio_free(trio);

@@ -109,6 +109,7 @@ static void follow_incarnation(struct shard_link *link, uint32_t incarnation)
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number)
 {
     follow_incarnation(link, incarnation);
+    link->is_out_of_order = number < link->taken;
     if (number > link->taken)
         link->taken = number;
     uint32_t passed = 0;
@@ -122,6 +123,11 @@ void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t nu
 bool shard_link_is_behind(const struct shard_link *link)
 {
     return link->mark_count > 0;
+}
+
+bool shard_link_came_late(const struct shard_link *link)
+{
+    return shard_link_is_behind(link) || link->is_out_of_order;
 }
 
 bool shard_link_has_queue(const struct shard_link *link)

@@ -43,6 +43,8 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     /* From the peer. */
     uint32_t incarnation;
     uint64_t taken; /* The highest number that has arrived. */
+    bool
+        is_out_of_order; /* The last message had a lower number, as one from an earlier connection may. */
     struct shard_link_mark {
         uint64_t number, announced_ms;
     } marks[SHARD_LINK_MARKS_MAX]; /* Overdue messages, the oldest first. */
@@ -68,6 +70,8 @@ bool shard_link_carries(const struct shard_link *link, uint64_t hash, uint64_t n
 void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t number);
 /* Whether a beacon has overtaken messages of the peer that have not arrived yet. */
 bool shard_link_is_behind(const struct shard_link *link);
+/* Whether a beacon or another message has overtaken the last message, which may therefore be old. */
+bool shard_link_came_late(const struct shard_link *link);
 /* Whether the peer's last beacon has shown a queue in either direction. */
 bool shard_link_has_queue(const struct shard_link *link);
 /* For how long the oldest overtaken message has waited, at most. 0: there is none, or no pulse has come yet. */

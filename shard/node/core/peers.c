@@ -129,7 +129,7 @@ void node_peer_heard(struct node_core *node, struct node_peer *peer,
     peer->heard_ms = node->now_ms;
     peer->unanswered_size = 0;
     /* A message that was queued would make the peer's clock seem behind. */
-    if (envelope->type == WIRE_TYPE_BEACON || !shard_link_is_behind(&peer->link))
+    if (envelope->type == WIRE_TYPE_BEACON || !shard_link_came_late(&peer->link))
         shard_clocks_heard(&node->clocks, peer->id, envelope->wall_ms, node->now_ms);
 }
 

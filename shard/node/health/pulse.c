@@ -73,7 +73,7 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
     const struct shard_clock_pulse told = {.node = peer->id,
                                            .time_ms = pulse->time_ms,
                                            .sent_after_ms = pulse->echo_ms,
-                                           .is_overtaken = shard_link_is_behind(&peer->link)};
+                                           .is_overtaken = shard_link_came_late(&peer->link)};
     shard_clocks_told(&node->clocks, &told, node->now_ms);
     node_links_take_pulse(health, peer, pulse);
     node_waits_heard(health, peer, pulse);

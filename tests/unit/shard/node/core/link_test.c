@@ -234,3 +234,15 @@ Test(link, the_first_of_two_large_entries_does_not_shorten_the_delay)
     shard_link_taken(&receiver, 1, 3);
     cr_assert_eq(shard_link_stuck_ms(&receiver, START_MS + 1600), 0);
 }
+
+/* The wall clock in such a message may be seconds old, although no beacon has overtaken it. */
+Test(link, a_message_behind_a_later_one_came_late)
+{
+    struct shard_link reordered = {0};
+    shard_link_taken(&reordered, 1 /* incarnation */, 7 /* number */);
+    cr_assert_not(shard_link_came_late(&reordered));
+    shard_link_taken(&reordered, 1 /* incarnation */, 5 /* number */);
+    cr_assert(shard_link_came_late(&reordered));
+    shard_link_taken(&reordered, 2 /* incarnation */, 1 /* number */);
+    cr_assert_not(shard_link_came_late(&reordered));
+}

@@ -176,8 +176,7 @@ static void catch_up(struct shard_clocks *clocks, const struct shard_clock_peer 
 {
     if (peer->leap_ms == 0 || now_ms < peer->leap_ms + STEADY_MS ||
         now_ms > peer->leap_ms + STEADY_MS + SILENCE_MS || !is_lead_open(clocks, now_ms) ||
-        offset_ms <= clocks->offset_ms || offset_ms > peer->leap_offset_ms + NOISE_MS / 2 ||
-        offset_ms < peer->leap_offset_ms - LEAP_MS)
+        offset_ms <= clocks->offset_ms || offset_ms < peer->leap_offset_ms - LEAP_MS)
         return;
     clocks->offset_ms = offset_ms;
     clocks->stood_ms = now_ms;
@@ -200,6 +199,9 @@ void clock_peers_compare(struct shard_clocks *clocks, struct shard_clock_peer *p
     if (!is_outvoted)
         note_lead(clocks, peer, earliest_ms, now_ms);
     note_leap(clocks, peer, latest_ms, now_ms);
+    /* A peer that gains more runs fast. Its lead may fall to that of the leap again when it corrects its time. */
+    if (earliest_ms > peer->leap_offset_ms + NOISE_MS / 2)
+        peer->leap_ms = 0;
     peer->latest_offset_ms = latest_ms;
     peer->compared_ms = now_ms;
     if (earliest_ms > latest_ms + NOISE_MS) /* One of the clocks was wrong in this round trip. */

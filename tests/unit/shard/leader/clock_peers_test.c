@@ -184,6 +184,33 @@ Test(clock_peers, a_paused_machine_takes_the_time_of_a_peer)
     }
 }
 
+static void hear_lead(uint64_t lead_ms)
+{
+    struct node *receiver = &nodes[1];
+    run(PULSE_MS, 0);
+    const struct shard_clock_pulse pulse = {
+        .node = 1, .time_ms = true_ms + lead_ms, .sent_after_ms = receiver->now_ms - 1};
+    shard_clocks_heard(&receiver->clocks, 1, true_ms + lead_ms, receiver->now_ms);
+    shard_clocks_told(&receiver->clocks, &pulse, receiver->now_ms);
+}
+
+/* The peer runs fast behind a short silence, and then takes some steps back. So its lead returns to what it was at first,
+ * but has not stayed there. */
+Test(clock_peers, a_lead_that_has_grown_meanwhile_is_no_pause)
+{
+    start("abc");
+    nodes[2].is_away = true;
+    run(20000, 0);
+    nodes[0].is_away = true;
+    static const uint64_t leads_ms[] = {3700, 4000, 7000, 3000, 3400, 3700};
+    for (size_t i = 0; i < sizeof(leads_ms) / sizeof(leads_ms[0]); i++)
+        hear_lead(leads_ms[i]);
+    cr_assert(shard_clocks_lack_time(&nodes[1].clocks, nodes[1].now_ms));
+    nodes[2].is_away = false;
+    run(700, 0);
+    expect_true_time();
+}
+
 /* This looks just like a peer that runs fast. */
 Test(clock_peers, a_machine_that_loses_time_slowly_sets_no_expiry_until_its_clock_is_set)
 {

@@ -29,6 +29,17 @@ bool admin_members_logged(const struct admin_status *status, uint32_t group,
            cluster_members_read(replica->members, replica->n_members, ret_members);
 }
 
+const char *admin_members_swap_note(const struct admin_status *status, uint32_t group,
+                                    uint64_t replica)
+{
+    struct consensus_members members;
+    if (!admin_members_logged(status, group, &members))
+        return "";
+    if (members.swap.joining == replica)
+        return "joins by a swap, so the shard also needs a majority of the new voters";
+    return members.swap.leaving == replica ? "is being swapped out, and still votes" : "";
+}
+
 struct consensus_tally admin_members_tally(const struct admin_status *status,
                                            const Torc__Wire__Group *group)
 {

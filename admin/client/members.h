@@ -14,6 +14,9 @@
  * members, as followers of versions before 0.21.0 never do. */
 bool admin_members_logged(const struct admin_status *status, uint32_t group,
                           struct consensus_members *ret_members);
+/* Says which part the replica has in a swap of voters that is under way, or returns "". */
+const char *admin_members_swap_note(const struct admin_status *status, uint32_t group,
+                                    uint64_t replica);
 /* Counts the voters of a group of the map, and those that their nodes report. Without logged members it takes those of
  * the map. `group` may be NULL, and has no voters then. */
 struct consensus_tally admin_members_tally(const struct admin_status *status,

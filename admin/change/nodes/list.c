@@ -6,6 +6,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/members.h"
 #include "admin/client/view.h"
 #include "admin/change/nodes/commands.h"
 
@@ -134,6 +135,9 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
     const char *note = status == NULL               ? ""
                        : status->trouble[0] != '\0' ? status->trouble
                                                     : status->change_obstacle;
+    /* The map has no swaps, and a swap begins only in a group that the map has changed. */
+    if (note[0] == '\0' && cluster_repair_is_under_way(&view->map, group))
+        note = admin_members_swap_note(&view->status, group->id, replica->id);
     bool leaves = replica->fate != CLUSTER_STAYS,
          copies = status != NULL && status->rebuild != NULL;
     if (rows != NULL) {

@@ -2,6 +2,7 @@
 #include "admin/client/members.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 #include "paxos/consensus.h"
 
@@ -76,6 +77,9 @@ Test(admin_members, a_swap_counts_by_its_weaker_set)
     cr_assert_not(admin_members_allow_repair(&status, 3));
     logged[2].leaving = logged[3].joining = true;
     expect(2, 3);
+    cr_assert_str_empty(admin_members_swap_note(&status, 0 /* group */, 1));
+    cr_assert_not_null(strstr(admin_members_swap_note(&status, 0 /* group */, 3), "swapped out"));
+    cr_assert_not_null(strstr(admin_members_swap_note(&status, 0 /* group */, 4), "joins"));
     cr_assert(admin_members_allow_repair(&status, 3));
     logged[2].leaving = false;
     logged[1].leaving = true;

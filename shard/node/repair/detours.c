@@ -62,6 +62,17 @@ static bool hand_over(const struct node_repair *repair, struct node_replica *rep
     return false;
 }
 
+/* A leader that leaves has to hand over before the change ends. */
+static bool has_last_leader(const struct node_repair *repair, const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->replicas[i].fate == CLUSTER_STAYS &&
+            can_finish(repair, group, group->replicas[i].node, NODE_SILENT_MS))
+            return true;
+    }
+    return false;
+}
+
 void node_detours_hand_over(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
@@ -75,8 +86,9 @@ void node_detours_hand_over(struct node_repair *repair)
             can_finish(repair, group, node->config.id, NODE_SILENT_MS) ||
             TORC_MUTANT(PARTIAL_CUT_LEADER_STAYS))
             continue;
-        /* A voter that leaves may be the only way to a better leader, and passes the group on. */
-        if (!hand_over(repair, replica, group, CLUSTER_STAYS))
+        /* A voter that leaves may be the only way to a better leader, and passes the group on. Without such a leader
+         * the group would only come back here. */
+        if (!hand_over(repair, replica, group, CLUSTER_STAYS) && has_last_leader(repair, group))
             (void)hand_over(repair, replica, group, CLUSTER_LEAVES);
     }
 }

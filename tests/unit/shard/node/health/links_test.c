@@ -106,3 +106,40 @@ Test(node_links, a_message_through_a_proxy_shows_that_its_sender_lives)
     trio_run(trio, 10000);
     cr_assert_lt(life_of(2, 1).silent_ms, NODE_SILENT_MS);
 }
+
+static uint64_t round_of(uint32_t group)
+{
+    struct consensus_info info;
+    cr_assert(shard_node_replica_info(trio_node(trio, 2), group, &info));
+    return info.generation.round;
+}
+
+/* The voter on node 2 leaves, and only that voter reaches its successor on node 3. Node 2 could begin the swap, but must
+ * hand over to finish it, and node 1 would undo it and hand the group back. */
+Test(node_detours, no_leader_goes_to_a_leaving_voter_in_vain, .fini = tear_down)
+{
+    enum { GROUP = 2 };
+    trio = trio_new(1);
+    trio_init(trio);
+    cr_assert(trio_run_until_serving(trio, 5000));
+    trio_raise_level(trio, CLUSTER_LEVEL_JOINT);
+    Torc__Wire__AddGroup add = TORC__WIRE__ADD_GROUP__INIT;
+    add.id = GROUP;
+    add.nodes = (uint32_t[]){1, 2};
+    add.n_nodes = 2;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
+    place.add_group = &add;
+    trio_change(trio, &place);
+    trio_run(trio, 3000);
+    cut(1, 3, true);
+    trio_run(trio, 5000);
+    trio_move_replica(trio, GROUP, 2 /* from */, 3 /* to */);
+    trio_run(trio, 10000);
+    uint64_t round = round_of(GROUP);
+    trio_run(trio, 15000);
+    cr_assert_eq(round_of(GROUP), round, "the leader has changed");
+    cut(1, 3, false);
+    trio_run(trio, 5000);
+    cr_assert_null(cluster_map_replica_on(cluster_map_find_group(trio_newest_map(trio), GROUP), 2));
+}

@@ -221,6 +221,26 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
         snprintf(rest->text, sizeof(rest->text), "group %u: %s", group->id, waits);
 }
 
+/* The cluster gives up a successor that no voter reaches, and another command may have undone the step too. */
+static bool is_called_off(const struct cluster_map_group *group, const struct admin_goal *goal,
+                          struct admin_goal_rest *rest)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        for (size_t j = 0; j < goal->step_count && replica->fate == CLUSTER_STAYS; j++) {
+            if (goal->steps[j].replica != replica->id)
+                continue;
+            rest->is_called_off |= rest->blocked == 0;
+            return block(rest,
+                         "group %u keeps its replica on node %u, because the move to node %u was "
+                         "called off. If `torc-admin status` shows a broken link to that node, "
+                         "repair the link. Then run the command again",
+                         group->id, replica->node, goal->steps[j].node);
+        }
+    }
+    return false;
+}
+
 void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goal,
                      struct admin_goal_rest *ret_rest)
 {
@@ -240,7 +260,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
                   "no node can take the replica of group %u from node %u: %s. " ADMIN_ROOM_HELP,
                   view->map.groups[g].id, goal->leaver,
                   admin_room_text(&view->map, &shortfall, text));
-        else
+        else if (!is_called_off(&view->map.groups[g], goal, ret_rest))
             find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
     }
     if (ret_rest->groups == 0 && goal->joiner != 0 && admin_view_node(view, goal->joiner) == NULL) {

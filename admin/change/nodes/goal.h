@@ -21,6 +21,7 @@ struct admin_goal_rest {
     uint32_t blocked; /* So many of them cannot go on without an operator. */
     /* Says what blocks the first of these, and what helps. If none is blocked: what a leader waits for, or "". */
     char text[ADMIN_BLOCKER_SIZE];
+    bool is_called_off; /* The text is about a step that the cluster will not take any more. */
 };
 
 void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goal,

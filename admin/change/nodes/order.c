@@ -235,8 +235,9 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
     clear_line();
     if (rest.groups == 0)
         return 0;
-    admin_fail("blocked: %s. The order stays, and the cluster continues as soon as it can",
-               rest.text);
+    admin_fail(
+        "blocked: %s%s", rest.text,
+        rest.is_called_off ? "" : ". The order stays, and the cluster continues as soon as it can");
     return ADMIN_EXIT_BLOCKED;
 }
 

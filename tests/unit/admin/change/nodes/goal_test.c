@@ -103,6 +103,21 @@ Test(admin_goal, a_voter_that_reaches_the_successor_should_lead)
     expect(1, "needs node 4, which its leader on node 2 cannot reach");
 }
 
+/* The cluster gives up a successor that no voter reaches, and an operator may cancel a replacement too. */
+Test(admin_goal, a_replacement_that_was_called_off_blocks)
+{
+    const struct cluster_replacement step = {.replica = 1, .node = 4};
+    const struct admin_goal goal = {.steps = &step, .step_count = 1};
+    struct admin_goal_rest rest;
+    admin_goal_rest(&view, &goal, &rest);
+    cr_assert(rest.groups == 1 && rest.blocked == 0);
+    group.replicas[0].fate = CLUSTER_STAYS;
+    group.replica_count = 3;
+    admin_goal_rest(&view, &goal, &rest);
+    cr_assert(rest.blocked == 1 && strstr(rest.text, "keeps its replica on node 1") != NULL, "%s",
+              rest.text);
+}
+
 Test(admin_goal, the_planner_must_reach_a_free_node)
 {
     group.replica_count = 3;

@@ -23,8 +23,8 @@ static inline void paxos_mutant_restore(const enum paxos_mutant *selected)
 
 #define NARROW(variable, name, is_selected, condition)                                             \
     __attribute__((cleanup(variable##_restore))) const enum variable before_##name = variable;     \
-    if (is_selected && !(condition))                                                               \
-    variable = 0
+    if ((is_selected) && !(condition))                                                             \
+    (variable) = 0
 
 #define TORC_ONLY_IF(name, condition)  NARROW(torc_mutant, name, TORC_MUTANT(name), condition)
 #define PAXOS_ONLY_IF(name, condition) NARROW(paxos_mutant, name, PAXOS_MUTANT(name), condition)

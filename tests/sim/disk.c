@@ -94,6 +94,7 @@ void disk_copy(struct sim *sim, const struct sim_host *host, struct sim_disk_cop
     store_batch_free(batch);
     store_kv_flush(ret_copy->kv);
     ret_copy->batch = host->node != NULL ? end_batch_of(host->log) : host->end_batch;
+    ret_copy->is_harmed = host->log_harmed;
 }
 
 void disk_copy_free(struct sim_disk_copy *copy)

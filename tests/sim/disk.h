@@ -59,6 +59,7 @@ struct sim_disk_copy {
     struct store_kv *kv;
     struct sim_lineage_files files;
     uint64_t batch; /* The log has no later one. */
+    bool is_harmed; /* A fault had changed or dropped writes to the log before the copy was made. */
 };
 
 void disk_files_free(struct sim_lineage_files *files);

@@ -163,6 +163,12 @@ static void refuse(struct sim *sim, struct sim_host *host, enum torc_status stat
         sim_trace(sim, "refuses", host->index, host->life, damage->segment, damage->batch);
         return;
     }
+    /* A copy holds the damage that its original had. The node is right to refuse such a copy, and waits for its own disk. */
+    if (status == TORC_DAMAGED && host->is_copy_harmed && host->identity == SIM_OLD_COPY) {
+        host->fatal = "the log of the old copy is damaged";
+        sim_trace(sim, "refuses", host->index, host->life, damage->segment, damage->batch);
+        return;
+    }
     if (status == TORC_DAMAGED)
         sim_fail(sim, "recovery", "node %u's log is damaged after a crash: %s, segment %llu",
                  host->id, store_log_flaw_text(damage->flaw), (unsigned long long)damage->segment);

@@ -350,6 +350,7 @@ static void use_old_copy(struct sim *sim, struct sim_host *host, struct sim_host
         witness->seen[host->index].written_batch > host->old_disk.batch && sim_chance(sim, 600);
     host->handshake.lone_starts = grows ? (uint32_t)sim_draw(sim, 1, NODES_LONE_STARTS_MAX) : 0;
     host->has_run_on_copy = true;
+    host->is_copy_harmed = host->old_disk.is_harmed;
     replace_disk(sim, host, SIM_OLD_COPY);
     host->device = host->old_disk.device;
     host->interface = store_sim_device_of(host->device);

@@ -141,6 +141,7 @@ struct sim_host {
     bool has_run_on_copy;    /* Starts of an old copy have used some of its incarnations. */
     bool may_forget;         /* This node belongs to that minority. */
     bool log_harmed;         /* A fault changed or dropped writes to its log. */
+    bool is_copy_harmed;     /* The same holds for the old copy on which the node runs. */
     bool tail_may_be_lost;   /* The log may have lost its last batches without a trace. */
     uint32_t damaged_groups; /* Bits of groups whose replica here found its log damaged. */
     uint64_t damaged_slot[SIM_GROUPS_MAX]; /* The highest damaged slot. */

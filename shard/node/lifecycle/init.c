@@ -113,6 +113,15 @@ static enum torc_status accept_first(struct node_core *node, uint64_t route,
     return TORC_OK;
 }
 
+/* Returns true if the node's log has lost the placement group's first entry, which has the first map. Without a map the
+ * node refuses every peer, so no leader could send it that entry again. */
+static bool has_lost_first_entry(const struct node_core *node)
+{
+    struct consensus_info info;
+    return node->map.version == 0 && node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) &&
+           info.amnesiac;
+}
+
 static void accept_init(struct node_core *node, uint64_t route, const struct cluster_map *map)
 {
     struct base_bytes first;
@@ -123,6 +132,8 @@ static void accept_init(struct node_core *node, uint64_t route, const struct clu
     if (replica != NULL) {
         if (replica->birth.first_entry_hash != base_hash(first))
             status = TORC_EXISTS;
+        else if (has_lost_first_entry(node))
+            node_take_first_map(node, map, base_hash(first));
         later = status == TORC_OK && replica->state == NODE_REPLICA_BORN;
     } else if (node->map.version == 0 && exists_elsewhere(node, map)) {
         status = TORC_EXISTS;

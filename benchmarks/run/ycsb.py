@@ -17,7 +17,7 @@ from capacity import table
 from figures import number
 from filled import CLIENTS, Found, say
 from processes import Failure, cpu_seconds, run
-from ycsb_stores import STORES, Loaded, Setup
+from ycsb_stores import DEFAULT_STORES, STORES, Loaded, Setup
 
 RECORDS, RECORD_SIZE, SECONDS = 800000, 1000, 45
 # The warm-up and B get these shares of --seconds. Even in the whole time, B would write too little for a compaction.
@@ -32,7 +32,7 @@ def chosen(text: Optional[str]) -> tuple[list[str], list[str]]:
     for word in words:
         if word not in WORDS:
             raise ValueError(f"--only {word!r}: with --ycsb there are {', '.join(WORDS)}")
-    return ([one for one in STORES if one in words] or list(STORES),
+    return ([one for one in STORES if one in words] or list(DEFAULT_STORES),
             [one for one in WORKLOADS if one in words] or list(WORKLOADS))
 
 

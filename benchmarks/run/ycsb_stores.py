@@ -60,10 +60,10 @@ def size_of(folder: str, name: str) -> int:
     return sum(disk_bytes(str(one)) for one in Path(folder).rglob(name))
 
 
-def load_torc(setup: Setup) -> Loaded:
+def load_torc(setup: Setup, name: str = "torc", *settings: str) -> Loaded:
     """The router has no limit, since it caches nothing for these clients."""
     torc = Torc(setup.folder, setup.options.port)
-    torc.settings = [f"memory={MEMORY_MIB}MiB"]
+    torc.settings = [f"memory={MEMORY_MIB}MiB", *settings]
     setup.stack.callback(torc.stop)
     torc.start()
     setup.join([one["pid"] for one in torc.processes() if one["id"].startswith("s")])
@@ -71,7 +71,7 @@ def load_torc(setup: Setup) -> Loaded:
     fill(client, "--clients", "64")
     torc.settle()
     torc.balance_leaders()
-    return Loaded("torc", torc.nodes, client, torc.pids(), MEMORY_MIB, size_of(setup.folder, "state"),
+    return Loaded(name, torc.nodes, client, torc.pids(), MEMORY_MIB, size_of(setup.folder, "state"),
                   lambda: compactions.count(setup.folder))
 
 
@@ -131,4 +131,6 @@ def load_redis(setup: Setup) -> Loaded:
 
 
 STORES: dict[str, Callable[[Setup], Optional[Loaded]]] = {
-    "torc": load_torc, "etcd": load_etcd, "kvrocks": load_kvrocks, "redis": load_redis}
+    "torc": load_torc, "etcd": load_etcd, "kvrocks": load_kvrocks, "redis": load_redis,
+    "torc-4k": lambda setup: load_torc(setup, "torc with blocks of 4 KiB", "state.block_size=4KiB")}
+DEFAULT_STORES = ("torc", "etcd", "kvrocks", "redis")

@@ -184,6 +184,7 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
     rocks.compaction_threads = compaction_threads(config);
     rocks.unflushed_size_max = config->split.memory_unflushed;
     rocks.block_cache_size = config->state_cache_bytes;
+    rocks.block_size = config->state_block_bytes;
     rocks.free_size_min = STORE_ROCKS_FREE_SIZE; /* The node refuses writes long before. */
     rocks.damaged = on_damage;
     rocks.damaged_context = storage;

@@ -150,6 +150,9 @@
         "Memory for changes of the state before they are written to disk; up to four times as "    \
         "much is in use. Nodes add up to 7/16, by their number, so that replicas do not write "    \
         "at the same time.")                                                                       \
+    DRIVER(uint64_t, state_block_bytes, "state.block_size", SIZE, 4 << 10, 64 << 10, "16KiB",      \
+        "Size of the blocks in new files of the state. A read from disk takes a whole block. "     \
+        "Smaller blocks need larger indexes in state.cache_size.")                                 \
     DRIVER(char *, state_free_size_min, "state.free_size_min", STRING, 0, 0, "auto",               \
         "With less free on its disk the node counts as full, and leads no shard while another "    \
         "node has room. With too many full nodes a shard takes no writes that add data. A size "   \

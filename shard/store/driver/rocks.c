@@ -505,6 +505,7 @@ struct store_rocks_config store_rocks_config_default(const char *path)
                                        .flush_size = 128 << 20,
                                        .unflushed_size_max = 192 << 20,
                                        .block_cache_size = 128 << 20,
+                                       .block_size = 16 << 10,
                                        .open_files_max = 512,
                                        .compaction_threads = 1,
                                        .free_size_min = 128 << 20,

@@ -37,6 +37,7 @@ struct store_rocks_config {
      * asks for a flush. */
     size_t unflushed_size_max;
     size_t block_cache_size; /* For blocks of rows, indexes and filters. */
+    size_t block_size;       /* Of the rows in new files. Each file is read with its own. */
     int open_files_max;
     int compaction_threads; /* With little free space, one compaction runs at a time. */
     /* Bytes that flushes and compactions leave free on the disk, at least STORE_ROCKS_FREE_SIZE. If
@@ -57,7 +58,7 @@ struct store_rocks_config {
 };
 
 /* The configuration of a node, which opens an existing store. In the order of the fields: 64 MiB,
- * 128 MiB, 192 MiB, 128 MiB, 512, 1, 128 MiB, 'd', 'c', 0. */
+ * 128 MiB, 192 MiB, 128 MiB, 16 KiB, 512, 1, 128 MiB, 'd', 'c', 0. */
 struct store_rocks_config store_rocks_config_default(const char *path);
 /* The compaction_threads for a process with so many CPUs, and with this budget of memory. */
 int store_rocks_compaction_threads(uint32_t cpu_count, uint64_t memory_size);

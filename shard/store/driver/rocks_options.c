@@ -15,8 +15,6 @@ enum {
     /* A shard of the block cache must be large enough for the whole index of a file, as earlier
      * versions wrote it. */
     CACHE_SHARD_BITS = 3,
-    /* With RocksDB's 4 KiB the indexes are four times as large, and outgrow a small block cache. */
-    BLOCK_SIZE = 16 << 10,
     COMPACTION_READ_SIZE = 256 << 10, /* Otherwise a compaction reads each block by itself. */
     LOG_LEVEL_WARN = 2,
     LEVELS = 7,
@@ -24,8 +22,6 @@ enum {
     /* A table file goes to the disk in pieces of this size, and a sync of the log may wait for one or two.
      * Smaller pieces would slow down flushes and compactions on a disk that takes a millisecond for each. */
     FILE_SYNC_SIZE = 256 << 10,
-    /* With the same threshold, the pieces of RocksDB 9.10 are up to one block larger than those of 7.8. */
-    FILE_SYNC_THRESHOLD = FILE_SYNC_SIZE - (ROCKSDB_MAJOR < 8 ? 0 : BLOCK_SIZE),
     /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
     MANIFEST_STEP = 64 << 10,
 };
@@ -143,7 +139,9 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_max_background_jobs(options, config->compaction_threads + 1 /* flushes */);
     /* Level 0 has only one compaction at a time, so threads must share that one by ranges of keys. */
     rocksdb_options_set_max_subcompactions(options, (uint32_t)config->compaction_threads);
-    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_THRESHOLD);
+    /* With the same threshold, the pieces of RocksDB 9.10 are up to one block larger than those of 7.8. */
+    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE -
+                                                    (ROCKSDB_MAJOR < 8 ? 0 : config->block_size));
     /* RocksDB syncs only when it empties this buffer, which would otherwise have 1 MiB. */
     rocksdb_options_set_writable_file_max_buffer_size(options, FILE_SYNC_SIZE);
     rocksdb_options_compaction_readahead_size(options, COMPACTION_READ_SIZE);
@@ -158,7 +156,7 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
 
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, block_cache);
-    rocksdb_block_based_options_set_block_size(table, BLOCK_SIZE);
+    rocksdb_block_based_options_set_block_size(table, config->block_size);
     rocksdb_block_based_options_set_filter_policy(table,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
     rocksdb_options_set_block_based_table_factory(options, table);

@@ -57,6 +57,7 @@ class RunTest(unittest.TestCase):
     def test_only_chooses_stores_and_workloads(self):
         self.assertEqual(ycsb.chosen("f,a"), (["torc", "etcd", "kvrocks", "redis"], ["a", "f"]))
         self.assertEqual(ycsb.chosen("etcd"), (["etcd"], ["a", "b", "f"]))
+        self.assertEqual(ycsb.chosen("torc-4k,a"), (["torc-4k"], ["a"]))
         self.assertRaisesRegex(ValueError, "there are torc", ycsb.chosen, "c")
 
     def test_nothing_is_measured_without_a_limit_of_the_page_cache(self):

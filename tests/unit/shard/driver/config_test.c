@@ -88,6 +88,7 @@ Test(shard_driver_config, wrong_values_are_refused)
         {"memory: 100MiB\n", "auto or a size from 256MiB to 1TiB, such as 256MiB"},
         {"memory: 0\n", "auto or a size"},
         {"log_size_max: auto\n", "must be a size"},
+        {"state.block_size: 1KiB\n", "from 4KiB to 64KiB"},
         {"election_timeout_ms: 10ms\n", "50ms"},
         {"log.level: loud\n", "debug, info, warn, error"},
         {"lisen: tcp://127.0.0.1:1\n", "listen"},

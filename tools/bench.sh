@@ -1,6 +1,6 @@
 #!/bin/bash
-# bench.sh all|redis|etcd|torc|capacity|cuts|faults|ycsb|micro|layout|instructions DIR [PART...] -- installs and builds the programs
-# that ./dev bench measures. The PARTs are those of `capacity` and `ycsb`.
+# bench.sh all|redis|etcd|torc|capacity|cuts|faults|ycsb|latency|micro|layout|instructions DIR [PART...] -- installs and builds the programs
+# that ./dev bench measures. The PARTs are those of `capacity`, `ycsb` and `latency`.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -42,10 +42,10 @@ instructions)
     ;;
 torc) ;; # No other peer.
 cuts) bazel_build "//benchmarks/cuts:series //tests/cost/traffic:cuts" ;;
-capacity | ycsb)
+capacity | ycsb | latency)
     for part in "${@:3}"; do
         case $part in
-        redis) install_valkey_or_redis ;;
+        redis | redis-cluster) install_valkey_or_redis ;;
         etcd) install_peers etcd-server etcd-client ;;
         traffic) bazel_build "//tests/cost/traffic" ;;
         esac

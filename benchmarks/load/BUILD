@@ -26,6 +26,7 @@ cc_library(
     srcs = [
         "commands.c",
         "etcd.c",
+        "etcd_call.c",
         "load.c",
         "options.c",
         "resp.c",
@@ -33,6 +34,7 @@ cc_library(
         "torc.c",
     ],
     hdrs = [
+        "etcd_call.h",
         "load.h",
         "options.h",
     ],
@@ -56,6 +58,20 @@ cc_binary(
         ":summary",
         "//lib/base",
     ],
+)
+
+cc_library(
+    name = "relay",
+    srcs = ["relay.c"],
+    hdrs = ["relay.h"],
+    visibility = TESTS,
+    deps = ["//lib/base"],
+)
+
+cc_binary(
+    name = "delay-relay",
+    srcs = ["relay_main.c"],
+    deps = [":relay"],
 )
 
 cc_binary(

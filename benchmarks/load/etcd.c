@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/alloc.h"
+#include "benchmarks/load/etcd_call.h"
 #include "benchmarks/load/load.h"
 
 enum {
@@ -29,7 +30,7 @@ enum {
 struct etcd_connection {
     /* The request of stream 2 i + 1 is at i modulo STREAMS_MAX. */
     struct load_request *streams[STREAMS_MAX];
-    bool good[STREAMS_MAX];
+    enum etcd_outcome outcomes[STREAMS_MAX];
     uint64_t stream_count;
     int64_t send_window; /* Bytes that the server still allows us to send. */
     uint64_t received;   /* Bytes received since our last WINDOW_UPDATE. */
@@ -76,109 +77,51 @@ static size_t write_headers(uint8_t *at, const char *path)
     return size + sizeof(others) - 1;
 }
 
-static size_t write_varint(uint8_t *at, uint64_t number)
+/* Sends the next call of a request. */
+static void put_call(struct load *load, struct load_request *request)
 {
-    size_t size = 0;
-    for (; number >= 128; number >>= 7)
-        at[size++] = (uint8_t)(number | 128);
-    at[size++] = (uint8_t)number;
-    return size;
-}
-
-/* Writes the gRPC header, then PutRequest{1: key, 2: value} or RangeRequest{1: key}. */
-static size_t write_message(struct load *load, const struct load_request *request, uint8_t *at)
-{
-    size_t size = GRPC_HEAD_SIZE, value_size = load->options.value_size;
-    at[size++] = 1 << 3 | 2;
-    at[size++] = DATA_KEY_SIZE;
-    memcpy(at + size, request->key, DATA_KEY_SIZE);
-    size += DATA_KEY_SIZE;
-    if (request->op == LOAD_SET) {
-        at[size++] = 2 << 3 | 2;
-        size += write_varint(at + size, value_size);
-        load_value_write(load, request, at + size);
-        size += value_size;
-    }
-    size_t body_size = size - GRPC_HEAD_SIZE;
-    uint8_t head[GRPC_HEAD_SIZE] = {0, (uint8_t)(body_size >> 24), (uint8_t)(body_size >> 16),
-                                    (uint8_t)(body_size >> 8), (uint8_t)body_size};
-    memcpy(at, head, sizeof(head));
-    return size;
+    static uint8_t message[GRPC_HEAD_SIZE + ETCD_CALL_SIZE_MAX];
+    struct load_connection *connection = request->client->connection;
+    struct etcd_connection *own = connection->own;
+    struct etcd_call call = etcd_call_write(load, request, message + GRPC_HEAD_SIZE);
+    const uint8_t head[GRPC_HEAD_SIZE] = {0, (uint8_t)(call.size >> 24), (uint8_t)(call.size >> 16),
+                                          (uint8_t)(call.size >> 8), (uint8_t)call.size};
+    memcpy(message, head, sizeof(head));
+    uint8_t headers[128];
+    size_t headers_size = write_headers(headers, call.path), size = GRPC_HEAD_SIZE + call.size;
+    size_t at = own->stream_count % STREAMS_MAX;
+    uint32_t stream = (uint32_t)(2 * own->stream_count++ + 1);
+    if (own->streams[at] != NULL)
+        load_fail("more than %d open requests on a connection", STREAMS_MAX);
+    own->streams[at] = request;
+    own->outcomes[at] = ETCD_FAILED;
+    own->send_window -= (int64_t)size;
+    if (own->send_window < 0)
+        load_fail("the server's window is too small: use more --connections");
+    put_frame(connection, FRAME_HEADERS, FLAG_END_HEADERS, stream,
+              base_bytes_of(headers, headers_size));
+    put_frame(connection, FRAME_DATA, FLAG_END_STREAM, stream, base_bytes_of(message, size));
 }
 
 static void etcd_send(struct load *load, struct load_client *client)
 {
-    static uint8_t message[DATA_VALUE_SIZE_MAX + 64];
-    struct load_connection *connection = client->connection;
-    struct etcd_connection *own = connection->own;
-    for (unsigned i = 0; i < client->request_count; i++) {
-        struct load_request *request = &client->requests[i];
-        uint8_t headers[128];
-        size_t headers_size = write_headers(
-            headers, request->op == LOAD_SET ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range");
-        size_t size = write_message(load, request, message);
-        size_t at = own->stream_count % STREAMS_MAX;
-        uint32_t stream = (uint32_t)(2 * own->stream_count++ + 1);
-        if (own->streams[at] != NULL)
-            load_fail("more than %d open requests on a connection", STREAMS_MAX);
-        own->streams[at] = request;
-        own->good[at] = false;
-        own->send_window -= (int64_t)size;
-        if (own->send_window < 0)
-            load_fail("the server's window is too small: use more --connections");
-        put_frame(connection, FRAME_HEADERS, FLAG_END_HEADERS, stream,
-                  base_bytes_of(headers, headers_size));
-        put_frame(connection, FRAME_DATA, FLAG_END_STREAM, stream, base_bytes_of(message, size));
-    }
-    load_flush(connection);
+    for (unsigned i = 0; i < client->request_count; i++)
+        put_call(load, &client->requests[i]);
+    load_flush(client->connection);
 }
 
 /* ---- Receiving ---- */
 
-/* Finds a field of type "bytes" in a message. Returns false if there is none or the message is
- * malformed. */
-static bool find_field(struct base_bytes message, unsigned field, struct base_bytes *ret_bytes)
-{
-    size_t at = 0;
-    while (at < message.size) {
-        uint64_t numbers[2] = {0, 0}; /* The tag, then a number or a size. */
-        for (int i = 0; i < 2; i++) {
-            for (unsigned shift = 0;; shift += 7) {
-                if (at == message.size || shift > 63)
-                    return false;
-                uint8_t byte = message.data[at++];
-                numbers[i] |= (uint64_t)(byte & 127) << shift;
-                if (byte < 128)
-                    break;
-            }
-        }
-        if ((numbers[0] & 7) == 0)
-            continue;
-        if ((numbers[0] & 7) != 2 || numbers[1] > message.size - at)
-            return false;
-        *ret_bytes = base_bytes_of(message.data + at, (size_t)numbers[1]);
-        if (numbers[0] >> 3 == field)
-            return true;
-        at += (size_t)numbers[1];
-    }
-    return false;
-}
-
-/* Checks PutResponse{1: header} or RangeResponse{1: header, 2: KeyValue{1: key, 5: value}}. */
-static bool message_good(const struct load *load, const struct load_request *request,
-                         struct base_bytes data)
+static enum etcd_outcome read_message(const struct load *load, struct load_request *request,
+                                      struct base_bytes data)
 {
     if (data.size < GRPC_HEAD_SIZE || data.data[0] != 0)
-        return false;
+        return ETCD_FAILED;
     uint32_t size = (uint32_t)data.data[1] << 24 | (uint32_t)data.data[2] << 16 |
                     (uint32_t)data.data[3] << 8 | data.data[4];
     if (size != data.size - GRPC_HEAD_SIZE)
-        return false;
-    struct base_bytes message = base_bytes_of(data.data + GRPC_HEAD_SIZE, size), found, value;
-    if (request->op == LOAD_SET)
-        return find_field(message, 1, &found);
-    return find_field(message, 2, &found) && find_field(found, 5, &value) &&
-           load_value_good(load, request, value);
+        return ETCD_FAILED;
+    return etcd_call_read(load, request, base_bytes_of(data.data + GRPC_HEAD_SIZE, size));
 }
 
 static void end_stream(struct load *load, struct etcd_connection *own, uint32_t stream)
@@ -188,7 +131,12 @@ static void end_stream(struct load *load, struct etcd_connection *own, uint32_t 
     if (request == NULL)
         load_fail("the server sent a reply that matches no request");
     own->streams[at] = NULL;
-    load_answered(load, request, own->good[at]);
+    if (own->outcomes[at] == ETCD_CONTINUES) {
+        put_call(load, request);
+        load_flush(request->client->connection);
+    } else {
+        load_answered(load, request, own->outcomes[at] == ETCD_DONE);
+    }
 }
 
 static void take_control(struct load_connection *connection, unsigned type, unsigned flags,
@@ -221,7 +169,7 @@ static void take_frame(struct load *load, struct load_connection *connection, co
     }
     size_t at = stream / 2 % STREAMS_MAX;
     if (type == FRAME_DATA && own->streams[at] != NULL)
-        own->good[at] = message_good(load, own->streams[at], body);
+        own->outcomes[at] = read_message(load, own->streams[at], body);
     own->received += type == FRAME_DATA ? body.size : 0;
     if (own->received > WINDOW_RENEW) {
         put_window_update(connection, (uint32_t)own->received);
@@ -229,7 +177,7 @@ static void take_frame(struct load *load, struct load_connection *connection, co
         load_flush(connection);
     }
     if (type == FRAME_RST_STREAM)
-        own->good[at] = false;
+        own->outcomes[at] = ETCD_FAILED;
     if (type == FRAME_RST_STREAM || (flags & FLAG_END_STREAM) != 0)
         end_stream(load, own, stream);
 }

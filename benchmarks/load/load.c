@@ -284,7 +284,7 @@ void load_run(struct load *load)
         load_fail("epoll_create1: %s", strerror(errno));
     watch_all(load, epoll_fd);
     load->begin_ns = load->ended_ns = load->first_due_ns = load_now_ns();
-    load->end_ns = load->begin_ns + options->seconds * UINT64_C(1000000000);
+    load->end_ns = load->begin_ns + options->duration_ms * UINT64_C(1000000);
     for (unsigned i = 0; i < options->clients; i++) {
         struct load_client *client = &load->clients[i];
         client->connection = &load->connections[i % options->connections];

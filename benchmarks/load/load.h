@@ -31,7 +31,17 @@ enum {
     LOAD_BUFFER_SIZE = 256 * 1024, /* Size of each of the two buffers of a connection. */
 };
 
-enum load_mode { LOAD_MODE_SET, LOAD_MODE_GET, LOAD_MODE_MIX, LOAD_MODE_FILL };
+#define LOAD_RESP_WAIT "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n1000\r\n"
+
+enum load_mode {
+    LOAD_MODE_SET,
+    LOAD_MODE_GET,
+    LOAD_MODE_MIX,
+    LOAD_MODE_FILL,
+    /* Only for etcd. The other servers get such transactions from `commands`. */
+    LOAD_MODE_MGET,
+    LOAD_MODE_WATCH,
+};
 enum load_op { LOAD_SET, LOAD_GET, LOAD_WAIT };
 
 struct load;
@@ -49,7 +59,7 @@ struct load_options {
     bool wait;
     /* Each SET waits for a GET of its key, and both count as one operation. Needs a pipeline of 1. */
     bool reads_first;
-    unsigned clients, pipeline, connections, seconds;
+    unsigned clients, pipeline, connections, duration_ms;
     unsigned rate; /* Rounds per second, of all clients together. 0: as many as they can. */
     size_t value_size;
     uint64_t key_count, seed;
@@ -66,6 +76,9 @@ struct load_request {
     struct load_client *client;
     enum load_op op;
     uint8_t key[DATA_KEY_SIZE];
+    /* For a request that takes several round trips. 0 in the first. Then load_commands has the offset of the next
+     * commands in their text, and load_etcd the revision that it has read. */
+    uint64_t progress;
 };
 
 struct load_client {
@@ -122,7 +135,8 @@ struct load_backend {
     void (*close)(struct load *load);
 };
 
-extern const struct load_backend load_resp, load_resp_cluster, load_etcd, load_torc, load_commands;
+extern const struct load_backend load_resp, load_resp_cluster, load_etcd, load_torc;
+extern const struct load_backend load_commands, load_commands_cluster;
 
 /* Runs until all clients have finished. */
 void load_run(struct load *load);

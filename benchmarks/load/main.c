@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 
 #include "benchmarks/load/load.h"
@@ -70,6 +71,8 @@ int main(int argc, char **argv)
         pin_to_cpu(load.options.cpu);
     if (load.options.overload)
         signal(SIGTERM, stop);
+    /* By default the kernel may wake the loop 50 µs late, which would count as latency at a fixed rate. */
+    prctl(PR_SET_TIMERSLACK, 1);
     load.options.report = print;
     load_run(&load);
     print(&load);

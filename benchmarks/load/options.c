@@ -13,12 +13,16 @@ static const char help[] =
     "  --backend NAME     resp, redis-cluster, etcd (its gRPC, port of the leader), libtorc\n"
     "  --ports P[,P...]   ports of the servers; resp and etcd use the first\n"
     "  --cluster ID       libtorc: the cluster's id\n"
-    "  --op OP            set, get, mix or fill (each key once)\n"
+    "  --op OP            set, get, mix or fill (each key once). Only for etcd: mget (a Txn\n"
+    "                     that reads ten keys), watch (a read, then a Txn that writes if the key\n"
+    "                     is unchanged)\n"
     "  --writes PERCENT   the share of SETs in a mix (50)\n"
     "  --read-first       each SET waits for a GET of its key; both count as one operation\n"
     "  --first TEXT       resp: a command that each client sends first, and that answers OK\n"
-    "  --commands TEXT    instead of --backend and --op: commands of Redis, joined by ';'. The\n"
-    "                     words KEY, OTHER (a second key) and VALUE are replaced\n"
+    "  --commands TEXT    instead of --op: commands of Redis, joined by ';', or by '|' to wait "
+    "for\n"
+    "                     the replies so far. KEY, {KEY}, OTHER (another key) and VALUE are\n"
+    "                     replaced. If EXEC meets a conflict, the client begins again\n"
     "  --owners TEXT      a character for each vnode's shard; OTHER is then not in KEY's shard\n"
     "  --wait             WAIT 1 after the SETs of a round (RESP)\n"
     "  --clients N        clients; each waits for its replies before it goes on (1)\n"
@@ -32,6 +36,7 @@ static const char help[] =
     "                     server is behind. Failed and unfinished rounds count in the latencies\n"
     "  --noise            write values that do not compress at all; a GET of them is an error\n"
     "  --seconds N        length of the load (5)\n"
+    "  --ms N             the same in milliseconds\n"
     "  --value BYTES      size of the values (256)\n"
     "  --keys N           number of keys (1000000)\n"
     "  --choice HOW       distribution of the keys: uniform, zipf with 0.99, or ycsb, which is\n"
@@ -87,8 +92,8 @@ static bool read_ports(const char *text, struct load_options *options)
 
 static bool read_op(const char *text, struct load_options *options)
 {
-    static const char *const names[] = {"set", "get", "mix", "fill"};
-    for (unsigned i = 0; i < 4; i++) {
+    static const char *const names[] = {"set", "get", "mix", "fill", "mget", "watch"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (strcmp(text, names[i]) == 0) {
             options->mode = (enum load_mode)i;
             return true;
@@ -123,7 +128,9 @@ static bool read_numeric(const char *name, const char *text, struct load_options
     else if (strcmp(name, "--rate") == 0 && read_number(text, 1, 10000000, &number))
         options->rate = (unsigned)number;
     else if (strcmp(name, "--seconds") == 0 && read_number(text, 1, 86400, &number))
-        options->seconds = (unsigned)number;
+        options->duration_ms = (unsigned)number * 1000;
+    else if (strcmp(name, "--ms") == 0 && read_number(text, 1, 86400000, &number))
+        options->duration_ms = (unsigned)number;
     else if (strcmp(name, "--value") == 0 &&
              read_number(text, DATA_VALUE_SIZE_MIN, DATA_VALUE_SIZE_MAX, &number))
         options->value_size = (size_t)number;
@@ -155,7 +162,6 @@ static bool read_option(const char *name, const char *text, struct load_options 
         return true;
     }
     if (strcmp(name, "--commands") == 0) {
-        options->backend = &load_commands;
         options->commands = text;
         return true;
     }
@@ -176,12 +182,21 @@ static bool read_option(const char *name, const char *text, struct load_options 
  * NULL. */
 static const char *check_combination(struct load_options *options, bool op_given)
 {
+    if (options->backend == NULL && options->commands != NULL)
+        options->backend = &load_resp;
     if (options->backend == NULL || options->port_count == 0 ||
         (!op_given && options->commands == NULL))
         return "--backend, --ports and --op are required";
     bool resp = options->backend == &load_resp || options->backend == &load_resp_cluster;
     if (options->wait && !resp)
         return "--wait works only with --backend resp or redis-cluster";
+    if (options->commands != NULL && !resp)
+        return "--commands works only with --backend resp or redis-cluster";
+    if (options->commands != NULL)
+        options->backend = options->backend == &load_resp ? &load_commands : &load_commands_cluster;
+    if ((options->mode == LOAD_MODE_MGET || options->mode == LOAD_MODE_WATCH) &&
+        (options->backend != &load_etcd || options->reads_first))
+        return "--op mget and watch work only with --backend etcd, and without --read-first";
     if (options->rate > 0 && options->mode == LOAD_MODE_FILL)
         return "--rate does not work with --op fill";
     if (options->overload &&
@@ -213,7 +228,7 @@ enum options_outcome options_read(int argc, char **argv, struct load_options *re
     struct load_options options = {.clients = 1,
                                    .pipeline = 1,
                                    .writes_percent = 50,
-                                   .seconds = 5,
+                                   .duration_ms = 5000,
                                    .value_size = 256,
                                    .key_count = 1000000,
                                    .seed = 1,

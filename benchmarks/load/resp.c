@@ -26,7 +26,6 @@ static void put_set(struct load *load, const struct load_request *request)
 
 static void resp_send(struct load *load, struct load_client *client)
 {
-    static const char wait[] = "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n1000\r\n";
     for (unsigned i = 0; i < client->request_count; i++) {
         const struct load_request *request = &client->requests[i];
         if (request->op == LOAD_SET) {
@@ -36,7 +35,7 @@ static void resp_send(struct load *load, struct load_client *client)
             load_append(client->connection, request->key, DATA_KEY_SIZE);
             load_append(client->connection, "\r\n", 2);
         } else {
-            load_append(client->connection, wait, sizeof(wait) - 1);
+            load_append(client->connection, LOAD_RESP_WAIT, strlen(LOAD_RESP_WAIT));
         }
     }
     load_flush(client->connection);

@@ -23,6 +23,7 @@ import cgroups  # noqa: E402
 import cores  # noqa: E402
 import faults  # noqa: E402
 import figures  # noqa: E402
+import latency_plan  # noqa: E402
 import outputs  # noqa: E402
 import overload  # noqa: E402
 import plot  # noqa: E402
@@ -61,6 +62,7 @@ MODES = {
     "overload": Mode("torc", "quick only seconds against"),
     "faults": Mode("faults", "quick only seconds"),
     "ycsb": Mode("ycsb", "quick only keys seconds", value=ycsb.RECORD_SIZE),
+    "latency": Mode("latency", "quick only rounds seconds value against"),
     "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -151,6 +153,7 @@ def make_parser() -> Parser:
     words += f"; with --overload: {', '.join(overload.WORDS)}"
     words += f"; with --faults: {', '.join(faults.WORDS)}"
     words += f"; with --ycsb: {', '.join(ycsb.WORDS)}"
+    words += f"; with --latency: {', '.join(latency_plan.WORDS)}"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -203,6 +206,8 @@ def make_parser() -> Parser:
     parser.add_argument("--faults", action="store_true", help=faulty)
     mixes = "only run YCSB's workloads A, B and F on more data than memory, beside etcd, Kvrocks and Valkey"
     parser.add_argument("--ycsb", action="store_true", help=mixes)
+    latency = "only measure the latency of five operations for few clients, also between zones, beside etcd and Valkey"
+    parser.add_argument("--latency", action="store_true", help=latency)
     fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
     parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -211,7 +216,7 @@ def make_parser() -> Parser:
     cache = "only measure what the router's cache saves the nodes, and its rate beside Redis"
     parser.add_argument("--cache", action="store_true", help=cache)
     against = "only compare the CPU time for cached GETs and SETs with that of another built checkout"
-    against += "; with --bulk or --overload: also measure that checkout"
+    against += "; with --bulk, --latency or --overload: also measure that checkout"
     parser.add_argument("--against", metavar="DIR", help=against)
     security = "only measure what users, keys and TLS add to the servers' CPU time"
     parser.add_argument("--security", action="store_true", help=security)
@@ -281,6 +286,13 @@ def read_ycsb_options(parser: Parser, options: argparse.Namespace) -> None:
     options.keys = options.keys or (10000 if options.quick else ycsb.RECORDS)
 
 
+def read_latency_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        latency_plan.chosen(options.only)
+    except ValueError as error:
+        parser.error(str(error))
+
+
 def read_options(arguments: list[str]) -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args(arguments)
@@ -296,6 +308,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         read_faults_options(parser, options)
     elif options.ycsb:
         read_ycsb_options(parser, options)
+    elif options.latency:
+        read_latency_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
@@ -343,8 +357,9 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
         parser.error(f"--cpu is {options.cpu}; it must be one of {sorted(os.sched_getaffinity(0))}")
-    options.rounds = options.rounds or (1 if options.quick else 3)
-    options.seconds = options.seconds or (1 if options.quick else 5)
+    if not options.latency:  # Its defaults depend on the distance.
+        options.rounds = options.rounds or (1 if options.quick else 3)
+        options.seconds = options.seconds or (1 if options.quick else 5)
     options.keys = options.keys or (50000 if options.quick else 1000000)
     return options
 
@@ -603,6 +618,8 @@ def prepare(options: argparse.Namespace) -> None:
     parts = capacity.chosen(options.only)[0] if options.capacity else []
     if options.ycsb:
         parts = ycsb.chosen(options.only)[0]
+    if options.latency:
+        parts = latency_plan.chosen(options.only, bool(options.against)).stores
     if options.overload and "etcd" in overload.chosen(options).stores:
         what = "etcd"
     if subprocess.run(["tools/bench.sh", what, options.dir, *parts], check=False).returncode != 0:

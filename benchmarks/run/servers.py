@@ -163,15 +163,18 @@ class Etcd:
         self.folder, self.port, self.go_client, self.size = folder, port, go_client, size
         self.members: list[Process] = []
         self.flags: list[str] = []  # For the next start.
+        self.detours: dict[int, int] = {}  # For a member's port, another one by which its peers reach it.
 
     def start(self) -> None:
         os.makedirs(self.folder)
-        cluster = ",".join(f"m{i}=http://127.0.0.1:{self.port + 2 * i + 1}" for i in range(self.size))
+        peer_ports = range(self.port + 1, self.port + 2 * self.size, 2)
+        advertised = [f"http://127.0.0.1:{self.detours.get(port, port)}" for port in peer_ports]
+        cluster = ",".join(f"m{i}={url}" for i, url in enumerate(advertised))
         for i in range(self.size):
             client, peer = (f"http://127.0.0.1:{self.port + 2 * i + j}" for j in (0, 1))
             command = ["etcd", "--name", f"m{i}", "--data-dir", f"{self.folder}/m{i}", "--log-level", "error"]
             command += ["--logger", "zap", "--listen-client-urls", client, "--advertise-client-urls", client]
-            command += ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]
+            command += ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", advertised[i]]
             command += ["--initial-cluster", cluster, "--initial-cluster-state", "new"]
             # The default quota is too small for all revisions of a round.
             command += ["--quota-backend-bytes", str(8 << 30), *self.flags]
@@ -247,6 +250,7 @@ class Redis:
     def __init__(self, folder: str, port: int, masters: int = 3, replicas: int = 1) -> None:
         self.folder, self.port, self.replicas, self.size = folder, port, replicas, masters * (1 + replicas)
         self.nodes: list[Process] = []
+        self.env: dict[str, str] = {}  # If set, the servers run with it, and do not count their syncs.
 
     def ports(self) -> list[int]:
         return [self.port + i for i in range(self.size)]
@@ -259,7 +263,7 @@ class Redis:
             command += ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
             command += ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"]
             command += ["--cluster-port", str(port + self.size), "--repl-diskless-sync-delay", "0"]
-            self.nodes.append(Process(command, f"{folder}/log", counting(f"{self.folder}/syncs")))
+            self.nodes.append(Process(command, f"{folder}/log", self.env or counting(f"{self.folder}/syncs")))
         for i in range(self.size):
             wait_until(functools.partial(self.answers, i), f"Redis node {i} answers")
         addresses = [f"127.0.0.1:{port}" for port in self.ports()]

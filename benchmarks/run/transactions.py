@@ -10,7 +10,7 @@ from typing import NamedTuple
 import outputs
 from filled import Found, bar_table, judged, results, say, start
 from processes import Failure, Process, run, wait_until
-from servers import ADMIN, LOAD, Torc, redis_name, redis_server
+from servers import LOAD, Torc, redis_name, redis_server
 
 ROUNDS, SECONDS, KEYS = 5, 2, 100000
 SCRIPTS = {
@@ -56,7 +56,7 @@ def start_redis(folder: str, port: int) -> Process:
 
 def owners_of(torc: Torc) -> str:
     """Returns the value of torc-load's --owners."""
-    owners = json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]
+    owners = json.loads(run([torc.admin, "ring", "show", "--json", "--dir", torc.folder]))["owners"]
     return "".join(chr(ord("0") + shard) for shard in owners)  # One character, also from shard 10 on.
 
 

@@ -1,17 +1,15 @@
 #!/usr/bin/python3
-"""Tests the client and the relay of ./dev bench --bulk."""
+"""Tests the client of ./dev bench --bulk."""
 
 import os
 import socket
 import sys
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../benchmarks/run"))
 
 import bulk  # noqa: E402
-import distance  # noqa: E402
 from processes import Failure  # noqa: E402
 
 
@@ -44,15 +42,6 @@ class BulkTest(unittest.TestCase):
     def test_a_missing_reply_ends_the_load(self):
         with self.assertRaisesRegex(Failure, "closed"):
             self.load(bulk.OK * (self.KEYS - 1))
-
-    def test_the_relay_delivers_all_bytes_late_and_then_closes(self):
-        sender, source, target, receiver = map(self.enterContext, (*socket.socketpair(), *socket.socketpair()))
-        sender.sendall(b"last words")
-        sender.close()
-        began = time.monotonic()
-        distance.forward(source, target, 0.02)
-        self.assertGreaterEqual(time.monotonic() - began, 0.02)
-        self.assertEqual([receiver.recv(100), receiver.recv(100)], [b"last words", b""])
 
 
 if __name__ == "__main__":

@@ -16,6 +16,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "relay_test",
+    deps = [
+        "//benchmarks/load",
+        "//benchmarks/load:relay",
+    ],
+)
+
+torc_unit_test(
     name = "options_test",
     deps = ["//benchmarks/load"],
 )

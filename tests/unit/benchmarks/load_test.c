@@ -45,7 +45,7 @@ Test(load, an_overload_ends_on_time_although_the_server_stops_answering)
                                          .connections = 1,
                                          .pipeline = 4,
                                          .rate = 10,
-                                         .seconds = 1,
+                                         .duration_ms = 1000,
                                          .value_size = 100,
                                          .key_count = 10,
                                          .overload = true};
@@ -55,6 +55,84 @@ Test(load, an_overload_ends_on_time_although_the_server_stops_answering)
     cr_assert_eq(load.unknown, 1);
     cr_assert_eq(load.summary.count, 10);
     cr_assert_geq(load.summary.max_ns, 1000000000);
+}
+
+/* ---- Commands in several round trips, against a server that follows a script ---- */
+
+static const char *const *script; /* What the server must receive, then its reply, and so on. */
+static int script_server;
+
+static void open_scripted(struct load *load)
+{
+    load_commands.open(load);
+    script_server = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+}
+
+static void follow_script(void)
+{
+    char got[256] = "";
+    cr_assert_not_null(script[0]);
+    cr_assert_gt(read(script_server, got, sizeof(got) - 1), 0);
+    cr_assert_str_eq(got, script[0]);
+    cr_assert_eq(write(script_server, script[1], strlen(script[1])), (ssize_t)strlen(script[1]));
+    script += 2;
+}
+
+static void send_scripted(struct load *load, struct load_client *client)
+{
+    load_commands.send(load, client);
+    follow_script();
+}
+
+static void receive_scripted(struct load *load, struct load_connection *connection)
+{
+    load_commands.receive(load, connection);
+    if (script[0] != NULL)
+        follow_script();
+}
+
+/* Runs one operation, and returns whether it has succeeded. */
+static bool run_script(const char *const *lines)
+{
+    static struct load load;
+    static const struct load_backend backend = {.open = open_scripted,
+                                                .send = send_scripted,
+                                                .receive = receive_scripted,
+                                                .close = load_disconnect_all};
+    script = lines;
+    load.options = (struct load_options){.backend = &backend,
+                                         .ports = {listen_on_loopback()},
+                                         .commands = "WATCH {KEY}|MULTI;EXEC",
+                                         .mode = LOAD_MODE_FILL,
+                                         .clients = 1,
+                                         .connections = 1,
+                                         .pipeline = 1,
+                                         .key_count = 1,
+                                         .wait = true};
+    load_run(&load);
+    cr_assert_null(script[0]);
+    cr_assert_eq(load.done + load.errors, 1);
+    return load.done == 1;
+}
+
+#define WATCH "*2\r\n$5\r\nWATCH\r\n$18\r\n{key0000000000000}\r\n"
+#define EXEC  "*1\r\n$5\r\nMULTI\r\n*1\r\n$4\r\nEXEC\r\n" LOAD_RESP_WAIT
+
+Test(load, a_transaction_begins_again_after_a_conflict)
+{
+    cr_assert(run_script((const char *[]){WATCH, "+OK\r\n", EXEC, "+OK\r\n*-1\r\n:1\r\n", WATCH,
+                                          "+OK\r\n", EXEC, "+OK\r\n*1\r\n+OK\r\n:1\r\n", NULL}));
+}
+
+Test(load, a_transaction_fails_if_no_replica_has_it)
+{
+    cr_assert_not(
+        run_script((const char *[]){WATCH, "+OK\r\n", EXEC, "+OK\r\n*0\r\n:0\r\n", NULL}));
+}
+
+Test(load, an_error_ends_a_transaction)
+{
+    cr_assert_not(run_script((const char *[]){WATCH, "-TRYAGAIN busy\r\n", NULL}));
 }
 
 /* ---- A back end without a server. It notes each request, and fails the GET of key 1. ---- */

@@ -47,6 +47,7 @@ Test(load_options, are_read)
     cr_assert_eq(options.clients, 64);
     cr_assert_eq(options.connections, 64);
     cr_assert_eq(options.cpu, 1);
+    cr_assert_eq(options.duration_ms, 3000);
 }
 
 /* Clients of etcd share connections, and all clients of libtorc share one handle. Otherwise each
@@ -91,6 +92,8 @@ Test(load_options, that_are_wrong_are_refused)
         "--backend resp --ports 1 --op set --wait --overload",
         "--backend resp --ports 1 --op mix --read-first --pipeline 2",
         "--backend libtorc --ports 1 --op set",
+        "--backend resp --ports 1 --op mget",
+        "--backend etcd --ports 1 --commands PING",
     };
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         struct load_options options;

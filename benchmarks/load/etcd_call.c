@@ -6,14 +6,14 @@
 
 /* The numbers of fields in etcd's rpc.proto and kv.proto. */
 enum {
-    REQUEST_KEY = 1, /* Of PutRequest and RangeRequest. */
+    REQUEST_KEY = 1, /* PutRequest and RangeRequest have it. */
     PUT_VALUE = 2,
     TXN_COMPARE = 1,
     TXN_SUCCESS = 2,
     COMPARE_TARGET = 2,
     COMPARE_KEY = 3,
     COMPARE_MOD_REVISION = 6,
-    OP_RANGE = 1, /* Of RequestOp and ResponseOp. */
+    OP_RANGE = 1, /* RequestOp and ResponseOp have it. */
     OP_PUT = 2,
     RESPONSE_HEADER = 1,
     RANGE_PAIRS = 2,

@@ -8,7 +8,7 @@ enum { ETCD_CALL_SIZE_MAX = DATA_VALUE_SIZE_MAX + 128, ETCD_MGET_KEYS = 10 };
 
 struct etcd_call {
     const char *path;
-    size_t size; /* Of the message. */
+    size_t size; /* Bytes of the message. */
 };
 
 enum etcd_outcome {

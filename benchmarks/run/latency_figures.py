@@ -8,7 +8,7 @@ from figures import number
 from filled import Found, judged
 from latency_plan import CROWD, DISTANCES, LEVELS, LOADS, LONE, OURS, STEADY_CASE, STEADY_DISTANCE, THEIRS, Case
 
-# What torc's design needs in a row: round trips between zones, and syncs. A read takes one round trip. A write takes
+# The round trips between zones, and the syncs, that torc needs in a row. A read takes one round trip. A write takes
 # one to the leader, and one from there to a follower, which syncs. A script and a WATCH read before they write.
 NEEDS = {"get": (1, 0), "mget": (1, 0), "set": (2, 1), "script": (3, 1), "watch": (4, 1)}
 AIMS = {"get": 0.65, "mget": 0.55, "script": 0.75, "set": 0.85}  # For a lone client's p50, beside that of 0.21.0.

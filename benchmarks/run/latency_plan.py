@@ -6,7 +6,7 @@ from typing import NamedTuple, Optional
 
 class Distance(NamedTuple):
     title: str
-    delay_ms: float  # Of each message between zones.
+    delay_ms: float  # The time of each message between zones.
     pool: int  # Clients that share a fixed rate. So many suffice for the slowest load.
     turn_ms: int
     rounds: int

@@ -56,7 +56,7 @@ class Store(NamedTuple):
     """A running store that has all keys."""
 
     client: list[str]
-    env: dict[str, str]  # Of the client.
+    env: dict[str, str]  # The client runs with it.
     loads: dict[str, list[str]]
     pids: list[int]
     port_count: int

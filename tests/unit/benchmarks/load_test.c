@@ -59,7 +59,7 @@ Test(load, an_overload_ends_on_time_although_the_server_stops_answering)
 
 /* ---- Commands in several round trips, against a server that follows a script ---- */
 
-static const char *const *script; /* What the server must receive, then its reply, and so on. */
+static const char *const *script; /* Pairs of expected commands and their replies. */
 static int script_server;
 
 static void open_scripted(struct load *load)

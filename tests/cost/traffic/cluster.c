@@ -61,7 +61,9 @@ struct traffic_cluster {
     struct node_host nodes[CLUSTER_MAP_NODES_MAX];
     struct router_host routers[CLUSTER_MAP_NODES_MAX / TRAFFIC_NODES_PER_ROUTER];
     uint32_t node_count, router_count;
-    uint64_t now_ms, tool_message_number;
+    uint64_t now_us, now_ms, tool_message_number;
+    uint32_t step_us;
+    bool syncs_at_once;
     struct queue sent, arriving;
     struct traffic_counts counts;
 };
@@ -327,7 +329,7 @@ static void router_start(struct traffic_cluster *cluster, uint32_t index)
     config.courier.client.high = 1;
     config.courier.client.low = config.courier.seed = index;
     config.clients_max = cluster->setup.clients_per_router;
-    struct router *router = router_new(cluster->allocator, &config, cluster->now_ms * 1000);
+    struct router *router = router_new(cluster->allocator, &config, cluster->now_us);
     cluster->routers[index].router = router;
     for (uint32_t i = 0; i < cluster->setup.clients_per_router; i++) {
         const struct router_peer peer = {.address = "127.0.0.1:40000", .local = "127.0.0.1:7379"};
@@ -355,8 +357,8 @@ static void router_post(struct traffic_cluster *cluster, uint32_t index,
 static void router_begin_turn(const struct traffic_cluster *cluster, uint32_t index)
 {
     party_runs(cluster, TRAFFIC_ROUTERS);
-    router_turn(cluster->routers[index].router, cluster->now_ms * 1000,
-                (cluster->now_ms + WALL_OFFSET_MS) * 1000);
+    router_turn(cluster->routers[index].router, cluster->now_us,
+                cluster->now_us + WALL_OFFSET_MS * UINT64_C(1000));
     party_runs(cluster, TRAFFIC_HARNESS);
 }
 
@@ -394,17 +396,27 @@ void traffic_cluster_step(struct traffic_cluster *cluster)
     emptied.count = emptied.size = 0;
     cluster->arriving = cluster->sent;
     cluster->sent = emptied;
-    cluster->now_ms++;
+    cluster->now_us += cluster->step_us;
+    cluster->now_ms = cluster->now_us / 1000;
     for (uint32_t i = 0; i < cluster->router_count; i++)
         router_begin_turn(cluster, i);
     for (size_t i = 0; i < cluster->arriving.count; i++)
         deliver(cluster, &cluster->arriving.messages[i]);
-    for (uint32_t id = 1; id <= cluster->node_count; id++)
-        node_turn(cluster, id);
+    for (uint32_t id = 1; id <= cluster->node_count; id++) {
+        do
+            node_turn(cluster, id);
+        while (cluster->syncs_at_once && cluster->nodes[id - 1].syncing != NULL);
+    }
     for (uint32_t i = 0; i < cluster->router_count; i++) {
         while (router_end_turn(cluster, i))
             router_begin_turn(cluster, i);
     }
+}
+
+void traffic_cluster_set_pace(struct traffic_cluster *cluster, uint32_t step_us, bool syncs_at_once)
+{
+    cluster->step_us = step_us;
+    cluster->syncs_at_once = syncs_at_once;
 }
 
 struct traffic_cluster *traffic_cluster_new(const struct traffic_setup *setup)
@@ -416,6 +428,8 @@ struct traffic_cluster *traffic_cluster_new(const struct traffic_setup *setup)
     cluster->setup = *setup;
     cluster->node_count = node_count;
     cluster->now_ms = 1000;
+    cluster->now_us = cluster->now_ms * 1000;
+    cluster->step_us = 1000;
     for (uint32_t id = 1; id <= node_count; id++)
         node_start(cluster, id);
     send_first_map(cluster);

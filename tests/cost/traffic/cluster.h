@@ -3,7 +3,7 @@
  * to count their messages. Unlike the simulator it has no random faults and no checkers, so it can run 256 nodes.
  *
  * The cluster has the first map of `torc-admin init`, default settings, and a router for every
- * three nodes. A message and a sync each take one millisecond, and work takes no time.
+ * three nodes. A message and a sync each take one step, by default of a millisecond. Work takes no time.
  * The same calls give the same counts.
  */
 #ifndef TORC_TESTS_COST_TRAFFIC_CLUSTER_H
@@ -80,8 +80,10 @@ void traffic_cluster_send(struct traffic_cluster *cluster, uint32_t client,
 /* Sends a message to a node, as torc-admin does. */
 void traffic_cluster_ask(struct traffic_cluster *cluster, uint32_t node, enum wire_type type,
                          const ProtobufCMessage *body);
-/* Lets one millisecond pass. */
 void traffic_cluster_step(struct traffic_cluster *cluster);
+/* Changes the length of a step, and whether a sync ends within the step that begins it. */
+void traffic_cluster_set_pace(struct traffic_cluster *cluster, uint32_t step_us,
+                              bool syncs_at_once);
 /* Has each node hand its gathered writes to its disk, as torc-shard does once a second. */
 void traffic_cluster_drain(struct traffic_cluster *cluster);
 /* Returns what was sent since the last call. */

@@ -835,9 +835,18 @@ static void close_handle(uv_handle_t *handle, void *context)
         uv_close(handle, NULL);
 }
 
+/* Closes the handle if it is one of the host's own. */
+static void close_own_handle(uv_handle_t *handle, void *host)
+{
+    if (handle->data == host)
+        close_handle(handle, NULL);
+}
+
 /* Leaves the storage open, so that the directory stays locked. */
 static void close_node(struct host *host)
 {
+    /* The loop runs again below. A timer that is due by then would use the freed endpoint. */
+    uv_walk(&host->loop, close_own_handle, host);
     monitor_endpoint_close(host->endpoint);
     if (host->net != NULL) {
         net_close(host->net, on_net_closed, host);

@@ -114,6 +114,13 @@ class Cluster:
             self.running[key].send_signal(number)
         return [self.running.pop(key).wait(30) for key in keys]
 
+    def expect_exit(self, key, status):
+        """Waits until the process exits by itself with this status. A negative status is the number of a signal."""
+        found = self.running[key].wait(60)
+        del self.running[key]
+        last_lines = "\n".join(self.log(key).splitlines()[-5:])
+        assert found == status, f"{key} has exited with status {found} instead of {status}:\n{last_lines}"
+
     def addresses(self):
         return [self.at(place) for node, place in self.places.items() if node in self.running]
 

@@ -80,8 +80,8 @@ class Cluster(keyed.KeyedCluster):
 
     def wait_retired(self, *names):
         for name in names:
-            assert self.running[name].wait(60) == 1 and "a recovery has left this node out" in self.log(name)
-            del self.running[name]
+            self.expect_exit(name, 1)
+            assert "a recovery has left this node out" in self.log(name)
 
     def old_nodes_retire(self, *nodes):
         self.wait_retired(*[self.start_old(node) for node in nodes])

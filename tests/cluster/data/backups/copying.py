@@ -111,7 +111,8 @@ def data_of_level_3(old):
     old.stop(3, number=signal.SIGTERM)
     assert on_node(old, 3, GO_BACK) == 0
     old.start(3, 3)
-    assert old.running.pop(3).wait(60) == 1 and "is an older copy" in old.log(3)
+    old.expect_exit(3, 1)
+    assert "is an older copy" in old.log(3)
     (old.dir / "data3.newer").rename(old.dir / "data3.newest")
 
     old.stop("router", 1, 2, number=signal.SIGTERM)

@@ -110,7 +110,7 @@ def each_file_finds_no_room(cluster):
             heal_calls(cluster)
             flush(cluster)
         cluster.running[1].terminate()
-        assert cluster.running[1].wait(60) == status
+        cluster.expect_exit(1, status)
         replace_text(cluster.dir / "fault", "")
         cluster.start(1, 1)
         wait_until(cluster.serves, "the node serves again")

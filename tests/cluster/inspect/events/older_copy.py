@@ -6,7 +6,7 @@ import shutil
 import signal
 import subprocess
 
-from tests.cluster.lib.faults import run
+from tests.cluster.lib.faults import allow_failing_calls, fail_calls, run
 from tests.cluster.lib.waiting import wait_until
 
 INTACT, OLD, THIRD = 1, 2, 3
@@ -55,13 +55,18 @@ def serve(cluster):
 def a_late_peer_stops_the_node_for_good(cluster):
     roll_back_after_writes(cluster)
     cluster.running[INTACT].send_signal(signal.SIGSTOP)
+    # The node's last write is slow, so its timers are due while it closes. They must not touch what it has freed.
+    allow_failing_calls(cluster)
+    fail_calls(cluster, "delay", 1, "*/older-copy.new")
+    cluster.env["MALLOC_CONF"] = "junk:free"
     cluster.start(OLD, OLD)
+    command = cluster.running[OLD].args
     cluster.wait_logged(OLD, "event=node_silent")
     cluster.running[INTACT].send_signal(signal.SIGCONT)
-    assert cluster.running[OLD].wait(60) == 1
+    cluster.expect_exit(OLD, 1)
     assert "is an older copy" in cluster.log(OLD)
     cluster.stop(INTACT)  # Now no running node remembers the longer log.
-    again = subprocess.run(cluster.running.pop(OLD).args, capture_output=True, text=True, timeout=60)
+    again = subprocess.run(command, capture_output=True, text=True, timeout=60)
     assert again.returncode == 1 and "the file older-copy" in again.stderr, again
     cluster.start(INTACT, INTACT)
     cluster.start(THIRD, THIRD)
@@ -80,7 +85,7 @@ def a_restarted_peer_stops_a_copy_that_has_grown(cluster):
     cluster.stop(OLD)
     cluster.start(OLD, OLD)
     cluster.start(INTACT, INTACT)
-    assert cluster.running.pop(OLD).wait(60) == 1
+    cluster.expect_exit(OLD, 1)
     seen, found = re.search(r"expected_batch=(\d+) found_batch=(\d+).*is an older copy", cluster.log(OLD)).groups()
     assert int(seen) <= int(found)
 
@@ -103,7 +108,7 @@ def the_newest_directory_runs_after_its_copy(cluster):
         cluster.running[INTACT].send_signal(signal.SIGSTOP)  # Or the copy could exit before it is seen to listen.
         cluster.start(OLD, OLD)
         cluster.running[INTACT].send_signal(signal.SIGCONT)
-        assert cluster.running.pop(OLD).wait(60) == 1
+        cluster.expect_exit(OLD, 1)
     shutil.rmtree(data)
     newest.rename(data)
     cluster.start(OLD, OLD)

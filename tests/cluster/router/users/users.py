@@ -110,7 +110,7 @@ def check_audit(cluster):
     cluster.launch("third", ROUTER, {"cluster": cluster.id, "seeds": [cluster.at(1)], "audit.file": str(cluster.dir)},
                    None)
     cluster.wait_logged("third", "event=no_audit_file")
-    assert cluster.running.pop("third").wait(60) == 1
+    cluster.expect_exit("third", 1)
 
 
 def check_start_without_group_0(cluster):

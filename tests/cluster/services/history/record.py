@@ -127,7 +127,7 @@ def runs_as_a_service(cluster):
 
     stopped = json.loads(cluster.admin("history", "stop", "--json")[1])
     assert stopped["stopped"] and "/archive" in stopped["archive"]
-    assert cluster.running.pop(heir).wait(60) == 0
+    cluster.expect_exit(heir, 0)
     assert "event=history_stopped" in cluster.log(heir)
     assert "has no history" in cluster.admin("history", "stop", expect=0)[1]
 

@@ -144,7 +144,7 @@ def the_history_outlasts_a_recovery_to_an_earlier_map(cluster):
     assert "history" in cluster.admin(*words, "--apply", plan, "--yes", expect=0)[1]
     cluster.wait_point()
     cluster.admin("history", "stop", expect=0)
-    assert cluster.running.pop("recorder").wait(60) == 0
+    cluster.expect_exit("recorder", 0)
 
 
 def a_cursor_of_another_archive_gives_a_resync(cluster):

@@ -117,7 +117,7 @@ def faults_are_shown(cluster):
         consoles_show_both(cluster, standby)
 
     cluster.admin("history", "stop", expect=0)
-    assert cluster.running.pop("recorder").wait(60) == 0
+    cluster.expect_exit("recorder", 0)
     assert cluster.status()["history"] is None
     wait_until(lambda: watched.scrape(cluster.http(1))["torc_journal_bytes"] == 0, "the journals are gone")
 

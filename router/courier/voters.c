@@ -6,6 +6,9 @@ enum {
     /* From this round trip on, saving one is worth a message. A node on the same machine or in the same rack is
      * nearer, and there the processors set the pace. */
     FAR_US = 1000,
+    /* With so few operations under way, the leader's round would serve few of them too. So a question costs about as
+     * many messages as that round, and saves its time. */
+    FEW_OPERATIONS = 4,
     /* A node is asked at least so often while its groups are read, and its round trip is the shortest one in two
      * such windows. The shortest one shows the distance, where an average would show the load. */
     WINDOW_US = 250 * 1000,
@@ -143,7 +146,8 @@ static uint32_t choose(const struct router_courier *courier, const struct router
         chosen |= UINT32_C(1) << best;
         is_free &= router_outbox_is_open(courier, group->replicas[best].peer);
     }
-    bool pays = is_free || courier->config.confirm_reads == ROUTER_CONFIRM_ALWAYS ||
+    bool pays = is_free || courier->recipient_count <= FEW_OPERATIONS ||
+                courier->config.confirm_reads == ROUTER_CONFIRM_ALWAYS ||
                 trip_us(courier, &group->replicas[group->leader]) >= FAR_US;
     return pays ? chosen : 0;
 }

@@ -138,8 +138,9 @@
         BASE_STORED_AT_ONCE)                                                                       \
     COURIER(int, confirm_reads, "confirm_reads", ENUM, 0, 0, "auto",                               \
         "Whether the router asks other voters to confirm a read while the leader answers it, "     \
-        "which saves the leader's round. auto: where that takes no further message, or the "       \
-        "leader is a millisecond or more away. Reads are linearizable with every value.",          \
+        "which saves the leader's round. auto: while at most four operations are under way, "      \
+        "where it takes no further message, or where the leader is a millisecond or more away. "   \
+        "Reads are linearizable with every value.",                                                \
         .names = confirm_modes)                                                                    \
     COURIER(uint32_t, read_linger_us, "read_linger_us", MICROSECONDS, 0, 10000, "500",             \
         "While eight or more reads are under way, further reads wait for up to so many "           \

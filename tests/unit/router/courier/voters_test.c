@@ -112,9 +112,27 @@ Test(voters, a_far_leader_is_worth_a_message)
     cr_assert_eq(question_counts[2] + question_counts[3], 2 + 1);
 }
 
-Test(voters, a_near_leader_is_worth_only_a_ride)
+Test(voters, a_lone_read_takes_one_round_trip)
 {
     start(ROUTER_CONFIRM_AUTO, NEAR_US);
+    read_once();
+    cr_assert_eq(read_once(), NEAR_US);
+}
+
+/* These writes stay under way. */
+static void keep_busy(void)
+{
+    for (int i = 0; i < 4; i++)
+        rig_add(&rig, 2, (struct wire_op){.type = WIRE_OP_DELETE});
+    rig_send(&rig);
+    rig_turn(&rig, 0);
+    rig.allows_failures = true;
+}
+
+Test(voters, a_near_leader_is_worth_only_a_ride_to_a_busy_courier)
+{
+    start(ROUTER_CONFIRM_AUTO, NEAR_US);
+    keep_busy();
     read_once();
     cr_assert_eq(read_once(), 2 * NEAR_US);
     cr_assert_eq(question_counts[2] + question_counts[3], 2);
@@ -132,12 +150,14 @@ Test(voters, the_courier_notices_when_the_distance_changes)
     read_for(SECOND_US / 10, 0);
     trips_us[1] = trips_us[2] = trips_us[3] = FAR_US;
     read_for(SECOND_US, 0);
+    keep_busy();
     cr_assert_eq(read_once(), FAR_US);
 }
 
 Test(voters, always_asks_also_for_a_near_leader)
 {
     start(ROUTER_CONFIRM_ALWAYS, NEAR_US);
+    keep_busy();
     cr_assert(read_once() == NEAR_US && read_once() == NEAR_US);
 }
 

@@ -14,6 +14,7 @@ exports_files(
         "recover_moves.pml",
         "recover_nodes.pml",
         "recover_txns.pml",
+        "settled.pml",
         "stages.pml",
         "standby.pml",
         "switch.pml",

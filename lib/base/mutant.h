@@ -174,6 +174,9 @@
     X(RESERVED_FOR_EVER, "a reservation does not end by itself")                                   \
     X(WALK_PASSES_PREPARED, "a walk does not wait for transactions that were prepared")            \
     X(READ_UNCONFIRMED, "a read over several groups ends after its first round")                   \
+    X(SETTLED_IS_PLAIN_CLOCK, "a group names its clock as settled although keys are locked")       \
+    X(SETTLED_OVER_ARRIVAL, "a settled clock still counts after a vnode has arrived")              \
+    X(SETTLED_HEARD_LATE, "a read uses a settled clock from after its instant")                    \
     X(READ_CONFIRMS_ONE_GROUP, "a read over several groups compares only the first one")           \
     X(COMMIT_CHECKS_WRITTEN_ONLY, "a script's commit checks only the keys that it writes")         \
     X(COMMIT_SKIPS_ABSENT, "a script's commit does not check keys that were absent")               \

@@ -31,6 +31,7 @@ cc_library(
         "relay.h",
         "roster.h",
         "seed_answers.h",
+        "settled.h",
         "sweep.h",
         "users.h",
         "window.h",

@@ -14,6 +14,13 @@ enum {
     LARGE_ROUNDS_US = 1000 * 1000,
 };
 
+/* The answers of one reply, and the facts that they share. */
+struct answered {
+    uint32_t node, incarnation, count;
+    uint64_t unversioned_at;
+    struct base_bytes answers;
+};
+
 static void lane_note(struct router_courier *courier, const struct router_request *request,
                       const struct wire_answer *answer)
 {
@@ -38,13 +45,16 @@ static void lane_note(struct router_courier *courier, const struct router_reques
 
 /* Ends a request with an answer to any of its copies. */
 static void request_answered(struct router_courier *courier, struct router_group *group,
-                             struct router_request *request, const struct wire_answer *answer)
+                             struct router_request *request, const struct answered *reply,
+                             const struct wire_answer *answer)
 {
     struct router_outcome outcome = {
         .type = ROUTER_ANSWERED,
         .answer = request->whole ? answer : NULL,
         .swaps = answer->detail,
         .clock = answer->clock,
+        .is_unchanged = request->instant != 0 &&
+                        router_settled_covers(request->settled, reply->unversioned_at, answer),
         .group = group->id,
         .no_time = group->lacks_time ? group->no_time : NULL,
     };
@@ -59,7 +69,7 @@ static void request_answered(struct router_courier *courier, struct router_group
 }
 
 static void answer_take(struct router_courier *courier, struct router_group *group,
-                        const struct wire_envelope *envelope, const struct wire_answer *answer)
+                        const struct answered *reply, const struct wire_answer *answer)
 {
     if (answer->status == WIRE_WAKE && courier->sink.wake != NULL)
         courier->sink.wake(courier->sink.context, answer->detail);
@@ -76,7 +86,7 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     }
     if (answer->status == WIRE_DONE) {
         if (answer->result_count == router_request_ops(request))
-            request_answered(courier, group, request, answer);
+            request_answered(courier, group, request, reply, answer);
         else
             courier->counters.messages_rejected++;
         return;
@@ -84,19 +94,20 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     if (answer->status == WIRE_CHECK_FAILED && request->whole &&
         (uint32_t)answer->detail < router_request_ops(request)) {
         /* The answer is final for all copies, since nodes record it. */
-        request_answered(courier, group, request, answer);
+        request_answered(courier, group, request, reply, answer);
         return;
     }
-    if (request->state != ROUTER_REQUEST_SENT || request->sent_node != envelope->node ||
-        request->sent_incarnation != envelope->incarnation)
+    if (request->state != ROUTER_REQUEST_SENT || request->sent_node != reply->node ||
+        request->sent_incarnation != reply->incarnation)
         return; /* This answers an earlier copy. The newer one gets its own answer. */
     router_refusal_take(courier, request, answer);
 }
 
 static void answers_take(struct router_courier *courier, struct router_group *group,
-                         const struct wire_envelope *envelope, uint32_t count)
+                         const struct answered *reply)
 {
-    struct base_bytes rest = envelope->payload;
+    struct base_bytes rest = reply->answers;
+    uint32_t count = reply->count;
     for (uint32_t i = 0; i < count; i++) {
         /* A leader mostly answers in the order in which the requests were sent. */
         if (i % EXPECTED_ANSWERS == 0)
@@ -108,7 +119,7 @@ static void answers_take(struct router_courier *courier, struct router_group *gr
             return;
         }
         rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
-        answer_take(courier, group, envelope, &answer);
+        answer_take(courier, group, reply, &answer);
     }
 }
 
@@ -122,17 +133,19 @@ BASE_COUNTER(router_courier_counters, reads_unconfirmed, "reads_unconfirmed", TO
 static void claimed_use(struct router_courier *courier, struct router_group *group,
                         const struct router_claimed *claimed)
 {
-    const struct wire_envelope envelope = {.node = claimed->said.node,
-                                           .incarnation = claimed->incarnation,
-                                           .payload = claimed->said.answers};
+    const struct answered reply = {.node = claimed->said.node,
+                                   .incarnation = claimed->incarnation,
+                                   .count = claimed->answer_count,
+                                   .unversioned_at = claimed->unversioned_at,
+                                   .answers = claimed->said.answers};
     bool lacks_time = group->lacks_time;
     if (courier->config.witness != NULL)
         courier->config.witness(courier->config.witness_context, courier->config.client,
                                 &claimed->said);
     courier->counters.reads_confirmed += claimed->answer_count;
     group->lacks_time |= claimed->lacks_time; /* The clocks in these answers are as old as they. */
-    router_waits_reply(courier, claimed->waits, envelope.payload.data, claimed->came_us);
-    answers_take(courier, group, &envelope, claimed->answer_count);
+    router_waits_reply(courier, claimed->waits, reply.answers.data, claimed->came_us);
+    answers_take(courier, group, &reply);
     group->lacks_time = lacks_time;
 }
 
@@ -221,8 +234,13 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
                             group->leader == index ? reply->stamp : 0);
     if (reply->stamp != 0)
         group->clock_ahead_ms = reply->clock_ahead_ms;
-    if (group->leader == index)
+    if (group->leader == index) {
         router_group_note_disks(group, reply);
+        /* Even a deposed leader has applied only decided entries, so this needs no confirmation. */
+        router_settled_note(&group->settled,
+                            (struct router_settled){reply->settled, reply->unversioned_at},
+                            courier->instant_last);
+    }
     router_group_note_no_time(courier, group, reply);
     owners_take(courier, group, envelope->node, reply);
     if (envelope->payload.size > ROUTER_LARGE_MIN)
@@ -231,7 +249,12 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
                        envelope->payload.data, courier->now_us);
     struct router_claimed claimed;
     if (reply->claim.len == 0)
-        answers_take(courier, group, envelope, reply->answer_count);
+        answers_take(courier, group,
+                     &(struct answered){.node = envelope->node,
+                                        .incarnation = envelope->incarnation,
+                                        .count = reply->answer_count,
+                                        .unversioned_at = reply->unversioned_at,
+                                        .answers = envelope->payload});
     else if (router_claim_read(courier, envelope, reply, &claimed) == TORC_OK)
         claimed_end(courier, group, &claimed, router_claims_add(courier, group, &claimed));
     else

@@ -70,6 +70,7 @@ enum torc_status router_claim_read(const struct router_courier *courier,
                                 .answer_count = reply->answer_count,
                                 .lacks_time = reply->no_time[0] != '\0',
                                 .waits = base_bytes_of(reply->waits.data, reply->waits.len),
+                                .unversioned_at = reply->unversioned_at,
                                 .came_us = courier->now_us};
     if (reply->question == 0 || reply->question > courier->question)
         return TORC_MALFORMED;

@@ -14,6 +14,7 @@ struct router_claimed {
     uint32_t incarnation, answer_count;
     bool lacks_time;         /* As the reply said. */
     struct base_bytes waits; /* Reply.waits. */
+    uint64_t unversioned_at; /* Reply.unversioned_at. */
     uint64_t came_us, until_us;
     struct router_claimed *next;
 };

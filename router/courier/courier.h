@@ -81,6 +81,8 @@ struct router_outcome {
     const struct wire_answer *answer;
     uint64_t clock; /* ANSWERED: the group's clock when the operation ran. */
     uint64_t swaps; /* ANSWERED, with a result: how often databases were swapped by then. */
+    /* ANSWERED, for a request with an instant: its keys have had these values ever since that instant. */
+    bool is_unchanged;
     enum torc_status status; /* REFUSED. */
     /* Not ANSWERED: what the courier waited for. Valid as long as the courier. */
     const char *reason;
@@ -258,9 +260,14 @@ struct router_courier_request {
     uint64_t deadline_us;  /* By the clock of router_courier_turn. */
     uint32_t
         spent_us; /* So much of its timeout has passed before, in earlier steps of a transaction. */
-    void *call;   /* `done` gets both with the outcome. */
+    /* Not 0: from router_courier_instant, for a linearizable read in one group. See `is_unchanged`. */
+    uint64_t instant;
+    void *call; /* `done` gets both with the outcome. */
     uint32_t part;
 };
+/* Returns a name for the present instant. All reads that are unchanged since one instant have seen one state of the
+ * cluster, whatever their groups. */
+uint64_t router_courier_instant(struct router_courier *courier);
 /*
  * Adds a request whose operations take effect together, or not at all. It goes to the group of the
  * first key that it writes, which keeps its record, and has it committed by the groups of all its

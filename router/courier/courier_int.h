@@ -21,6 +21,7 @@
 #include "router/courier/health.h"
 #include "router/courier/lane.h"
 #include "router/courier/seed_answers.h"
+#include "router/courier/settled.h"
 #include "router/courier/users.h"
 #include "lib/wire/body.h"
 #include "lib/wire/paths.h"
@@ -88,7 +89,9 @@ struct router_request {
     uint16_t op_count;
     struct router_group *group; /* The group that it waits for or was sent to; NULL: none yet. */
     uint64_t created_us, deadline_us, sent_at_us;
-    uint32_t spent_us;    /* As in struct router_courier_request. */
+    uint64_t instant;              /* As in struct router_courier_request. */
+    struct router_settled settled; /* `group` had named this before that instant. */
+    uint32_t spent_us;             /* As in struct router_courier_request. */
     uint64_t no_time_us;  /* When a leader first refused it for lack of the time. 0: never. */
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
@@ -263,6 +266,7 @@ struct router_group {
     struct router_claimed *claimed; /* Answers that wait for confirmations, the oldest first. */
     uint32_t claimed_voters;        /* How many voters the last claim has named. 0: unknown. */
     uint64_t rounds_until_us;       /* Until then, no read goes without a round. */
+    struct router_settled_history settled;
     struct router_timeouts timeouts;
     struct router_group *removed_next;
     struct router_group_health health;
@@ -389,7 +393,7 @@ struct router_courier {
 
     struct router_users_copy users;
 
-    uint64_t number_last, serial_last;
+    uint64_t number_last, serial_last, instant_last;
     size_t recipient_count, request_count, bytes_size; /* Under way. */
     size_t stale_count;                                /* Requests that any replica may answer. */
     struct router_request **deadlines; /* All requests, as a heap: the first deadline is on top. */

@@ -62,8 +62,10 @@ static void map_adopt(struct router_courier *courier, struct router_map *map)
         if (groups[i] == NULL)
             groups[i] = router_group_new(courier, map->groups[i].id);
         /* A recovery may have set the group's clock back. Its leader would then look deposed. */
-        if (old != NULL && old->recovery != map->recovery)
+        if (old != NULL && old->recovery != map->recovery) {
             groups[i]->clock = 0;
+            groups[i]->settled = (struct router_settled_history){0};
+        }
         router_group_update(courier, groups[i], &map->groups[i]);
     }
     courier->groups = groups;

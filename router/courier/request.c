@@ -255,12 +255,19 @@ static enum router_lane_kind whole_lane_kind(const struct router_request *reques
     return wire_request_growth(&ops) == WIRE_GROWTH_NONE ? ROUTER_LANE_DELETES : ROUTER_LANE_WRITES;
 }
 
+uint64_t router_courier_instant(struct router_courier *courier)
+{
+    return ++courier->instant_last;
+}
+
 struct router_request *router_request_new_whole(struct router_courier *courier,
                                                 const struct router_courier_request *added)
 {
     struct router_request *request = router_request_new(courier, added->deadline_us, added->flags);
     request->whole = true;
     request->spent_us = added->spent_us;
+    request->instant = added->instant;
+    TORC_ASSERT(added->instant == 0 || (added->flags & WIRE_REQUEST_STALE) == 0);
     request->has_reservations = added->has_reservations;
     request->keyed = true;
     request->stale = (added->flags & WIRE_REQUEST_STALE) != 0;

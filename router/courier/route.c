@@ -209,6 +209,8 @@ void router_request_route(struct router_courier *courier, struct router_request 
     struct router_group *owner = router_request_owner(courier, request);
     if (owner != request->group)
         request->reason = NULL; /* The reason was about the other group. */
+    if (request->instant != 0)
+        request->settled = router_settled_before(&owner->settled, request->instant);
     enum router_lane_kind kind = request->lane_kind;
     if (request->op_count > 1 && kind == ROUTER_LANE_WRITES &&
         router_request_spans_groups(courier, request))

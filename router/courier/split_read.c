@@ -1,7 +1,8 @@
 /*
  * router/courier/split_read -- reads keys of several groups at one instant, without the log.
  *
- * The first round reads each group's part, and the second asks for the versions again. Reads are
+ * The first round reads each group's part. Usually the answers show that no key has changed since the
+ * round began (settled.h), and the read ends. Otherwise a second round asks for the versions again. Reads are
  * linearizable and wait for locks. So if no version has changed, all keys had these values at every
  * instant between the rounds. If one has, the read begins again. After some tries it goes as a
  * transaction, which locks the keys and so cannot fail for ever.
@@ -40,6 +41,8 @@ struct router_split_read {
     size_t part_count, part_capacity, pending;
     enum round round;
     uint32_t tries;
+    uint64_t instant;  /* When this try began. */
+    bool is_unchanged; /* All its answers so far are of that instant. */
     bool changed;
     size_t size;     /* Bytes of results that this try has got, whether it keeps them or not. */
     size_t room;     /* The read's part of courier->split_reads_size. */
@@ -121,6 +124,7 @@ struct router_courier_request router_split_read_part(struct router_split_read *r
         .op_count = read->parts[i].op_count,
         .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
         .deadline_us = read->request.deadline_us,
+        .instant = read->round == ROUND_READ ? read->instant : 0,
         .call = read,
         .part = i,
     };
@@ -155,10 +159,16 @@ static void try_begin(struct router_courier *courier, struct router_split_read *
         (void)part_add(courier, read, 0, &op);
     }
     read->round = locks ? ROUND_LOCK : ROUND_READ;
+    read->instant = router_courier_instant(courier);
+    read->is_unchanged = true;
     read->changed = read->lacks_room = false;
     read->size = read->clock = 0;
     read->pending = read->part_count;
 }
+
+BASE_COUNTER(router_courier_counters, reads_second_rounds, "reads_second_rounds", TOTAL, "requests",
+             "Reads of several shards that took a second round, mostly because a key had just been "
+             "written.");
 
 static void confirm_begin(struct router_courier *courier, struct router_split_read *read)
 {
@@ -171,6 +181,7 @@ static void confirm_begin(struct router_courier *courier, struct router_split_re
         part->ops = stats;
     }
     read->round = ROUND_CONFIRM;
+    courier->counters.reads_second_rounds++;
     read->pending = read->part_count;
 }
 
@@ -328,6 +339,7 @@ enum router_split_step router_split_read_done(struct router_courier *courier,
                                               struct router_split_read *read, uint32_t part,
                                               const struct router_outcome *outcome)
 {
+    read->is_unchanged &= outcome != NULL && outcome->is_unchanged;
     if (outcome == NULL)
         read->changed = true;
     else if (outcome->type == ROUTER_ANSWERED)
@@ -347,7 +359,7 @@ enum router_split_step router_split_read_done(struct router_courier *courier,
     } else if (holds && read->changed) {
         try_begin(courier, read);
         return ROUTER_SPLIT_NEXT_ROUND;
-    } else if (holds && read->round == ROUND_READ && read->part_count > 1 &&
+    } else if (holds && read->round == ROUND_READ && read->part_count > 1 && !read->is_unchanged &&
                !TORC_MUTANT(READ_UNCONFIRMED)) {
         confirm_begin(courier, read);
         return ROUTER_SPLIT_NEXT_ROUND;

@@ -133,7 +133,7 @@ void router_phase_take(struct router_batch *batch, uint32_t part,
     if (batch->phase == ROUTER_PHASE_DIRECT)
         router_direct_answered(batch, outcome->answer);
     else if (batch->phase == ROUTER_PHASE_RUNNING)
-        router_optimistic_read_answered(batch, part, outcome->answer);
+        router_optimistic_read_answered(batch, part, outcome);
     else if (batch->phase == ROUTER_PHASE_COMMITTING)
         router_optimistic_commit_answered(batch, outcome->answer);
     router_batch_settle(batch, NULL);

@@ -30,6 +30,7 @@ static enum torc_status settings_run(struct shard_run *run, const struct wire_op
     const struct shard_settings before = run->machine->settings;
     enum torc_status status = shard_settings_run(run, op);
     shard_load_settings_changed(run, &before);
+    shard_note_unversioned(run->machine); /* The settings may have kept expired keys alive. */
     return status;
 }
 

@@ -1,5 +1,6 @@
 #include "shard/machine/machine.h"
 
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/machine/format/sums.h"
@@ -139,6 +140,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     }
     shard_empty_ranges_note(machine);
     shard_bytes_open(machine);
+    shard_note_unversioned(machine);
     *ret_machine = machine;
     return TORC_OK;
 }
@@ -234,6 +236,16 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .settings = machine->settings,
         .counters = machine->counters,
     };
+}
+
+struct shard_settled shard_machine_settled(const struct shard_machine *machine)
+{
+    /* A commit keeps the versions that its operations got when they took their locks. The time of a lock may be that
+     * of the last operation, so the first one is less than WIRE_OPS_MAX ticks earlier. */
+    uint64_t clock = machine->state.clock, since = shard_oldest_lock(machine, UINT64_MAX);
+    if (since != UINT64_MAX && !TORC_MUTANT(SETTLED_IS_PLAIN_CLOCK))
+        clock = since > WIRE_OPS_MAX ? since - WIRE_OPS_MAX : 0;
+    return (struct shard_settled){.clock = clock, .unversioned_at = machine->unversioned_at};
 }
 
 uint64_t shard_machine_applied_slot(const struct shard_machine *machine)

@@ -169,6 +169,15 @@ struct shard_machine_info {
     struct shard_machine_counters counters;
 };
 void shard_machine_info(const struct shard_machine *machine, struct shard_machine_info *ret_info);
+
+/* The promise of a reply about the versions of later changes (docs/understand/reads.md#several-shards-in-one-round). */
+struct shard_settled {
+    uint64_t clock;          /* Every change from now on gives its key a higher version, */
+    uint64_t unversioned_at; /* or else changes this value. */
+};
+/* The cost is linear in the number of transactions that hold locks. */
+struct shard_settled shard_machine_settled(const struct shard_machine *machine);
+
 /* Some fields of the info, for a leader's timers: these ask in each turn, for each group. */
 uint64_t shard_machine_applied_slot(const struct shard_machine *machine);
 uint64_t shard_machine_clock(const struct shard_machine *machine);

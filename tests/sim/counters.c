@@ -46,6 +46,7 @@ void counters_router(struct sim *sim, const struct sim_router *router)
         router_courier_counters(sim_router_courier(router));
     sim->coverage->copies_sent += counters->copies;
     sim->coverage->reads_confirmed += counters->reads_confirmed;
+    sim->coverage->reads_second_rounds += counters->reads_second_rounds;
     sim->coverage->reads_unconfirmed += counters->reads_unconfirmed;
     sim->coverage->probes += counters->probes;
     sim->coverage->leaders_lost += counters->leader_changes;

@@ -336,6 +336,7 @@ enum sim_need {
     X(reads_checked, true)                                                                         \
     X(reads_confirmed, true)                                                                       \
     X(reads_unconfirmed, true)                                                                     \
+    X(reads_second_rounds, true)                                                                   \
     X(claims_of_the_deposed, SIM_BATCH) /* No router may use these answers. */                     \
     X(claims_amid_a_change, SIM_BATCH)                                                             \
     X(orders_given, SIM_OF_ORDERS)                                                                 \

@@ -70,6 +70,7 @@ static void want_all(struct router_batch *batch, const struct base_builder *ops)
 void router_optimistic_begin(struct router_batch *batch)
 {
     router_predictor_begin(batch);
+    batch->instant = router_courier_instant(batch->router->courier);
     batch->current = batch->first;
     batch->space.keeps_expired = router_transaction_is_guarded(batch->first);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
@@ -119,6 +120,7 @@ bool router_optimistic_reserve_next(struct router_batch *batch)
     if (count == 0)
         return false;
     batch->router->stats.reservations++;
+    batch->needs_check = true;
     router_batch_send(batch, count, 0 /* part */);
     batch->reserved_group = next; /* Only now, so that the first reservation waits for room. */
     return true;
@@ -234,6 +236,7 @@ static bool watches_hold(struct router_batch *batch)
          watch_next(batch->current, &cursor, &watch) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
         router_workspace_watch(&batch->space, watch);
         batch->read_count++; /* WATCH has read the key, too. */
+        batch->needs_check = true;
     }
     return true;
 }
@@ -368,10 +371,12 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
 }
 
 void router_optimistic_read_answered(struct router_batch *batch, uint32_t index,
-                                     const struct wire_answer *answer)
+                                     const struct router_outcome *outcome)
 {
+    const struct wire_answer *answer = outcome->answer;
     struct wire_result result;
     TORC_ASSERT(index < batch->space.count);
+    batch->needs_check |= !outcome->is_unchanged;
     if (router_batch_overflows(batch))
         return;
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
@@ -401,6 +406,12 @@ static void checks_add(const struct router_batch *batch, struct router_commit *c
         commit->op_count += router_batch_walks_check(batch, used->key, commit->ops);
 }
 
+/* A single read is of one instant by itself. */
+static bool checks_reads(const struct router_batch *batch)
+{
+    return batch->read_count > 1 && (batch->needs_check || batch->staging != NULL);
+}
+
 /* Checks alone need neither locks nor the log, as long as one request has room for them. */
 bool router_optimistic_commits_in_parts(const struct router_batch *batch)
 {
@@ -414,7 +425,7 @@ bool router_optimistic_commits_in_parts(const struct router_batch *batch)
         count += row->observed;
         size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
     }
-    return batch->read_count > 1 &&
+    return checks_reads(batch) &&
            (count >= ROUTER_TRANSACTION_KEYS_MAX || size > batch->limits.request_size_max / 2 ||
             batch->staging != NULL);
 }
@@ -434,10 +445,9 @@ void router_optimistic_commit(struct router_batch *batch)
         struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
         router_commit_add(&commit, &op);
     }
-    /* A single read is of one instant by itself. */
     if (!router_batch_lacks_time(batch, commit.ops) &&
         (commit.op_count > checks ||
-         (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
+         (checks > 0 && checks_reads(batch) && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
         router_batch_send(batch, commit.op_count, 0 /* part */);
     base_builder_clear(commit.ops);
 }

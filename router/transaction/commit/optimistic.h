@@ -31,7 +31,7 @@ bool router_optimistic_makes_room(const struct router_batch *batch);
 enum router_progress router_optimistic_run(struct router_batch *batch);
 /* Takes the answer to the read of the row with this index. */
 void router_optimistic_read_answered(struct router_batch *batch, uint32_t index,
-                                     const struct wire_answer *answer);
+                                     const struct router_outcome *outcome);
 
 /* ---- The commit ---- */
 

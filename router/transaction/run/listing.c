@@ -69,7 +69,7 @@ static void answered(struct router_walk *walk, uint64_t swaps)
     struct router_batch *batch = walk->host_context;
     batch->conflicts |= batch->has_walked && swaps != batch->walked_swaps;
     batch->read_count += !batch->has_walked;
-    batch->has_walked = true;
+    batch->has_walked = batch->needs_check = true;
     batch->walked_swaps = swaps;
 }
 

@@ -193,6 +193,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         .has_reservations = batch->reserved_group != 0,
         .deadline_us = batch->deadline_us,
         .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),
+        .instant = batch->phase == ROUTER_PHASE_RUNNING ? batch->instant : 0,
         .call = batch->first->call,
         .part = part,
     };

@@ -96,6 +96,10 @@ struct router_batch {
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
     size_t pooled_size;  /* Its part of the pool. */
     size_t read_count;
+    uint64_t instant; /* The courier's, from before the first read. */
+    /* Several reads must be checked even if nothing is written: a key may have changed since that instant, or the
+     * batch has watches, walks or reservations. */
+    bool needs_check;
     bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_staging *staging;      /* NULL: it has no stages. */

@@ -1,4 +1,5 @@
 /* Tells whether the locks of transactions are in the way of a request or of a move. */
+#include "lib/base/deadline.h"
 #include "lib/base/mutant.h"
 #include "shard/machine/locks/stages_int.h"
 
@@ -11,6 +12,16 @@ bool shard_swap_holds_back(const struct shard_machine *machine, const struct wir
 {
     return shard_swap_is_prepared(machine) && !shard_request_is_swap(request) &&
            !TORC_MUTANT(SWAP_LOCKS_NOTHING);
+}
+
+uint64_t shard_oldest_lock(const struct shard_machine *machine, uint64_t clock)
+{
+    const struct txn_prepared *prepared;
+    for (const struct shard_stage *stage = machine->stages; stage != NULL; stage = stage->next)
+        clock = base_earlier(clock, stage->opened);
+    for (size_t i = 0; (prepared = txn_participant_prepared(machine->participant, i)) != NULL; i++)
+        clock = base_earlier(clock, prepared->hold.since);
+    return clock;
 }
 
 bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock)

@@ -12,6 +12,8 @@ bool shard_swap_holds_back(const struct shard_machine *machine, const struct wir
 /* Returns true if a transaction has a lock that conflicts with the stored request. Applied now, a write
  * would be LOCKED; a read would return TORC_BUSY. */
 bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request);
+/* Returns the clock at which the oldest attempt or stage has taken its locks, or `clock` if that is earlier. */
+uint64_t shard_oldest_lock(const struct shard_machine *machine, uint64_t clock);
 /* Lists the locks that a part of a transaction needs: one for each operation. `wants` must have
  * room for op_count locks. Their keys are borrowed from the request. Returns their number. */
 size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want *wants);

@@ -263,13 +263,6 @@ const struct shard_stage *shard_stage_in_vnode(const struct shard_machine *machi
     return stage;
 }
 
-uint64_t shard_stages_since(const struct shard_machine *machine, uint64_t clock)
-{
-    for (const struct shard_stage *stage = machine->stages; stage != NULL; stage = stage->next)
-        clock = base_earlier(clock, stage->opened);
-    return clock;
-}
-
 /* Whether the group has voted for the commit of the stage, and does not know the decision. */
 static bool is_prepared(const struct shard_machine *machine, const struct shard_stage *stage)
 {

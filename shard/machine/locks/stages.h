@@ -53,9 +53,6 @@ const struct shard_stage *shard_stages_first(const struct shard_machine *machine
 /* Returns a stage that has locked a key of the vnode, or NULL. */
 const struct shard_stage *shard_stage_in_vnode(const struct shard_machine *machine, uint32_t vnode);
 
-/* Returns the clock at which the oldest stage was opened, or `clock` if that is earlier. */
-uint64_t shard_stages_since(const struct shard_machine *machine, uint64_t clock);
-
 /* Returns true if a long transaction may be committed, and the rows lack some of its changes. */
 bool shard_stages_are_committing(const struct shard_machine *machine);
 

@@ -20,6 +20,8 @@ enum torc_status shard_databases_update(struct shard_run *run)
         return TORC_OK;
     bool has_swapped = machine->databases_version == 0;
     machine->databases_version = machine->vnodes_version;
+    if (has_swapped)
+        shard_note_unversioned(machine); /* A name now leads to the row of another database. */
     uint64_t epoch = shard_vnode_next_owned(machine, 0, &vnode)
                          ? shard_vnode_state(machine, vnode)->move.epoch
                          : 0;

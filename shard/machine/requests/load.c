@@ -92,6 +92,7 @@ static void row_write(struct shard_run *run, uint64_t token, const struct move_r
             shard_vnode_deleted(run, ring_vnode(token, run->machine->config.vnode_bits), clock);
         }
         run->clock = base_hlc_from_ms(row->expiry_ms) - 1;
+        shard_note_unversioned(run->machine);
     }
     uint8_t *value = shard_row_value(run, row->value.size);
     if (row->value.size > 0)

@@ -124,15 +124,9 @@ static size_t owned_size(const struct shard_walk *walk)
 static void group_remember(struct shard_walk *walk)
 {
     const struct shard_machine *machine = walk->machine;
-    const struct txn_prepared *prepared;
     walk->slot = machine->state.slot;
     walk->databases = machine->databases;
-    walk->locked_since = shard_stages_since(machine, walk->clock);
-    for (size_t i = 0; (prepared = txn_participant_prepared(machine->participant, i)) != NULL;
-         i++) {
-        if (prepared->hold.since < walk->locked_since)
-            walk->locked_since = prepared->hold.since;
-    }
+    walk->locked_since = shard_oldest_lock(machine, walk->clock);
     walk->owned = base_alloc_zero(machine->allocator, owned_size(walk));
     uint32_t vnode;
     for (uint32_t i = 0;

@@ -159,6 +159,8 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
         row_set_absent(run, token, &row);
     } else {
         run->read_overdue |= shard_expired(end_ms, run->clock);
+        if (shard_expired(row.fields_ms, run->clock))
+            shard_note_unversioned(run->machine); /* Only the field's removal gives a version. */
         row.live = true;
         row.version = data.version;
         row.value = data.value;

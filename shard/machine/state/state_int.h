@@ -128,6 +128,8 @@ struct shard_machine {
     struct shard_state state;
     struct shard_settings settings;
     struct shard_loss loss;
+    uint64_t
+        unversioned_at; /* See shard_note_unversioned. It is not part of the replicated state. */
     /* The states of all vnodes, in pages. A page is NULL until the group has one of its vnodes: among
      * many groups, each has few. */
     struct shard_vnode_page **vnode_pages;
@@ -197,6 +199,14 @@ static inline bool shard_is_guarded(const struct shard_machine *machine)
 static inline bool shard_is_steady(const struct shard_machine *machine)
 {
     return machine->state.level >= CLUSTER_LEVEL_STEADY;
+}
+
+/* Call it whenever reads may see something else although the key has no version above the earlier clock. Routers then
+ * stop relying on the settled clocks that they have heard so far. Such a change must follow a tick, or two of them
+ * could not be told apart. A machine that opens has not seen the earlier changes, and so counts as one. */
+static inline void shard_note_unversioned(struct shard_machine *machine)
+{
+    machine->unversioned_at = machine->state.clock;
 }
 
 /* An attempt that this group has committed as the coordinator's, and that some participants may not

@@ -262,6 +262,8 @@ static enum torc_status settle(struct shard_run *run, const struct wire_op *op)
     machine->databases_version = 0;
     take_over(machine, (uint32_t)op->a, (uint32_t)op->b);
     machine->loss.waits = false;
+    shard_note_unversioned(
+        machine); /* A lost replica may have named a clock that is given out again. */
     listed_take(machine, shares);
     row_put(run);
     return status;

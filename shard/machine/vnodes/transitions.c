@@ -15,6 +15,8 @@ void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state 
     machine->vnodes_owned += state == MOVE_OWNED;
     machine->vnodes_owned -= before == MOVE_OWNED;
     machine->vnodes_version++;
+    if (state == MOVE_OWNED && before != MOVE_OWNED)
+        shard_note_unversioned(machine); /* Its keys have versions by the clock of another group. */
     if (before == MOVE_OWNED && state != MOVE_OWNED)
         shard_changes_vnode(machine, vnode);
     if (state == MOVE_OWNED && before != MOVE_OWNED && before != MOVE_SEALED)

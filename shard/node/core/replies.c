@@ -69,9 +69,11 @@ static void describe(struct node_core *node, struct shard_reply *reply, struct r
     torc__wire__reply__init(body);
     body->group = reply->group;
     body->answer_count = reply->answer_count;
-    struct shard_machine_info info;
-    shard_machine_info(shard_service_machine(replica->service), &info);
-    body->clock = info.clock;
+    const struct shard_machine *machine = shard_service_machine(replica->service);
+    const struct shard_settled settled = shard_machine_settled(machine);
+    body->clock = shard_machine_clock(machine);
+    body->settled = settled.clock;
+    body->unversioned_at = settled.unversioned_at;
     body->stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
     body->clock_ahead_ms =
         shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);

@@ -55,11 +55,7 @@ uint64_t node_replica_time(const struct node_core *node, const struct node_repli
     /* A clock that is ahead of the wall would name too late a time. */
     if (base_hlc_to_ms(info.clock) > node->wall_ms + SHARD_CLOCK_ERROR_MS)
         return 0;
-    uint64_t clock = shard_stages_since(machine, info.clock);
-    const struct txn_participant *participant = shard_machine_participant(machine);
-    const struct txn_prepared *prepared;
-    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++)
-        clock = base_earlier(clock, prepared->hold.since);
+    uint64_t clock = shard_oldest_lock(machine, info.clock);
     /* The stamps of a leader may be ahead of the right time by so much. */
     uint64_t time_ms = base_hlc_to_ms(clock);
     return time_ms > SHARD_CLOCK_ERROR_MS ? time_ms - SHARD_CLOCK_ERROR_MS : 0;

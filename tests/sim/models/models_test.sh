@@ -1,5 +1,5 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery|stages|confirm|history|joint|joint_bugs|joint_long -- searches these models of
+# models_test.sh CHECK replication|recovery|stages|confirm|settled|history|joint|joint_bugs|joint_long -- searches these models of
 # docs/models completely, and expects no error. With each planted bug, the search must find an error.
 set -uo pipefail
 
@@ -109,6 +109,16 @@ search_confirm() {
     done
 }
 
+search_settled() {
+    export PAN_FLAGS="-O1 -DMEMLIM=1000"
+    holds settled.pml ""
+    PAN_FLAGS="-O0 -DMEMLIM=1000"
+    for bug in PLAIN_CLOCK READ_PASSES_LOCK ARRIVAL_UNNOTED RESTORE_UNNOTED RECOVERY_UNNOTED HEARD_LATE; do
+        finds settled.pml "-DBUG_$bug"
+    done
+    finds settled.pml -DNEVER_ONE_ROUND
+}
+
 search_history() {
     export PAN_FLAGS="-O0 -DMEMLIM=1000"
     local bug
@@ -185,6 +195,7 @@ joint_bugs) search_joint_bugs ;;
 joint_long) search_joint_long ;;
 history) search_history ;;
 confirm) search_confirm ;;
+settled) search_settled ;;
 stages) search_stages ;;
 replication) search_replication ;;
 recovery) search_recovery ;;

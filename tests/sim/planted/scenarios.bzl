@@ -180,6 +180,11 @@ SCENARIOS = {
     "router:courier/group_test": [
         ("RESTAMPED", "copies_keep_their_last_time_when_the_clock_jumps", "outlives the record"),
     ],
+    "router:courier/settled_test": [
+        ("SETTLED_IS_PLAIN_CLOCK", "a_locked_key_is_not_settled", "MGET has seen half of MSET"),
+        ("SETTLED_HEARD_LATE", "a_clock_from_between_two_reads_does_not_count", "the script has seen half of MSET"),
+        ("SETTLED_OVER_ARRIVAL", "old_versions_of_another_database_do_not_count", "the script has seen two databases"),
+    ],
     "router:courier/split_read_test": [
         ("READ_CONFIRMS_ONE_GROUP", "sees_no_half_of_a_transaction", "MGET has seen half of MSET"),
     ],

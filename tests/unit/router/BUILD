@@ -215,6 +215,7 @@ cc_library(
     )
     for name in [
         "connection/waits_test",
+        "courier/settled_test",
         "courier/split_read_test",
         "courier/waits_test",
         "dispatch/drain_test",

@@ -117,6 +117,17 @@ TEST(a_key_stays_locked_until_its_part_is_finished)
     cr_assert(has("b", "new") && shard_stages_first(fixture.machine) == NULL);
 }
 
+TEST(the_versions_of_a_stage_are_not_settled_before_its_end)
+{
+    stage_both();
+    cr_assert_eq(commit(OLD, 2), DONE);
+    uint64_t settled = shard_machine_settled(fixture.machine).clock;
+    step(0);
+    step(0);
+    cr_assert_gt(fixture_do_op(&fixture, op_get("a")).version, settled);
+    cr_assert_eq(shard_machine_settled(fixture.machine).clock, fixture_info(&fixture).clock);
+}
+
 TEST(only_an_open_and_whole_stage_commits)
 {
     stage_both();

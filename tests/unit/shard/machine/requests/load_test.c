@@ -289,6 +289,20 @@ TEST_BODY(load, expired_keys_go_only_after_the_promotion, set_up, tear_down)
     }
 }
 
+TEST_BODY(load, a_row_with_an_old_version_ends_the_settled_clocks, set_up, tear_down)
+{
+    const struct shard_settled before = shard_machine_settled(fixture.machine);
+    add_put("lives", "v", 0);
+    (void)load_as(op_load());
+    cr_assert_eq(shard_machine_settled(fixture.machine).unversioned_at, before.unversioned_at);
+    add_put("has expired", "v", FIXTURE_START_MS - 5);
+    (void)load_as(op_load());
+    uint64_t loaded_at = shard_machine_settled(fixture.machine).unversioned_at;
+    cr_assert_neq(loaded_at, before.unversioned_at);
+    mark(false, WIRE_MARK_RESTORE); /* That key is no longer kept. */
+    cr_assert_neq(shard_machine_settled(fixture.machine).unversioned_at, loaded_at);
+}
+
 TEST_BODY(load, each_change_of_the_mark_empties_the_caches, set_up, tear_down)
 {
     const enum wire_mark kinds[] = {WIRE_MARK_PAUSED, WIRE_MARK_STANDBY, WIRE_MARK_RESTORE,

@@ -204,6 +204,25 @@ Test(machine_txn, a_commit_does_what_was_prepared)
     prepare_and_commit(true);
 }
 
+Test(machine_txn, the_settled_clock_stays_below_prepared_versions)
+{
+    struct fixture fixture;
+    struct txn_attempt attempt = attempt_of(OTHER, 1);
+    fixture_init_large(&fixture);
+    uint64_t earlier = fixture_do_op(&fixture, op_put("earlier", "1")).version;
+    fixture_sleep(&fixture, 1);
+    struct wire_op ops[] = {op_put("a", "2"), op_put("b", "2")};
+    cr_assert_eq(prepare(&fixture, &attempt, 1, ops, 2), TXN_PREPARE_DONE);
+    fixture_sleep(&fixture, 1);
+    fixture_do_op(&fixture, op_put("later", "1"));
+    const struct shard_settled settled = shard_machine_settled(fixture.machine);
+    cr_assert_geq(settled.clock, earlier);
+    end(&fixture, &attempt, TXN_COMMITTED);
+    cr_assert_gt(fixture_do_op(&fixture, op_get("a")).version, settled.clock);
+    cr_assert_eq(shard_machine_settled(fixture.machine).unversioned_at, settled.unversioned_at);
+    fixture_fini(&fixture);
+}
+
 /* An abort only releases the locks. A late PREPARE of the attempt does not take them again. */
 Test(machine_txn, an_abort_leaves_nothing)
 {

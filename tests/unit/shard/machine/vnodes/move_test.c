@@ -147,7 +147,9 @@ Test(machine_move, a_copy_becomes_a_vnode)
     activate.deleted = clock - 5;
     number_apply(&fixture, activate, 2); /* Only one final chunk was taken. */
     cr_assert_eq(state_of(&fixture, vnode), MOVE_RECEIVING);
+    uint64_t unversioned_at = shard_machine_settled(fixture.machine).unversioned_at;
     number_apply(&fixture, activate, 1);
+    cr_assert_neq(shard_machine_settled(fixture.machine).unversioned_at, unversioned_at);
     cr_assert_eq(state_of(&fixture, vnode), MOVE_OWNED);
     cr_assert_eq(shard_vnode_at(fixture.machine, vnode)->epoch, 4);
     cr_assert_geq(fixture_info(&fixture).clock, clock);

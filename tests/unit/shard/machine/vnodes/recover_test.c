@@ -122,6 +122,13 @@ Test(machine_recover, a_shard_that_keeps_its_vnodes_keeps_its_clock)
     cr_assert(bytes_are(fixture_do_op(&fixture, op_get("{v}b")).bytes, "lives"));
 }
 
+Test(machine_recover, earlier_settled_clocks_count_no_more)
+{
+    uint64_t unversioned_at = shard_machine_settled(fixture.machine).unversioned_at;
+    settle((struct shard_settlement){.number = 1});
+    cr_assert_neq(shard_machine_settled(fixture.machine).unversioned_at, unversioned_at);
+}
+
 /* The loser keeps its epoch and its rows for now, so a later run can still give it the vnode. */
 Test(machine_recover, a_lost_vnode_is_leaving)
 {

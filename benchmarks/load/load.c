@@ -217,9 +217,18 @@ static void watch_all(struct load *load, int epoll_fd)
     }
 }
 
+static void measure_gap(struct load *load, bool has_good_reply)
+{
+    if (load->ended_ns - load->done_ns > load->gap_max_ns)
+        load->gap_max_ns = load->ended_ns - load->done_ns;
+    if (has_good_reply)
+        load->done_ns = load->ended_ns;
+}
+
 static void turn(struct load *load, int epoll_fd)
 {
     struct epoll_event events[EVENTS_MAX];
+    uint64_t done_before = load->done;
     uint64_t wait_ns = begin_due_rounds(load);
     if (load->options.overload && (wait_ns == 0 || wait_ns > CLOCK_INTERVAL_NS))
         wait_ns = CLOCK_INTERVAL_NS;
@@ -232,8 +241,10 @@ static void turn(struct load *load, int epoll_fd)
         load_fail("no reply for %d s", SILENCE_S_MAX);
     for (int i = 0; i < count; i++)
         load->options.backend->receive(load, events[i].data.ptr);
-    if (load->options.overload)
-        load->ended_ns = load_now_ns();
+    if (!load->options.overload)
+        return;
+    load->ended_ns = load_now_ns();
+    measure_gap(load, load->done > done_before);
 }
 
 static bool is_over(const struct load *load)
@@ -262,7 +273,7 @@ static void report_when_due(struct load *load)
         return;
     load->options.report(load);
     load->begin_ns = load->ended_ns;
-    load->done = load->errors = load->unknown = 0;
+    load->done = load->errors = load->unknown = load->gap_max_ns = 0;
     load->summary = (struct summary){0};
 }
 
@@ -283,7 +294,7 @@ void load_run(struct load *load)
     if (epoll_fd < 0)
         load_fail("epoll_create1: %s", strerror(errno));
     watch_all(load, epoll_fd);
-    load->begin_ns = load->ended_ns = load->first_due_ns = load_now_ns();
+    load->begin_ns = load->ended_ns = load->done_ns = load->first_due_ns = load_now_ns();
     load->end_ns = load->begin_ns + options->duration_ms * UINT64_C(1000000);
     for (unsigned i = 0; i < options->clients; i++) {
         struct load_client *client = &load->clients[i];

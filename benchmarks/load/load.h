@@ -114,6 +114,9 @@ struct load {
     uint64_t begin_ns; /* Start of the current measurement. */
     uint64_t end_ns, ended_ns;
     uint64_t done, errors;
+    /* With `overload`: when the last good reply came, and the longest time without one. A gap counts with its whole
+     * length so far, also if it began before the current measurement. */
+    uint64_t done_ns, gap_max_ns;
     uint64_t unknown;                 /* Errors that begin with UNKNOWN. */
     volatile sig_atomic_t is_stopped; /* Ends a run with `overload` early. */
     unsigned live;                    /* Clients that wait for replies. */

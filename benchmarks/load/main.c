@@ -38,11 +38,14 @@ static void print(const struct load *load)
     printf("{\"operations\": %" PRIu64 ", \"errors\": %" PRIu64 ", \"unknown\": %" PRIu64
            ", \"seconds\": %.3f, "
            "\"ops_s\": %.1f, \"p50_us\": %.1f, \"p99_us\": %.1f, \"p999_us\": %.1f, "
-           "\"max_us\": %.1f, \"client_cpu_s\": %.3f}\n",
+           "\"max_us\": %.1f, \"client_cpu_s\": %.3f",
            load->done, load->errors, load->unknown, seconds,
            seconds > 0 ? (double)load->done / seconds : 0, us(&load->summary, 500),
            us(&load->summary, 990), us(&load->summary, 999), us(&load->summary, 1000),
            cpu_seconds());
+    if (load->options.overload)
+        printf(", \"gap_max_us\": %.1f", (double)load->gap_max_ns / 1000);
+    puts("}");
     fflush(stdout);
 }
 

@@ -21,6 +21,7 @@ from servers import ADMIN, BIN, FILL, LOAD, Torc
 VOLUME, VOLUME_MB_S = f"{BIN}/tests/cluster/lib/preload/libvolume.so", 125
 VALUE_SIZE, CLIENTS, PIPELINE = 1000, 64, 64
 PROGRESS_SECONDS, LAST_SECONDS = 10, 60
+GAP_SECONDS_MUST = 2
 DISK_TIMES_DATA = 1.5  # The logs and the compactions need room too.
 
 
@@ -37,11 +38,18 @@ def idle_count(seconds: list[Found]) -> int:
     return sum(int(one["seconds"]) for one in seconds if one["operations"] == 0)
 
 
+def longest_gap(seconds: list[Found]) -> float:
+    return float(max(one["gap_max_us"] for one in seconds) / 1e6)
+
+
 def bars(seconds: list[Found], reader: Found, level0: Optional[int]) -> tuple[list[Found], list[Found]]:
-    """Returns the must, and the other figures."""
+    """Returns the musts, and the other figures."""
     last = seconds[-LAST_SECONDS:]
-    return judged([("failed requests", "<=", 0, sum(one["errors"] for one in [*seconds, reader]))]), judged([
-        ("seconds without an acknowledged write", "<=", 0, idle_count(seconds)),
+    return judged([
+        ("failed requests", "<=", 0, sum(one["errors"] for one in [*seconds, reader])),
+        ("the longest time without an acknowledged write, s", "<=", GAP_SECONDS_MUST, longest_gap(seconds)),
+    ]), judged([
+        ("seconds without an acknowledged write, in all", "<=", 0, idle_count(seconds)),
         ("seconds in all", None, None, duration(seconds)),
         ("GB of keys and values on each node", None, None, megabytes(seconds) / 1000),
         ("MB per second", None, None, megabytes(seconds) / duration(seconds)),
@@ -76,7 +84,7 @@ class Fill:
         last, failed = self.seconds[-PROGRESS_SECONDS:], sum(one["errors"] for one in self.seconds)
         say(f"{duration(self.seconds):4.0f} s: {megabytes(self.seconds) / 1000:.2f} GB,"
             f" now {megabytes(last) / duration(last):5.1f} MB/s; {failed:,} SETs failed;"
-            f" {idle_count(self.seconds)} s without a write"
+            f" {idle_count(self.seconds)} s without a write, at most {longest_gap(self.seconds):.1f} s in a row"
             + (f"; level 0 has {self.level0[-1]} files, at most {max(self.level0)} so far" if self.level0 else ""))
 
     def write(self) -> None:
@@ -109,7 +117,7 @@ class Fill:
 
 
 def run_fill(options: argparse.Namespace, folder: str, machine: Found) -> bool:
-    """Returns True if no request failed, and the report was written."""
+    """Returns True if no request failed, and the report was written. A long gap does not fail the run."""
     torc = Torc(f"{folder}/torc", options.port)
     torc.env = {"LD_PRELOAD": os.path.abspath(VOLUME), "TORC_TEST_VOLUME_MB_S": str(VOLUME_MB_S)}
     needed = torc.nodes * min(DISK_TIMES_DATA * (options.size << 20), options.seconds * VOLUME_MB_S * 1e6)
@@ -131,4 +139,4 @@ def run_fill(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     settings = {"size": options.size, "seconds": options.seconds, "volume_mb_s": VOLUME_MB_S}
     report = {"machine": machine, "settings": settings, "bars": musts + others, "reader": reader,
               "seconds": fill.seconds, "level0_files": fill.level0}
-    return outputs.write({options.json: json.dumps(report, indent=1)}) and all(one["met"] for one in musts)
+    return outputs.write({options.json: json.dumps(report, indent=1)}) and bool(musts[0]["met"])

@@ -253,19 +253,25 @@ def curves_table(curves: list[Found]) -> str:
                   "light GET, p50 / p99 ms", "light SET, p50 / p99 ms", "light errors", "busy CPUs"], rows)
 
 
+def light_errors(curve: Found) -> int:
+    runs = [curve["calm"], *(run for one in curve["points"] for run in [one, *one.get("other_runs", [])])]
+    return sum(one[light]["errors"] for one in runs for light in ("reader", "writer"))
+
+
 def bars(curves: list[Found]) -> tuple[list[Found], list[Found]]:
-    """Returns the musts and the aims. Both are about torc under the highest load."""
+    """Returns the musts and the aims for torc. All but the light clients' errors are about the highest load."""
     musts, aims = [], []
-    for curve in curves:
+    for curve in (one for one in curves if one["store"] == "torc"):
+        musts += judged([(f"{LIMITS[curve['limit']].title}: the light clients' errors in all runs", "<=", 0,
+                          light_errors(curve))])
         one = curve["points"][-1]
-        if curve["store"] == "torc" and one["multiple"] == max(SHARES):
+        if one["multiple"] == max(SHARES):
             where = f"{LIMITS[curve['limit']].title}, ×{one['multiple']}"
             share = f"{where}: the acknowledged share of the calm rate"
             musts += judged([(share, ">=", SHARE_MUST, one["share"])])
             aims += judged([
                 (share, ">=", SHARE_AIM, one["share"]),
                 (f"{where}: the light reader's p99, ms", "<=", READER_P99_MS_AIM, one["reader"]["p99_us"] / 1000),
-                (f"{where}: the light reader's errors", "<=", 0, one["reader"]["errors"]),
             ])
     return musts, aims
 

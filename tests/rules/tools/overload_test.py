@@ -21,7 +21,7 @@ import tail  # noqa: E402
 def report(operations, errors=0, seconds=1.0):
     """Returns a line of torc-load."""
     return {"operations": operations, "errors": errors, "unknown": errors // 2, "seconds": seconds,
-            "ops_s": operations / seconds, "p50_us": 1000, "p99_us": 60000, "max_us": 70000}
+            "ops_s": operations / seconds, "p50_us": 1000, "p99_us": 60000, "max_us": 70000, "gap_max_us": 1000}
 
 
 def curve(store, share):
@@ -73,6 +73,17 @@ class OverloadTest(unittest.TestCase):
     def test_a_fill_counts_failed_reads_and_whole_idle_seconds(self):
         musts, others = fill.bars([report(5), report(0), report(5), report(0, seconds=0.1)], report(9, 1), None)
         self.assertEqual([(one["value"], one["met"]) for one in (musts[0], others[0])], [(1, False), (1, False)])
+
+    def test_a_fill_judges_the_longest_gap_and_not_the_sum(self):
+        for gaps_us, expected in ([1.5e6, 1.9e6], (1.9, True)), ([0.9e6, 2.1e6], (2.1, False)):
+            musts, _ = fill.bars([{**report(5), "gap_max_us": us} for us in gaps_us], report(9), None)
+            self.assertEqual((musts[1]["value"], musts[1]["met"]), expected)
+
+    def test_a_light_error_in_any_run_misses_a_must(self):
+        measured = curve("torc", 1)
+        self.assertTrue(all(one["met"] for one in overload.bars([measured])[0]))
+        measured["points"].insert(0, {**measured["calm"], "multiple": 5, "writer": report(10, 1)})
+        self.assertFalse(all(one["met"] for one in overload.bars([measured])[0]))
 
     def test_a_pause_of_the_disk_counts_for_every_bare_write_that_it_puts_off(self):
         passed, syncs = [], iter([0.8])

@@ -166,6 +166,51 @@ static void close_descriptor(struct load *load)
     close(load->connections[0].fd);
 }
 
+static uint64_t gaps_ms[3], report_count;
+
+/* The server fails all requests from 0.6 s to 1.3 s. */
+static void answer_with_a_gap(struct load *load, struct load_connection *connection)
+{
+    usleep(1000);
+    uint64_t ms = (load_now_ns() - load->first_due_ns) / 1000000;
+    load_answered(load, &connection->client->requests[0], ms < 600 || ms >= 1300);
+}
+
+static void send_nothing(struct load *load, struct load_client *client)
+{
+    (void)load;
+    (void)client;
+}
+
+static void note_gap(const struct load *load)
+{
+    gaps_ms[report_count++] = load->gap_max_ns / 1000000;
+}
+
+/* Both seconds have good replies, so a count of the seconds without any would miss this gap. */
+Test(load, a_gap_counts_whole_across_reports)
+{
+    static struct load load;
+    static const struct load_backend backend = {.open = open_always_readable,
+                                                .send = send_nothing,
+                                                .receive = answer_with_a_gap,
+                                                .close = close_descriptor};
+    load.options = (struct load_options){.backend = &backend,
+                                         .clients = 1,
+                                         .connections = 1,
+                                         .pipeline = 1,
+                                         .key_count = 3,
+                                         .duration_ms = 2000,
+                                         .overload = true,
+                                         .report_seconds = 1,
+                                         .report = note_gap};
+    load_run(&load);
+    cr_assert_eq(report_count, 1);
+    cr_assert_geq(gaps_ms[0], 390);
+    cr_assert_geq(load.gap_max_ns / 1000000, 690);
+    cr_assert_lt(load.gap_max_ns / 1000000, 1900);
+}
+
 /* The SET and its WAIT leave after the GET's reply. The operation fails if the GET has failed. */
 Test(load, a_read_and_its_write_are_one_operation)
 {

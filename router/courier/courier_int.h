@@ -176,6 +176,7 @@ static inline void router_replica_take_credit(struct router_replica *replica, ui
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
 enum router_queue {
+    ROUTER_QUEUE_LIGHT, /* Those of light clients, if they were sent before. */
     ROUTER_QUEUE_SENT_BEFORE,
     ROUTER_QUEUE_LARGE,
     ROUTER_QUEUE_SMALL,
@@ -209,11 +210,13 @@ struct router_lane {
     uint64_t period_us, period_end_us;
 };
 
-/* Requests that were sent before go first, and then the oldest one. */
+/* Requests that were sent before go first, those of light clients before all others, and then the oldest one. */
 static inline struct router_request *router_lane_first(const struct router_lane *lane)
 {
     struct router_request *large = lane->queues[ROUTER_QUEUE_LARGE].first;
     struct router_request *small = lane->queues[ROUTER_QUEUE_SMALL].first;
+    if (lane->queues[ROUTER_QUEUE_LIGHT].first != NULL)
+        return lane->queues[ROUTER_QUEUE_LIGHT].first;
     if (lane->queues[ROUTER_QUEUE_SENT_BEFORE].first != NULL)
         return lane->queues[ROUTER_QUEUE_SENT_BEFORE].first;
     return small == NULL || (large != NULL && large->serial < small->serial) ? large : small;
@@ -491,8 +494,8 @@ void router_lane_pass(struct router_courier *courier, struct router_request *req
 /* Whether an overloaded shard is unlikely to answer the request before its deadline. */
 bool router_lane_is_too_late(const struct router_courier *courier,
                              const struct router_request *request);
-/* Returns a small request that may overtake a large one in the queue now, or NULL. router_lane_bypass makes
- * a request WAITING in the room of light clients. */
+/* Returns a request that may pass the full window now, or NULL: a light one, or a small one behind a large one.
+ * router_lane_bypass makes a request WAITING in the room of light clients. */
 struct router_request *router_lane_overtaker(const struct router_courier *courier,
                                              const struct router_lane *lane);
 void router_lane_bypass(struct router_courier *courier, struct router_request *request);

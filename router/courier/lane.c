@@ -17,6 +17,7 @@ enum {
     TRICKLE_US_PER_BYTE = 4,   /* 250 KB/s, which even a slow shard takes. */
     BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
     BUSY_ROUNDS_MAX = 6,
+    LIGHT_ROOM_MIN = 32 << 10, /* Even a leader without room takes half as much in each round. */
 };
 
 void router_lanes_init(struct router_group *group)
@@ -126,10 +127,17 @@ static void watch(struct router_courier *courier, struct router_lane *lane)
     courier->has_full_lane = lane->group->has_full_lane = true;
 }
 
+/* The room for light clients follows the window, but not down to its minimum. A shard that stalls has the smallest
+ * window just when the requests of light clients pile up, and a request without room waits behind all the bulk. */
+static size_t light_room(const struct router_lane *lane)
+{
+    return lane->window.limit > LIGHT_ROOM_MIN ? lane->window.limit : LIGHT_ROOM_MIN;
+}
+
 bool router_lane_takes_light(const struct router_lane *lane, size_t work, size_t divisor)
 {
-    return lane->booked[true] + work <= lane->window.limit / divisor &&
-           lane->light_work + work <= 2 * lane->window.limit / divisor;
+    return lane->booked[true] + work <= light_room(lane) / divisor &&
+           lane->light_work + work <= 2 * light_room(lane) / divisor;
 }
 
 void router_lanes_set_light(struct router_courier *courier, bool is_light)
@@ -193,14 +201,28 @@ void router_lane_pass(struct router_courier *courier, struct router_request *req
     watch(courier, lane);
 }
 
-/* Small requests may be thousands, so they leave half of the room to light clients. */
+static bool has_light_room(const struct router_lane *lane, const struct router_request *request)
+{
+    return has_credit(lane, true /* is_light */) &&
+           lane->light_work + request->work <= light_room(lane);
+}
+
+/* A light request that the leader has refused waits only for the pause. The leader refuses a whole window when its rate
+ * falls, and the shard may need longer than a timeout for those requests.
+ *
+ * Small requests may be thousands, so they leave half of the room to light clients. */
 struct router_request *router_lane_overtaker(const struct router_courier *courier,
                                              const struct router_lane *lane)
 {
+    if (courier->now_us < lane->pause_until_us)
+        return NULL;
+    struct router_request *light = lane->queues[ROUTER_QUEUE_LIGHT].first;
+    if (light != NULL && has_light_room(lane, light))
+        return light;
     struct router_request *small = lane->queues[ROUTER_QUEUE_SMALL].first;
     return small != NULL && router_lane_first(lane)->work > ROUTER_SMALL_WORK_MAX &&
                    lane->light_work + small->work <= lane->window.allowed / 2 &&
-                   courier->now_us >= lane->pause_until_us && has_credit(lane, false /* is_light */)
+                   has_credit(lane, false /* is_light */)
                ? small
                : NULL;
 }
@@ -272,8 +294,7 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
                    request->deadline_us < courier->now_us + request->spent_us &&
                    lane->window.full_us > router_request_began_us(request);
     /* Light requests must not keep the window nearly full, since other clients wait until it has room. */
-    bool is_light = request->is_light && !is_late && has_credit(lane, true /* is_light */) &&
-                    lane->light_work + request->work <= lane->window.limit;
+    bool is_light = request->is_light && !is_late && has_light_room(lane, request);
     if (has_passed ||
         (!is_late && lane->queued_work == 0 && !(is_light && lane->group->has_full_lane) &&
          router_lane_lets_pass(courier, lane, request->work)) ||
@@ -331,7 +352,6 @@ void router_lane_measure(struct router_courier *courier, const struct router_req
 void router_lane_pause(struct router_courier *courier, struct router_request *request)
 {
     struct router_lane *lane = request->lane;
-    request->is_light = false;
     enqueue(courier, request);
     if (lane->pause_until_us > courier->now_us)
         return;

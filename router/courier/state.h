@@ -78,9 +78,11 @@ router_request_enter(struct router_courier *courier, struct router_request *requ
     } else if (state == ROUTER_REQUEST_UNROUTED) {
         router_request_list_append(&courier->unrouted, request);
     } else if (state == ROUTER_REQUEST_THROTTLED) {
-        request->queue = request->sent_node != 0                 ? ROUTER_QUEUE_SENT_BEFORE
-                         : request->work > ROUTER_SMALL_WORK_MAX ? ROUTER_QUEUE_LARGE
-                                                                 : ROUTER_QUEUE_SMALL;
+        if (request->sent_node != 0)
+            request->queue = request->is_light ? ROUTER_QUEUE_LIGHT : ROUTER_QUEUE_SENT_BEFORE;
+        else
+            request->queue =
+                request->work > ROUTER_SMALL_WORK_MAX ? ROUTER_QUEUE_LARGE : ROUTER_QUEUE_SMALL;
         router_request_list_append(router_request_queue(request), request);
     } else if (state == ROUTER_REQUEST_HELD) {
         TORC_ASSERT(!request->stamped); /* No answer may find a request that waits for its key. */

@@ -7,10 +7,12 @@
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/waits.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 
 enum { CLIENTS_MAX = 2048, LOADS_MAX = 8, CREDIT = 4096, QUEUE_MAX = 1 << 16 };
+enum { ENTRY_MS = 200, GATE_MS = 400 };
 
 struct client {
     struct slow_load *load;
@@ -23,7 +25,8 @@ struct queued {
     uint64_t number, due_ms;
     uint32_t router, size;
     uint16_t op_count;
-    bool writes;
+    bool writes, is_refused;
+    uint64_t came_ms;
 };
 
 struct queue {
@@ -64,13 +67,15 @@ static void answer(uint32_t shard, const struct queued *request)
 {
     const struct wire_result result = {.kind = request->writes ? WIRE_RESULT_OK : WIRE_RESULT_NIL};
     Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
-    size_t most = WIRE_ANSWER_HEADER_SIZE + (size_t)request->op_count * WIRE_RESULT_HEADER_SIZE;
+    uint16_t count = request->is_refused ? 0 : request->op_count;
+    size_t most = WIRE_ANSWER_HEADER_SIZE + (size_t)count * WIRE_RESULT_HEADER_SIZE;
     uint8_t *at = base_builder_grow(&bytes, most);
     size_t size =
-        wire_answer_begin(at, most, WIRE_DONE, request->number, base_hlc_from_ms(now_ms), 0);
+        wire_answer_begin(at, most, request->is_refused ? WIRE_BUSY : WIRE_DONE, request->number,
+                          base_hlc_from_ms(now_ms), request->is_refused ? WIRE_BUSY_PACED : 0);
     while (size < most)
         size += wire_result_write(at + size, most - size, &result);
-    wire_answer_end(at, size, request->op_count);
+    wire_answer_end(at, size, count);
     reply.group = shard;
     reply.leader_node = reply.answer_count = 1;
     reply.clock = reply.stamp = base_hlc_from_ms(now_ms);
@@ -82,6 +87,20 @@ static void answer_due(uint32_t shard, struct queue *queue)
 {
     while (queue->first < queue->end && queue->items[queue->first % QUEUE_MAX].due_ms <= now_ms)
         answer(shard, &queue->items[queue->first++ % QUEUE_MAX]);
+}
+
+static void refuse_overdue(uint32_t shard, struct queue *queue)
+{
+    size_t end = queue->first;
+    for (size_t i = queue->first; i < queue->end; i++) {
+        struct queued request = queue->items[i % QUEUE_MAX];
+        request.is_refused = request.due_ms == BASE_NEVER && now_ms >= request.came_ms + GATE_MS;
+        if (request.is_refused)
+            answer(shard, &request);
+        else
+            queue->items[end++ % QUEUE_MAX] = request;
+    }
+    queue->end = end;
 }
 
 static void shard_turn(uint32_t shard)
@@ -99,12 +118,16 @@ static void shard_turn(uint32_t shard)
     }
     answer_due(shard, &quick[shard]);
     answer_due(shard, queue);
+    if (slow_shards[shard].has_gate)
+        refuse_overdue(shard, queue);
     if (queue->items[queue->first % QUEUE_MAX].due_ms != BASE_NEVER)
         return;
-    size_t size = 0;
-    for (size_t i = queue->first; i < queue->end; i++)
-        size += queue->items[i % QUEUE_MAX].size;
-    for (size_t i = queue->first; i < queue->end; i++)
+    size_t size = 0, end = queue->first;
+    size_t size_max =
+        slow_shards[shard].has_gate ? (size_t)slow_shards[shard].kb_per_s * ENTRY_MS : SIZE_MAX;
+    while (end < queue->end && size < size_max)
+        size += queue->items[end++ % QUEUE_MAX].size;
+    for (size_t i = queue->first; i < end; i++)
         queue->items[i % QUEUE_MAX].due_ms =
             now_ms + slow_shards[shard].trip_ms + size / slow_shards[shard].kb_per_s;
 }
@@ -134,9 +157,13 @@ static void requests_take(uint32_t router, const Torc__Wire__Request *part, stru
         TORC_ASSERT(queue->end - queue->first < QUEUE_MAX);
         if (!is_pending(queue, router, request.number))
             queue->items[queue->end++ % QUEUE_MAX] =
-                (struct queued){request.number,   is_quick ? now_ms + shard->trip_ms : BASE_NEVER,
-                                router,           (uint32_t)request.encoded.size,
-                                request.op_count, wire_request_writes(&request)};
+                (struct queued){.number = request.number,
+                                .due_ms = is_quick ? now_ms + shard->trip_ms : BASE_NEVER,
+                                .router = router,
+                                .size = (uint32_t)request.encoded.size,
+                                .op_count = request.op_count,
+                                .writes = wire_request_writes(&request),
+                                .came_ms = now_ms};
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }
 }

@@ -15,6 +15,8 @@ struct slow_shard {
     uint32_t kb_per_s, trip_ms;
     bool is_down;      /* It loses all messages. */
     bool queues_reads; /* They take their time in entries too. */
+    /* As a leader with a gate: an entry has the work of 200 ms, and a write that has waited for 400 ms gets BUSY. */
+    bool has_gate;
 };
 
 /* Clients that each send `depth` commands, wait for all replies, pause, and begin again. */

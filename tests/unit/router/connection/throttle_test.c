@@ -77,6 +77,37 @@ Test(throttle, light_clients_pass_a_burst_of_scripts)
                              .clients = 300, .depth = 200});
 }
 
+/* The shard falls from 10,000 writes per second to 20, as it does when a flush takes a slow disk. The leader then
+ * refuses a whole window of writes, which would take that shard half a minute. */
+static void collapse(void)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1, .has_gate = true});
+    add("set K V", 500, 32);
+    slow_run(1000);
+    slow_shards[1].kb_per_s = 20;
+}
+
+Test(throttle, a_light_write_that_the_leader_refuses_stays_ahead_of_the_bulk)
+{
+    collapse();
+    slow_run(100);
+    const struct slow_load *writer = add_light("set K V");
+    slow_run(7000);
+    expect_quick(writer, 2000);
+    slow_end();
+}
+
+Test(throttle, light_clients_keep_their_room_when_the_window_collapses)
+{
+    collapse();
+    slow_run(1500);
+    const struct slow_load *writers = slow_add(
+        (struct slow_load){"set K V", .shard = 1, .clients = 12, .depth = 1, .pause_ms = 1500});
+    slow_run(7000);
+    expect_quick(writers, 2000);
+    slow_end();
+}
+
 /* A read from the socket has only a few of these commands, so a pipeline could pass for a light client. */
 Test(throttle, a_lone_large_write_passes_pipelines_of_large_values)
 {

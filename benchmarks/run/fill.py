@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Optional
 
@@ -22,6 +23,7 @@ VOLUME, VOLUME_MB_S = f"{BIN}/tests/cluster/lib/preload/libvolume.so", 125
 VALUE_SIZE, CLIENTS, PIPELINE = 1000, 64, 64
 PROGRESS_SECONDS, LAST_SECONDS = 10, 60
 GAP_SECONDS_MUST = 2
+WRITE_BACK_SECONDS = 0.2
 DISK_TIMES_DATA = 1.5  # The logs and the compactions need room too.
 
 
@@ -69,6 +71,7 @@ class Fill:
         self.timed = ["--overload", "--seconds", str(options.seconds)]
         self.seconds: list[Found] = []
         self.level0: list[int] = []  # The most files on any node, at each look.
+        self.longest_sync = 0.0  # Of the real disk, in seconds.
         self.is_over = threading.Event()
 
     def watch_level0(self) -> None:
@@ -79,6 +82,15 @@ class Fill:
             counts = [node.get("level0_files") for node in json.loads(status.stdout or "{}").get("nodes", [])]
             if known := [count for count in counts if count is not None]:
                 self.level0.append(max(known))
+
+    def write_back(self) -> None:
+        """The imitated volumes never sync the real files. So the kernel would write a gigabyte at once, and the real
+        disk would answer no read for seconds. A node reads whenever it touches a page that has left the page cache,
+        even to write a part of that page. So all three logs would stop together, which no volume has caused."""
+        while not self.is_over.wait(WRITE_BACK_SECONDS):
+            began = time.monotonic()
+            run(["sync", "--file-system", self.torc.folder])
+            self.longest_sync = max(self.longest_sync, time.monotonic() - began)
 
     def show_progress(self) -> None:
         last, failed = self.seconds[-PROGRESS_SECONDS:], sum(one["errors"] for one in self.seconds)
@@ -106,13 +118,14 @@ class Fill:
         pace = ["--clients", str(LIGHT_CLIENTS), "--rate", str(LIGHT_RATES["get"])]
         reader = start(light + self.timed + pace + ["--op", "get"])
         with ThreadPoolExecutor() as threads:
-            watcher = threads.submit(self.watch_level0)
+            helpers = [threads.submit(self.watch_level0), threads.submit(self.write_back)]
             try:
                 self.write()
             finally:
                 self.is_over.set()
                 reader.terminate()
-            watcher.result()
+            for helper in helpers:
+                helper.result()
         return results([reader])[0]
 
 
@@ -135,6 +148,7 @@ def run_fill(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     finally:
         torc.stop()
     musts, others = bars(fill.seconds, reader, max(fill.level0, default=None))
+    others += judged([("the longest sync of the real disk, s", None, None, fill.longest_sync)])
     say("\n".join(["", bar_table(musts + others), "", verdicts("must", musts), verdicts("aim", others)]))
     settings = {"size": options.size, "seconds": options.seconds, "volume_mb_s": VOLUME_MB_S}
     report = {"machine": machine, "settings": settings, "bars": musts + others, "reader": reader,

@@ -3,7 +3,10 @@
  * second. The volume serves writes in their order, and a write is durable 1 ms after it was served. Reads are free.
  *
  * The data still goes to the real files, but the library never syncs them, so that the real disk's speed does not
- * count. Other programs, and `torc-shard format`, are not affected.
+ * count. A page that has left the page cache must still be read from the real disk, also to write a part of it. So a
+ * long run must keep that disk responsive, as benchmarks/run/fill.py does.
+ *
+ * Other programs, and `torc-shard format`, are not affected.
  */
 #include <dlfcn.h>
 #include <errno.h>

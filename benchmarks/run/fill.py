@@ -71,7 +71,7 @@ class Fill:
         self.timed = ["--overload", "--seconds", str(options.seconds)]
         self.seconds: list[Found] = []
         self.level0: list[int] = []  # The most files on any node, at each look.
-        self.longest_sync = 0.0  # Of the real disk, in seconds.
+        self.longest_sync = 0.0  # The seconds that the real disk has needed.
         self.is_over = threading.Event()
 
     def watch_level0(self) -> None:

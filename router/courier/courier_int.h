@@ -176,7 +176,7 @@ static inline void router_replica_take_credit(struct router_replica *replica, ui
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
 enum router_queue {
-    ROUTER_QUEUE_LIGHT, /* Those of light clients, if they were sent before. */
+    ROUTER_QUEUE_LIGHT, /* Light requests that were sent before. */
     ROUTER_QUEUE_SENT_BEFORE,
     ROUTER_QUEUE_LARGE,
     ROUTER_QUEUE_SMALL,

@@ -37,7 +37,7 @@ struct store_rocks_config {
      * asks for a flush. */
     size_t unflushed_size_max;
     size_t block_cache_size; /* For blocks of rows, indexes and filters. */
-    size_t block_size;       /* Of the rows in new files. Each file is read with its own. */
+    size_t block_size;       /* New files get blocks of this size. Older files keep theirs. */
     int open_files_max;
     int compaction_threads; /* With little free space, one compaction runs at a time. */
     /* Bytes that flushes and compactions leave free on the disk, at least STORE_ROCKS_FREE_SIZE. If

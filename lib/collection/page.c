@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/prefetch.h"
 
 enum {
     VARINT_SIZE_MAX = 5,
@@ -215,12 +216,14 @@ __attribute__((always_inline)) static inline bool items_find(struct collection_p
 
 bool collection_page_borrow(struct collection_page *page, struct base_bytes bytes)
 {
-    enum { ITEM_SIZE_USUAL = 16, COUNT_USUAL_MAX = 256 };
+    enum { ITEM_SIZE_USUAL = 16, COUNT_USUAL_MAX = 256, PREFETCHED_MAX = 2048 };
     bool is_page =
         bytes.size > 0 && bytes.size <= INT32_MAX && bytes.data[0] <= COLLECTION_LEVEL_MAX;
     bool is_empty = base_bytes_equal(bytes, base_bytes_of(empty_leaf, sizeof(empty_leaf)));
     if (is_page && !is_empty) {
         size_t count = bytes.size / ITEM_SIZE_USUAL;
+        /* Each item tells where the next one is, so the CPU would load their memory one after the other. */
+        base_prefetch(bytes.data, bytes.size < PREFETCHED_MAX ? bytes.size : PREFETCHED_MAX);
         bytes_drop(page);
         page->bytes.data = (uint8_t *)bytes.data;
         page->bytes.size = bytes.size;
@@ -301,13 +304,31 @@ size_t collection_page_child_by_rank(const struct collection_page *page, uint64_
     return index;
 }
 
+/* Returns the first eight bytes of a key as a number, with zeros behind a shorter key. If these numbers differ,
+ * they have the order of their keys. The memory up to `end` may be read. */
+static inline uint64_t key_prefix(struct base_bytes key, const uint8_t *end)
+{
+    uint64_t prefix = 0;
+    if (key.size >= sizeof(prefix))
+        return base_get_be64(key.data);
+    if (key.size > 0 && (size_t)(end - key.data) >= sizeof(prefix))
+        return base_get_be64(key.data) & ~(UINT64_MAX >> 8 * key.size);
+    for (size_t i = 0; i < key.size; i++)
+        prefix |= (uint64_t)key.data[i] << (56 - 8 * i);
+    return prefix;
+}
+
+/* Keys begin with a hash, a score or a time, so their prefixes decide most comparisons without a call of memcmp. */
 size_t collection_page_search(const struct collection_page *page, size_t first,
                               struct base_bytes key)
 {
     size_t end = page->count;
+    uint64_t prefix = key.size == 0 ? 0 : key_prefix(key, key.data + key.size);
     while (first < end) {
         size_t middle = first + (end - first) / 2;
-        if (base_bytes_compare(item_at(page, middle).key, key) < 0)
+        struct base_bytes other = item_at(page, middle).key;
+        uint64_t other_prefix = key_prefix(other, page->bytes.data + page->bytes.size);
+        if (other_prefix != prefix ? other_prefix < prefix : base_bytes_compare(other, key) < 0)
             first = middle + 1;
         else
             end = middle;

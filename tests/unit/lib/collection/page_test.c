@@ -35,6 +35,33 @@ TEST_BODY(page, a_leaf_has_the_stored_form, set_up, tear_down)
     cr_assert(base_bytes_equal(base_builder_bytes(&page.bytes), BYTES("\0\1\0k\1\2mxy")));
 }
 
+/* The search compares the first eight bytes as a number. Zeros in a key must not pass for its end, nor the bytes
+ * behind a short key for a part of it. */
+TEST_BODY(page, a_search_orders_short_keys_and_zeros, set_up, tear_down)
+{
+    const struct base_bytes keys[] = {BYTES(""),
+                                      BYTES("\0"),
+                                      BYTES("\0\0"),
+                                      BYTES("a"),
+                                      BYTES("a\0"),
+                                      BYTES("a\0\0\0\0\0\0\0"),
+                                      BYTES("a\0\0\0\0\0\0\0\0"),
+                                      BYTES("a\1"),
+                                      BYTES("abcdefg"),
+                                      BYTES("abcdefgh"),
+                                      BYTES("abcdefgha"),
+                                      BYTES("abcdefghb"),
+                                      BYTES("\x80"),
+                                      BYTES("\xff"),
+                                      BYTES("\xff\xff")};
+    enum { COUNT = sizeof(keys) / sizeof(keys[0]) };
+    for (size_t count = 0; count < COUNT; count++) {
+        collection_page_insert(&page, count, (struct collection_item){keys[count], BYTES("\xff")});
+        for (size_t i = 0; i < COUNT; i++)
+            cr_assert_eq(collection_page_search(&page, 0, keys[i]), i <= count ? i : count + 1);
+    }
+}
+
 TEST_BODY(page, an_inner_page_adds_up_its_references, set_up, tear_down)
 {
     cr_assert(collection_page_read(&page, BYTES("\1\0\x10\1\0\0\0\0\2\3\0\0\0\4\0\0\0\0\0")));

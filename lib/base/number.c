@@ -7,7 +7,7 @@
 enum { DIGITS_SAFE = 19 }; /* So many digits always fit in 64 bits. */
 
 /* False: the text is empty, has other bytes than digits, or stands for more than 2^64 - 1. */
-static bool read_digits(struct base_bytes text, uint64_t *ret_number)
+static inline bool read_digits(struct base_bytes text, uint64_t *ret_number)
 {
     uint64_t number = 0;
     if (text.size == 0)

@@ -34,7 +34,10 @@ uint64_t router_latency_bucket_us(size_t bucket)
 void router_latency_add(struct router_latency *latency, const struct router_command *command,
                         uint64_t took_us)
 {
-    size_t bucket = 0;
+    /* Bucket b ends a little above 2^b µs, so the search begins at most two steps before its result. */
+    size_t bucket = took_us < 2 ? 0 : (size_t)(62 - __builtin_clzll(took_us));
+    if (bucket >= ROUTER_LATENCY_BUCKETS)
+        bucket = ROUTER_LATENCY_BUCKETS - 1;
     while (bucket + 1 < ROUTER_LATENCY_BUCKETS && took_us > router_latency_bucket_us(bucket))
         bucket++;
     latency->counts[router_command_place(latency->table, command)][bucket]++;

@@ -10,10 +10,33 @@ static void line_end(struct base_builder *out)
     base_builder_append(out, base_bytes_of("\r\n", 2));
 }
 
+/* Most counts and sizes are below this, and their digits need no loop and no copy. */
+enum { SHORT_NUMBER_END = 1000 };
+
+/* As `head`, for such a number. Appends `more` bytes too, and returns them for the caller to fill. */
+static inline uint8_t *short_head(struct base_builder *out, char type, unsigned number, size_t more)
+{
+    size_t digits = number < 10 ? 1 : number < 100 ? 2 : 3;
+    uint8_t *at = base_builder_grow(out, 1 + digits + 2 + more);
+    *at++ = (uint8_t)type;
+    if (digits > 2)
+        *at++ = (uint8_t)('0' + number / 100);
+    if (digits > 1)
+        *at++ = (uint8_t)('0' + number / 10 % 10);
+    *at++ = (uint8_t)('0' + number % 10);
+    *at++ = '\r';
+    *at++ = '\n';
+    return at;
+}
+
 /* Writes a type byte, a number and a line end. That is an integer, or the beginning of most other
  * replies. */
 static void head(struct base_builder *out, char type, int64_t number)
 {
+    if (number >= 0 && number < SHORT_NUMBER_END) {
+        (void)short_head(out, type, (unsigned)number, 0 /* more */);
+        return;
+    }
     char text[1 + BASE_NUMBER_SIZE_MAX + 2];
     text[0] = type;
     size_t size = 1 + base_number_write(number, text + 1);
@@ -57,8 +80,13 @@ void router_reply_integer(struct base_builder *out, int64_t number)
 
 void router_reply_bulk(struct base_builder *out, struct base_bytes bytes)
 {
-    head(out, '$', (int64_t)bytes.size);
-    uint8_t *at = base_builder_grow(out, bytes.size + 2);
+    uint8_t *at;
+    if (bytes.size < SHORT_NUMBER_END) {
+        at = short_head(out, '$', (unsigned)bytes.size, bytes.size + 2);
+    } else {
+        head(out, '$', (int64_t)bytes.size);
+        at = base_builder_grow(out, bytes.size + 2);
+    }
     if (bytes.size > 0)
         memcpy(at, bytes.data, bytes.size);
     at[bytes.size] = '\r';

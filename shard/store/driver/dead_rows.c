@@ -50,7 +50,10 @@ static uint32_t bit_of(struct base_bytes key)
 void store_dead_rows_written(struct store_dead_rows *rows, struct base_bytes key)
 {
     uint32_t bit = bit_of(key);
-    rows->written[bit / WORD_BITS] |= UINT64_C(1) << bit % WORD_BITS;
+    uint64_t mask = UINT64_C(1) << bit % WORD_BITS;
+    if ((rows->written[bit / WORD_BITS] & mask) ==
+        0) /* An atomic change costs far more than a read. */
+        rows->written[bit / WORD_BITS] |= mask;
     if (!rows->has_written)
         rows->has_written = true;
 }

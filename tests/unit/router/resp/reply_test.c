@@ -1,6 +1,7 @@
 #include "router/resp/reply.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 
 #include "tests/lib/counting.h"
 
@@ -28,6 +29,16 @@ Test(router_reply, replies_follow_the_protocol)
     expect(&out, "$0\r\n\r\n");
     router_reply_array(&out, 2);
     expect(&out, "*2\r\n");
+    for (int number = 0; number <= 1001; number++) { /* Short numbers have code of their own. */
+        char wanted[1024];
+        snprintf(wanted, sizeof(wanted), ":%d\r\n", number);
+        router_reply_integer(&out, number);
+        expect(&out, wanted);
+        int at = snprintf(wanted, sizeof(wanted), "$%d\r\n", number);
+        snprintf(wanted + at, sizeof(wanted) - (size_t)at, "%*s\r\n", number, "");
+        router_reply_bulk(&out, base_bytes_of(wanted + at, (size_t)number));
+        expect(&out, wanted);
+    }
     base_builder_fini(&out);
     counting_fini(&counting);
 }

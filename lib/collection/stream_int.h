@@ -90,6 +90,7 @@ static inline void record_put(struct collection *stream, const struct record *re
 {
     struct base_builder value = base_builder_empty(stream->config.allocator);
     TORC_ASSERT(count <= FIELDS_MAX);
+    base_builder_reserve(&value, count * NUMBER_SIZE + record->rest.size);
     for (size_t i = 0; i < count; i++)
         base_put_be64(base_builder_grow(&value, NUMBER_SIZE), record->numbers[i]);
     base_builder_append(&value, record->rest);

@@ -57,6 +57,7 @@ void router_activity_note(struct base_builder *notes, const struct router_comman
         }
     }
     note = (struct note){command, outcome, 1};
+    base_builder_reserve(notes, 8 * sizeof(note)); /* Most scripts call several commands. */
     base_builder_append(notes, base_bytes_of(&note, sizeof(note)));
 }
 

@@ -1,4 +1,5 @@
 /* Converts the result of a script to a reply, in RESP2 or RESP3. */
+#include <math.h>
 #include <stdio.h>
 
 #include "router/script/script_int.h"
@@ -28,7 +29,8 @@ static void write_integer(struct base_builder *out, int64_t number)
 
 void router_lua_write_number(struct base_builder *out, lua_Number number)
 {
-    if (number != 0 && number > -1e17 && number < 1e17 && number == (lua_Number)(int64_t)number)
+    if ((number != 0 || !signbit(number)) && number > -1e17 && number < 1e17 &&
+        number == (lua_Number)(int64_t)number)
         write_integer(out, (int64_t)number);
     else
         base_builder_format(out, "%.17g", number);

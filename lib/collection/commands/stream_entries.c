@@ -6,6 +6,7 @@
 /* With "~", Redis removes whole blocks, which have 100 entries, or fewer if the entries are large. That also
  * saves most XADDs the write of a page. */
 enum { BLOCK_COUNT_MAX = 100, BLOCK_SIZE_MAX = 8 << 10, TRIM_LIMIT = 100 * BLOCK_COUNT_MAX };
+enum { FIELDS_SIZE_USUAL = 256 }; /* A buffer that began empty would move at each doubling. */
 
 enum strategy { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
 
@@ -296,6 +297,7 @@ static void add_run(struct collection_run *run, unsigned options)
         return;
 
     struct base_builder fields = base_builder_empty(run->allocator);
+    base_builder_reserve(&fields, FIELDS_SIZE_USUAL);
     while (++word < run->arg_count)
         collection_word_append(&fields, run->args[word]);
     collection_entry_put(stream,

@@ -7,8 +7,14 @@ enum { TOTALS_SIZE = 8, HEAD_SIZE = 7 };
 void router_statement_append(const struct router_command_table *table, struct base_builder *bytes,
                              const struct router_statement *statement)
 {
-    if (bytes->size == 0)
+    if (bytes->size == 0) {
+        /* Most transactions have one statement. Its buffer would otherwise move at each doubling. */
+        size_t size = TOTALS_SIZE + HEAD_SIZE;
+        for (size_t i = 0; i < statement->arg_count; i++)
+            size += 4 + statement->args[i].size;
+        base_builder_reserve(bytes, size);
         memset(base_builder_grow(bytes, TOTALS_SIZE), 0, TOTALS_SIZE);
+    }
     base_put_le32(bytes->data, base_get_le32(bytes->data) + 1);
     base_put_le32(bytes->data + 4, base_get_le32(bytes->data + 4) + (uint32_t)statement->arg_count);
     uint8_t *head = base_builder_grow(bytes, HEAD_SIZE);

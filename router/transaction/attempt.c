@@ -47,7 +47,11 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
 void router_attempt_waited(struct router *router, struct router_call *call, uint64_t began_us,
                            const struct wire_waits *waits)
 {
-    const struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
+    struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
+    /* A turn may bring hundreds of the batch's answers, and the first one explains all the time up to now. */
+    if (batch->explained_us == router->now_us)
+        return;
+    batch->explained_us = router->now_us;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         if (at->conflicts > 0 && at->call->idle_cause == WIRE_CAUSE_ROUTER_QUEUE)
             at->call->idle_cause = WIRE_CAUSE_RETRIES;

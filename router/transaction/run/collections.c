@@ -6,6 +6,7 @@
 #include "lib/base/word.h"
 #include "lib/base/number.h"
 #include "lib/collection/commands/call.h"
+#include "lib/collection/elements.h"
 #include "lib/collection/fields.h"
 #include "router/command/key/call.h"
 #include "router/command/key/plan.h"
@@ -25,6 +26,7 @@ enum {
     DRAWS_AHEAD_MAX = 128,
     SCOUTING_WORK_MAX = 8 * ROUTER_SLICE_WORK,
     OPENING_WORK = 1000,
+    REPLY_SIZE_USUAL = 256, /* A reply that began empty would move at each doubling. */
 };
 
 struct router_opened {
@@ -403,6 +405,7 @@ void router_collections_run(const struct router_execution *execution)
         return;
     if (collection_command_is(command, COLLECTION_SETS_EXPIRY))
         clock_want(batch, statement);
+    base_builder_reserve(&reply, REPLY_SIZE_USUAL);
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
     run.is_in_script = batch->eval.script != NULL;
     run.xinfo_version = (enum collection_xinfo_version)batch->router->config.xinfo_version;
@@ -523,25 +526,61 @@ static enum collection_command_id pop_like(const struct router_batch *batch,
 }
 
 void router_collections_scout_pops(struct router_batch *batch,
-                                   const struct router_statement *statement)
+                                   const struct router_statement *statement, size_t later_count)
 {
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
     const struct router_row *row = batch->space.wanted;
     enum collection_command_id id = pop_like(batch, statement);
     char count[sizeof("-9223372036854775808")];
     if (id == COLLECTION_NO_COMMAND || row == NULL || row->wanted != ROUTER_DEPTH_PAGES ||
-        row->pages->stop_count < MANY_STOPS || (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
+        (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return;
     /* Each element that has gone has needed about one page. */
-    uint64_t ahead = base_earlier(2 * row->pages->count, POPS_AHEAD_MAX);
+    uint64_t ahead = row->pages->stop_count < MANY_STOPS
+                         ? 0
+                         : base_earlier(2 * row->pages->count, POPS_AHEAD_MAX);
+    if (later_count > 0 && later_count >= ahead)
+        ahead = later_count + 1;
+    if (ahead == 0)
+        return;
     const struct base_bytes args[] = {
         statement->args[0], base_key_read(row->key).name,
         base_bytes_of(count, base_number_write((int64_t)ahead, count))};
+    const struct router_statement larger = {.command = statement->command,
+                                            .args = args,
+                                            .arg_count = 3,
+                                            .database = statement->database};
     batch->has_fetched_ahead = true;
-    statement_try(
-        batch, id,
-        &(struct router_statement){.args = args, .arg_count = 3, .database = statement->database},
-        &pace);
+    /* The shard's trial brings all levels in one round. But the shard does not know what the batch has popped
+     * already, so later stops use the batch's own pages. */
+    if (row->pages->stop_count == 0 && statement->command->collection == id &&
+        statement->arg_count == 2) {
+        row->pages->trial_id = row->pages->trial_words.size = 0;
+        trial_add(batch, &larger);
+    } else {
+        statement_try(batch, id, &larger, &pace);
+    }
+}
+
+void router_collections_peek(struct router_batch *batch, struct router_row *row, bool is_from_end,
+                             size_t count, void (*take)(void *context, struct base_bytes element),
+                             void *context)
+{
+    struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
+    struct router_opening opening = {
+        .batch = batch, .pace = &pace, .allocator = batch->router->allocator};
+    struct collection_element element;
+    if (!is_at_hand(row) || !row->now.live || row->now.summary == 0)
+        return;
+    struct collection *collection = &opened_new(&opening, row)->collection;
+    collection_load(collection, row->now.value);
+    uint64_t total = collection_count(collection);
+    for (uint64_t i = 0;
+         i < count && i < total &&
+         collection_element_at(collection, is_from_end ? total - 1 - i : i, &element);
+         i++)
+        take(context, element.name);
+    opening_free(&opening);
 }
 
 bool router_collections_scout_draws(struct router_batch *batch,
@@ -571,7 +610,8 @@ void router_collections_scout(struct router_batch *batch)
     size_t first = batch->statement + 1, count = 0;
     struct collection_pace pace = {.work_max = SCOUTING_WORK_MAX, .pause = scouting_stop};
     if (batch->current != NULL && batch->statement < batch->current->statements.count)
-        router_collections_scout_pops(batch, &batch->current->statements.list[batch->statement]);
+        router_collections_scout_pops(batch, &batch->current->statements.list[batch->statement],
+                                      0 /* later_count */);
     if (batch->seed == 0 ||
         batch->scouted_count >= SCOUTINGS_MAX * (batch->command_count + SCOUTED_MAX))
         return;

@@ -49,9 +49,16 @@ void router_collections_run(const struct router_execution *execution);
 void router_collections_scout(struct router_batch *batch);
 
 /* A command has stopped for pages. Pops walk along one tree of a sorted set, but jump around in the
- * other. So if the command is such a pop, this tries a larger one, which shows the pages of the next pops. */
+ * other. So if the command is such a pop, this tries a larger one, which shows the pages of the next pops.
+ * The caller expects `later_count` of them, or gives 0 if it does not know. */
 void router_collections_scout_pops(struct router_batch *batch,
-                                   const struct router_statement *statement);
+                                   const struct router_statement *statement, size_t later_count);
+
+/* Calls `take` for up to `count` elements from one end of a list or sorted set that the batch has read. Stops at
+ * the first missing page, and wants that. The commit need not check the row for this. */
+void router_collections_peek(struct router_batch *batch, struct router_row *row, bool is_from_end,
+                             size_t count, void (*take)(void *context, struct base_bytes element),
+                             void *context);
 
 /* A script's command has stopped for pages of one row. If it draws elements at random, this tries it with the
  * seeds of the next commands, since the script probably repeats it. False: it draws none. */

@@ -10,6 +10,7 @@
 #include "router/command/key/call.h"
 #include "router/transaction/run/collections.h"
 #include "router/transaction/run/pages_ahead.h"
+#include "router/transaction/run/pops_ahead.h"
 
 /* For guesses. */
 enum {
@@ -328,7 +329,23 @@ static bool numbers_want(struct router_batch *batch, const struct router_row *ro
     return true;
 }
 
-/* ---- Patterns: both kinds ---- */
+/* ---- Patterns: popped elements ---- */
+
+/* Wants the keys that the next elements of a queue name. If the elements are rising numbers, the next batch
+ * can read its keys even before it has the queue. */
+static bool elements_want(struct router_batch *batch, const struct router_row *row)
+{
+    struct numbered first;
+    const struct router_statement *statement = &batch->current->statements.list[batch->statement];
+    struct router_suffixes *known = suffixes_of(batch, statement);
+    if (known->is_paused || !router_pops_ahead_want(batch, row, known))
+        return false;
+    if (batch->prediction.series == NULL && numbered_read(row->key, &first))
+        series_learn(batch, series_hash(known, statement), &first, row->wanted);
+    return true;
+}
+
+/* ---- Patterns: all kinds ---- */
 
 void router_predictor_want(struct router_batch *batch, const struct router_statement *statement)
 {
@@ -350,7 +367,8 @@ static bool patterns_follow(struct router_batch *batch)
     suffixes_learn(batch, row);
     /* A script that counts by itself would otherwise stop at each number, instead of guessing. */
     bool reads_ahead = batch->prediction.guess_count == 0 &&
-                       batch->prediction.stopped_in != batch->current && numbers_want(batch, row);
+                       batch->prediction.stopped_in != batch->current &&
+                       (elements_want(batch, row) || numbers_want(batch, row));
     batch->prediction.stopped_at = row;
     batch->prediction.stopped_in = batch->current;
     return reads_ahead;
@@ -459,12 +477,14 @@ enum router_progress router_predictor_after_call(const struct router_execution *
         *sample = (struct router_sample){command, base_builder_empty(batch->router->allocator)};
         base_builder_append(&sample->reply, base_builder_bytes(execution->out));
     }
+    if (progress == ROUTER_DONE && uses_patterns(batch))
+        router_pops_ahead_note(execution);
     batch->eval.has_stopped &= progress != ROUTER_DONE;
     if (progress != ROUTER_WAITS || batch->eval.has_stopped || batch->overflows || row == NULL ||
         row->wanted != ROUTER_DEPTH_PAGES || row->next_wanted != NULL ||
         (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return progress;
-    router_collections_scout_pops(batch, execution->statement);
+    router_collections_scout_pops(batch, execution->statement, router_pops_ahead_count(batch));
     if (router_collections_scout_draws(batch, execution->statement) || !names_its_pages(command) ||
         batch->current->stops.size >= batch->router->config.transaction_size_max / STOPS_SHARE)
         return ROUTER_WAITS;

@@ -3,12 +3,13 @@
  * for each. A script stops for a round trip at each key that it has not declared, so a script that visits a thousand
  * keys would pass its deadline.
  *
- * A *pattern* names keys at no other cost than their reads. The scripts of queues follow two, for which batches
+ * A *pattern* names keys at no other cost than their reads. The scripts of queues follow three, for which batches
  * of several transactions look:
  *
  *   - A script declares the key of a job, and reads `KEYS[12] .. ":lock"`. The router remembers such suffixes.
  *   - One script after the other reads the key of the next job, which ends in the next number. If each batch
  *     continues where the last one has ended, the router reads these keys together with the declared ones.
+ *   - Each script pops an element, and reads a key that ends in it. The next elements name the next keys (pops_ahead.h).
  *
  * A wrong pattern changes no result, because the commit checks only the keys that a command has used. A pattern that
  * brings a large value ends the patterns of its script for a minute.

@@ -48,6 +48,16 @@ struct router_eval {
     uint64_t began_us, resumed_us, computed_us;
 };
 
+/* The element that a script of the batch has popped last. It belongs to pops_ahead.c. */
+struct router_popped {
+    const struct router_transaction *by; /* NULL: no script has popped. */
+    struct router_row *from;
+    bool is_from_end;
+    uint8_t size;
+    uint8_t element[64];
+    size_t key_count; /* The batch has predicted so many keys from elements. */
+};
+
 /* The part of a batch that belongs to predictor.c. */
 struct router_prediction {
     /* The row for which a script has last stopped, and that script's transaction. */
@@ -57,6 +67,7 @@ struct router_prediction {
      * many numbers it has wanted before its run. */
     struct router_series *series;
     int64_t first_number, number_count;
+    struct router_popped popped;
     /* first->stops as it was when the batch began, the first of these commands that may lack pages, and how
      * often that one was tried. */
     struct router_statements foreseen;
@@ -78,7 +89,8 @@ struct router_batch {
     unsigned traits;
     struct wire_limits limits; /* As they were when it began. */
     uint64_t began_us, deadline_us;
-    uint64_t yielded_us; /* Since when it lets others run. 0: it does not. */
+    uint64_t explained_us; /* Its transactions know the causes of their waits up to this time. */
+    uint64_t yielded_us;   /* Since when it lets others run. 0: it does not. */
 
     size_t pending;                /* Requests and walks without an outcome. */
     struct router_outcome failure; /* Type 0: none. Only batch.c sets it. */

@@ -399,6 +399,7 @@ cc_library(
         "transaction/code/functions_test",
         "transaction/code/libraries_test",
         "transaction/run/pages_ahead_test",
+        "transaction/run/pops_ahead_test",
         "transaction/run/predictor_test",
         "transaction/code/scripts_test",
         "transaction/run/slices_test",

@@ -28,7 +28,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     struct shard_service *service = base_alloc_zero(allocator, sizeof(*service));
     service->allocator = allocator;
     service->pool = pool;
-    service->finish_at_ms = service->waiters.pass_at_ms = BASE_NEVER;
+    service->entry_at_ms = service->waiters.pass_at_ms = BASE_NEVER;
     service->config = *config;
     service->machine = machine;
     service->pending = shard_pending_new(allocator, config->pending_max);
@@ -408,6 +408,8 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
             (struct shard_leadership){.stage = SHARD_ADMITS, .generation = info->generation};
         shard_upkeep_reset(&service->upkeep);
         service->stamp = (struct shard_stamp){0};
+        service->next_entry = (struct shard_next_entry){0};
+        service->entry_at_ms = BASE_NEVER;
         shard_throttle_begin(&service->throttle, &service->waiting, turn->now_ms);
     }
     if (leads)
@@ -558,7 +560,8 @@ static void block(struct shard_service *service, const struct shard_outcome *out
         service_refuse_waiter(service, &request, detail, turn);
 }
 
-/* Reports the time of a measured entry to the moves, which slow down when clients' writes do. */
+/* Reports the time of a measured entry to the moves, which slow down when clients' writes do, and to
+ * the rule for the next entry. */
 static void time_writes(struct shard_service *service, struct shard_turn *turn)
 {
     struct shard_machine_info info;
@@ -568,7 +571,9 @@ static void time_writes(struct shard_service *service, struct shard_turn *turn)
     if (info.applied < service->timed_slot)
         return;
     shard_moves_wrote(service->moves, turn->now_ms - service->timed_from_ms);
-    monitor_histogram_add(&turn->commit_times, (turn->now_ms - service->timed_proposed_ms) * 1000);
+    uint64_t round_ms = turn->now_ms - service->timed_proposed_ms;
+    monitor_histogram_add(&turn->commit_times, round_ms * 1000);
+    shard_next_entry_timed(&service->next_entry, round_ms, turn->now_ms);
     service->timed_slot = 0;
 }
 

@@ -39,10 +39,10 @@ struct shard_service_config {
     uint32_t pending_max;      /* Writes that are taken and not answered. */
     uint32_t read_batches_max; /* Messages whose reads are not answered. */
     enum consensus_read_mode read_mode;
-    uint32_t entries_max;     /* Entries that are proposed and not decided. Further writes wait. */
-    size_t entry_bytes_max;   /* Size of an entry: must fit into a log record and a message. */
-    size_t waiting_bytes_max; /* Size of the writes that wait. 0: SHARD_WAITING_MAX. */
-    size_t move_chunk_bytes;  /* See shard_moves_new. */
+    uint32_t entries_max;          /* See struct shard_next_entry_facts. */
+    size_t entry_bytes_max;        /* Size of an entry: must fit into a log record and a message. */
+    size_t waiting_bytes_max;      /* Size of the writes that wait. 0: SHARD_WAITING_MAX. */
+    size_t move_chunk_bytes;       /* See shard_moves_new. */
     const struct cluster_map *map; /* Newest map that the node has. Borrowed. */
     /* The number of the recovery for which the node holds, or 0. Borrowed. NULL: there never is one. */
     const uint32_t *hold;

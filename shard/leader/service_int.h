@@ -8,9 +8,9 @@
 
 #include "shard/leader/feed.h"
 #include "shard/leader/gate.h"
-#include "shard/leader/linger.h"
 #include "shard/leader/listeners.h"
 #include "shard/leader/moves.h"
+#include "shard/leader/next_entry.h"
 #include "shard/leader/pending.h"
 #include "shard/leader/reservations.h"
 #include "shard/leader/service.h"
@@ -126,10 +126,8 @@ struct shard_service {
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
     struct service_stages_off stages_off;
-    /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
-    size_t finishing_size;
-    uint64_t finish_at_ms;
-    struct shard_linger linger;
+    struct shard_next_entry next_entry;
+    uint64_t entry_at_ms; /* When `waiting` is due. BASE_NEVER: it waits for no time. */
     bool
         requeued; /* Since the leader's last turn, an entry has given writes back, or made room for some. */
     struct shard_reservations *reservations;
@@ -140,7 +138,6 @@ struct shard_service {
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */
     uint64_t timed_slot, timed_from_ms;
     uint64_t timed_proposed_ms; /* Stays when a stuck write moves timed_from_ms on. */
-    bool has_left_requests;     /* The last entry had the most requests, and more were waiting. */
     struct shard_owners *owners;
     uint32_t *groups; /* Scratch memory: the group of each operation's key. */
     size_t groups_capacity;

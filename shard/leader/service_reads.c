@@ -320,11 +320,8 @@ static void answer_reads(struct shard_service *service, uint32_t slot, struct sh
     reads->first -= kept;
     memmove(bytes + reads->first, bytes, kept);
     service->upkeep.tick_wanted |= status == TORC_STALE;
-    if (reads->locked &&
-        service->finish_at_ms != BASE_NEVER) { /* The next turn proposes the delayed END. */
-        service->finish_at_ms = BASE_NEVER;
-        service->unlocked = true;
-    }
+    if (reads->locked && shard_next_entry_hurry_ends(&service->next_entry, turn->now_ms))
+        service->unlocked = true; /* The next turn proposes the delayed END. */
     if (status == TORC_STALE || status == TORC_FULL) {
         reads->locked = false;
         unpark(service, reads);

@@ -7,11 +7,6 @@
 #include "shard/machine/state/traffic.h"
 
 enum {
-    /* An entry of this size takes no further requests. Its bytes are copied several times on their way
-     * to the log and the state, and larger entries do not stay in the processor's cache meanwhile. */
-    ENTRY_FULL_BYTES = 256 << 10,
-    FULL_ENTRIES_MAX = 32, /* Full entries that may be under way beside the usual ones. */
-    FINISH_DELAY_MS = 10,
     STUCK_WRITE_MS = 200,
     /* The rows of an entry must be in memory together, and even a small request may need 16 KiB. */
     ENTRY_REQUESTS_MAX = 512,
@@ -63,7 +58,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         next = size < waiting.size
                    ? wire_request_size(base_bytes_of(waiting.data + size, waiting.size - size))
                    : 0;
-    } while (next > 0 && size < ENTRY_FULL_BYTES && count < ENTRY_REQUESTS_MAX &&
+    } while (next > 0 && size < SHARD_ENTRY_FULL_SIZE && count < ENTRY_REQUESTS_MAX &&
              WIRE_ENTRY_HEADER_SIZE + size + next <= service->config.entry_bytes_max);
     struct base_buffer *entry = entry_new(service, size);
     if (entry == NULL)
@@ -82,10 +77,13 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         service->timed_slot = info.last;
         service->timed_from_ms = service->timed_proposed_ms = turn->now_ms;
     }
-    shard_linger_proposed(&service->linger, count, turn->processors.busy_percent, turn->now_ms);
+    const struct shard_proposal proposal = {.request_count = count,
+                                            .has_left_requests =
+                                                count == ENTRY_REQUESTS_MAX && next > 0,
+                                            .busy_percent = turn->processors.busy_percent};
+    shard_next_entry_proposed(&service->next_entry, proposal, turn->now_ms);
     shard_waiting_drop(&service->waiting, size);
     shard_throttle_proposed(&service->throttle, WIRE_ENTRY_HEADER_SIZE + size);
-    service->has_left_requests = count == ENTRY_REQUESTS_MAX && next > 0;
     return TORC_OK;
 }
 
@@ -127,43 +125,37 @@ static bool may_act(const struct shard_service *service, const struct consensus_
     return info->serving && !info->transferring && !shard_group_is_stalled(service->group);
 }
 
-/* Returns how many entries may be under way. Writes wait so that they share an entry. A full entry
- * gains nothing from that: it goes at once, so that replicas log it while they apply another. */
-static uint32_t entries_max(const struct shard_service *service)
+/* Whether the waiting writes should be proposed now. If they wait for a time, notes it for the timer. */
+static bool is_entry_due(struct shard_service *service, uint64_t now_ms)
 {
-    bool full = shard_waiting_bytes(&service->waiting).size >= ENTRY_FULL_BYTES ||
-                service->has_left_requests;
-    return service->config.entries_max + (full ? FULL_ENTRIES_MAX : 0);
-}
-
-/* No client waits for the END and FORGET of a transaction. An entry of their own would cost a sync,
- * and the next write would have to wait for it. So they wait a moment for that write. */
-static bool delays_finishing(const struct shard_service *service)
-{
-    return service->finishing_size == shard_waiting_bytes(&service->waiting).size &&
-           service->finish_at_ms != BASE_NEVER && !service_locks_are_awaited(service) &&
-           !shard_transactions_wants_room(service->txns);
+    struct consensus_info info;
+    shard_group_info(service->group, &info);
+    if (shard_moves_hold_writes(service->moves) && may_act(service, &info))
+        return false;
+    const struct shard_next_entry_facts facts = {
+        .now_ms = now_ms,
+        .waiting_size = shard_waiting_bytes(&service->waiting).size,
+        .inflight = info.inflight,
+        .entries_max = service->config.entries_max,
+        .is_log_queued = shard_throttle_is_queued(&service->throttle),
+        .are_ends_wanted =
+            service->next_entry.finishing_size > 0 &&
+            (service_locks_are_awaited(service) || shard_transactions_wants_room(service->txns))};
+    uint64_t at_ms = shard_next_entry_at(&service->next_entry, &facts);
+    if (at_ms > now_ms)
+        service->entry_at_ms = at_ms;
+    return at_ms <= now_ms;
 }
 
 static void propose_waiting(struct shard_service *service, struct shard_clocks *clocks,
                             struct shard_turn *turn)
 {
+    service->entry_at_ms = BASE_NEVER;
     /* The entries that are not applied yet may show which of two clocks is wrong. */
     if (service->leadership.stage != SHARD_ACTS && shard_clocks_in_doubt(clocks))
         return;
-    while (service->waiting.end > 0 || service->linger.follows) {
-        struct consensus_info info;
-        shard_group_info(service->group, &info);
-        bool hold = shard_moves_hold_writes(service->moves) && may_act(service, &info);
-        if (hold || (info.inflight >= entries_max(service) &&
-                     !shard_throttle_is_queued(&service->throttle)))
-            return;
-        size_t size = shard_waiting_bytes(&service->waiting).size;
-        if (shard_linger_waits(&service->linger, size, turn->now_ms) || size == 0 ||
-            delays_finishing(service))
-            return;
-        service->finishing_size = 0;
-        service->finish_at_ms = BASE_NEVER;
+    while ((service->waiting.end > 0 || service->next_entry.may_linger) &&
+           is_entry_due(service, turn->now_ms)) {
         enum torc_status status = propose_entry(service, clocks, turn);
         if (status == TORC_FULL)
             return;
@@ -192,17 +184,14 @@ static bool sink_propose(void *context, struct base_bytes request)
     struct lead_turn *at = context;
     struct shard_service *service = at->service;
     uint8_t type = request.data[WIRE_REQUEST_HEADER_SIZE];
-    bool finishes = type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_FORGET;
-    if (service->waiting.end == 0) {
-        service->finishing_size = 0;
-        service->finish_at_ms = finishes ? at->turn->now_ms + FINISH_DELAY_MS : BASE_NEVER;
-    }
+    bool is_first = service->waiting.end == 0;
     if (!shard_waiting_add(&service->waiting, request))
         return false;
     service_convert_expiries(service, &service->waiting, request.size);
-    if (!finishes) /* Others may wait for the locks of a transaction, or for a vnode that moves. */
-        service->linger = (struct shard_linger){0};
-    service->finishing_size += finishes ? request.size : 0;
+    if (type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_FORGET)
+        shard_next_entry_add_end(&service->next_entry, request.size, is_first, at->turn->now_ms);
+    else
+        shard_next_entry_add_step(&service->next_entry);
     return true;
 }
 
@@ -333,10 +322,6 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     struct consensus_info info;
     shard_group_info(service->group, &info);
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
-    if (service->finish_at_ms <= turn->now_ms)
-        service->finish_at_ms = BASE_NEVER;
-    if (service->linger.until_ms <= turn->now_ms)
-        service->linger.until_ms = 0;
     service_walks_turn(service, turn);
     bool leads = service_follow_leadership(service, &info, turn);
     service_follow_hold(service, turn->now_ms);
@@ -398,10 +383,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     uint64_t wake_at = service_reads_resume_at(service, acts);
     if (shard_service_leads(service) && service->pool_full)
         wake_at = base_earlier(wake_at, now_ms + SERVICE_POOL_RETRY_MS);
-    if (shard_service_leads(service) && service->finish_at_ms < wake_at)
-        wake_at = service->finish_at_ms;
-    if (shard_service_leads(service) && service->linger.until_ms != 0)
-        wake_at = base_earlier(wake_at, service->linger.until_ms);
+    if (shard_service_leads(service))
+        wake_at = base_earlier(wake_at, service->entry_at_ms);
     if (service->gate.count > 0)
         wake_at =
             base_earlier(wake_at, service->gate_at_ms > now_ms ? service->gate_at_ms : now_ms);

@@ -14,6 +14,7 @@
 #include "shard/move/entry.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
+#include "shard/machine/txn/txn.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -129,6 +130,21 @@ static void note_request(struct sim *sim, const struct wire_request *request,
         proposal->last_time = request->last_time;
 }
 
+/* Counts a new entry that its leader has not held back for the entry before it. Chunks of moves never wait. */
+static void count_overlap(struct sim *sim, const struct store_record *record, bool has_writes,
+                          bool has_txn)
+{
+    if (sim->options.node.entries_max != 1 || !(has_writes || has_txn) ||
+        !base_generation_equal(record->origin, record->generation) ||
+        record->slot <= sim->ledger->groups[record->group].decided + 1)
+        return;
+    uint32_t last = ledger_slot(sim->ledger, record->group, record->slot - 1)->proposals;
+    sim->coverage->entries_overlapping++;
+    sim->coverage->overlapping_with_txn += has_txn;
+    sim->coverage->overlapping_a_move +=
+        has_writes && last != 0 && ledger_proposal(sim->ledger, last)->moves;
+}
+
 void check_effects_proposed(struct sim *sim, const struct store_record *record,
                             struct ledger_proposal *proposal)
 {
@@ -139,6 +155,7 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
         sim_fail(sim, "codec", "group %u: an entry is proposed that does not decode",
                  record->group);
     struct base_bytes rest = entry.requests;
+    bool has_writes = false, has_txn = false;
     for (uint32_t i = 0; i < entry.request_count; i++) {
         struct wire_request request;
         if (wire_request_read(rest, &no_limits, &request) != TORC_OK)
@@ -153,7 +170,10 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
         note_request(sim, &request, proposal);
         if ((request.flags & WIRE_REQUEST_INTERNAL) != 0)
             note_internal(sim, record->group, &request, proposal);
+        has_writes |= (request.flags & WIRE_REQUEST_INTERNAL) == 0;
+        has_txn |= shard_op_is_txn(request.ops.data[0]);
     }
+    count_overlap(sim, record, has_writes, has_txn);
 }
 
 /* ---- Applied entries ---- */

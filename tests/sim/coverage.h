@@ -138,6 +138,10 @@ enum sim_need {
     X(appends_refused, SIM_SMOKE | SIM_OF_RAFT)        /* The logs did not match. */               \
     X(entries_truncated, SIM_SMOKE | SIM_OF_RAFT)                                                  \
     X(snapshots_in_conflict, SIM_FREE) /* Raft: the log had another entry there. */                \
+    /* Entries that did not wait for the last one, in runs with the product's entries_max. */      \
+    X(entries_overlapping, true)                                                                   \
+    X(overlapping_with_txn, true)    /* They had a step of a transaction. */                       \
+    X(overlapping_a_move, SIM_BATCH) /* They had writes, and the last one a step of a move. */     \
     X(stale_messages, true)                                                                        \
     X(leases_held, true)                                                                           \
     X(lease_waits, true)                                                                           \

@@ -425,7 +425,9 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     options->loss = (uint32_t)draw(prng, 1, 100);
     options->duplicates = (uint32_t)draw(prng, 1, 100);
     options->stragglers = (uint32_t)draw(prng, 1, 50);
-    options->delay_us_min = draw(prng, 20, 500);
+    /* These runs have the product's entries_max, so only their long rounds let entries overlap. */
+    bool is_far = options->seed % 16 == 2;
+    options->delay_us_min = draw(prng, 20, 500) + (is_far ? 4000 : 0);
     options->delay_us_max = options->delay_us_min + draw(prng, 0, 10000);
     options->sync_us_min = draw(prng, 50, 1000);
     options->sync_us_max = options->sync_us_min + draw(prng, 0, 10000);

@@ -239,7 +239,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "leader/linger_test",
+    name = "leader/next_entry_test",
     deps = ["//shard/leader"],
 )
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/hlc.h"
-#include "shard/leader/linger.h"
+#include "shard/leader/next_entry.h"
 #include "ring/cluster/codec.h"
 #include "shard/move/entry.h"
 #include "shard/move/message.h"
@@ -172,6 +172,48 @@ Test(service, writes_linger_on_a_busy_machine)
     rig_run(&bench->rig, 2 * SHARD_LINGER_MS_MAX);
     cr_assert(status_of(bench, late) == WIRE_DONE && status_of(bench, later) == WIRE_DONE);
     cr_assert_eq(last_slot(bench), first + 1);
+    bench_end(bench);
+}
+
+/* Loses the first messages of a write, so that its round lasts until the leader sends them again. Returns how long. */
+static uint64_t write_in_long_round(struct bench *bench)
+{
+    uint64_t began_ms = bench->rig.now_ms, number = add(bench, put("a", "far"));
+    send(bench);
+    bench->rig.cut = true;
+    rig_run(&bench->rig, 10);
+    bench->rig.cut = false;
+    for (int ms = 0; ms < 200 && rig_answer(&bench->rig, number) == NULL; ms++)
+        rig_turn(&bench->rig);
+    cr_assert_eq(status_of(bench, number), WIRE_DONE);
+    return bench->rig.now_ms - began_ms;
+}
+
+/* After a long round, a write waits only for a part of the next one, and the leader wakes itself for that. */
+Test(service, entries_overlap_when_rounds_are_long)
+{
+    struct bench *bench = bench_begin();
+    rig_run(&bench->rig, SHARD_QUICKEST_ROUND_AGE_MS);
+    uint64_t round_ms = write_in_long_round(bench);
+    uint64_t before = last_slot(bench);
+    bench->rig.cut = true;
+    for (int i = 0; i < 3; i++) {
+        add(bench, put("a", "one"));
+        send(bench);
+        rig_turn(&bench->rig);
+    }
+    cr_assert_eq(last_slot(bench), before + 1);
+    uint64_t wake_at = shard_service_wake_at(bench->service, &bench->rig.clocks, bench->rig.now_ms);
+    cr_assert(wake_at > bench->rig.now_ms &&
+              wake_at <= bench->rig.now_ms + round_ms / SHARD_OVERLAP_PARTS);
+    rig_run(&bench->rig, wake_at - bench->rig.now_ms - 1);
+    cr_assert_eq(last_slot(bench), before + 1);
+    rig_turn(&bench->rig);
+    cr_assert_eq(last_slot(bench), before + 2);
+    bench->rig.cut = false;
+    rig_run(&bench->rig, 200);
+    for (uint64_t number = 1; number <= bench->number; number++)
+        cr_assert_eq(status_of(bench, number), WIRE_DONE);
     bench_end(bench);
 }
 

@@ -87,6 +87,7 @@ cc_library(
     hdrs = ["trio.h"],
     deps = [
         ":counting",
+        ":slowdown",
         "//lib/base",
         "//lib/wire:body",
         "//lib/wire:op",

@@ -12,6 +12,7 @@
 #include "ring/token.h"
 #include "shard/placement/placement.h"
 #include "tests/lib/presets/node.h"
+#include "tests/lib/slowdown.h"
 #include "tests/lib/trio_internal.h"
 #include "tests/sim/store/sim_kv.h"
 #include "lib/wire/body.h"
@@ -415,7 +416,8 @@ static void turn(struct trio *trio, uint32_t id)
             trio_host_load(trio, host, &host->loads[i]);
         host->load_count = 0;
     }
-    if (!trio->checks_rarely || trio->now_ms % 1000 == 0)
+    /* The check takes longer than the turn. With sanitizers it only repeats what the plain build has found. */
+    if (trio->now_ms % (trio->checks_rarely ? 1000 : TEST_SLOWDOWN) == 0)
         shard_node_check(host->node);
 }
 

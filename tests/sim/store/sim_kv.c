@@ -23,7 +23,8 @@ struct sim_version {
 struct sim_node {
     struct sim_version *newest; /* Invariant: batch numbers fall strictly along the chain. */
     struct sim_node *stale_next;
-    bool stale; /* In the list of nodes whose old versions a flush may free. */
+    uint64_t trimmed_batch; /* oldest_needed_batch at the last node_trim. */
+    bool stale;             /* In the list of nodes whose old versions a flush may free. */
     uint32_t height;
     struct base_bytes key;   /* Stored behind the links. */
     struct sim_node *next[]; /* One link per level. */
@@ -128,8 +129,12 @@ static uint64_t oldest_needed_batch(const struct sim_kv *kv)
 /* Frees the versions that no reader and no crash needs. */
 static void node_trim(const struct sim_kv *kv, struct sim_node *node)
 {
+    /* Otherwise each write of a key would walk all its unflushed versions. */
+    if (node->trimmed_batch == oldest_needed_batch(kv))
+        return;
+    node->trimmed_batch = oldest_needed_batch(kv);
     struct sim_version *version = node->newest;
-    while (version != NULL && version->batch > oldest_needed_batch(kv))
+    while (version != NULL && version->batch > node->trimmed_batch)
         version = version->older;
     if (version != NULL) {
         versions_drop(version->older);

@@ -112,8 +112,8 @@ static void run(const struct released *released, const char *command, const char
         cluster_fail("%s:\n%s", command, output);
 }
 
-/* Every archive is checked at its own level, and after an upgrade and a restart. Without --long, only
- * the oldest and the newest ones get the restarts and checks in between. */
+/* Every archive is checked at its own level. Without --long, only the two oldest and the two newest ones also finish
+ * their moves and are upgraded. The newest ones have all the unfinished work that the others have. */
 static bool gets_all_steps(uint32_t level)
 {
     return test_is_long() || level <= CLUSTER_LEVEL_MOVES || level >= TORC_LEVEL_MAX - 1;
@@ -121,13 +121,10 @@ static bool gets_all_steps(uint32_t level)
 
 /* The archive was made while vnodes moved. These moves must end, and each key must always be in
  * exactly one shard. */
-static void end_moves(struct released *released, uint32_t level)
+static void end_moves(struct released *released)
 {
     const char *none[] = {NULL}, *watch[] = {"--watch", "--throttle", "off", NULL};
-    int restarts = test_is_long() ? 2 : gets_all_steps(level) ? 1 : 0;
-    if (restarts == 0)
-        check(released);
-    for (int i = 0; i < restarts; i++) {
+    for (int i = 0; i < (test_is_long() ? 2 : 1); i++) {
         check(released);
         run(released, "verify", none);
         restart(released);
@@ -239,10 +236,6 @@ static void raise_by_command(struct released *released, uint32_t level)
 {
     char shown[32];
     snprintf(shown, sizeof(shown), "\"level\": %u", level);
-    if (level == CLUSTER_LEVEL_PLACES)
-        refuses_collections(released);
-    if (gets_all_steps(level) || level == CLUSTER_LEVEL_PLACES)
-        check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
     if (level >= CLUSTER_LEVEL_MOVES &&
@@ -252,12 +245,10 @@ static void raise_by_command(struct released *released, uint32_t level)
 
     if (upgrade(released, "--yes") != 0)
         cluster_fail("upgrade --yes:\n%s", output);
-    if (gets_all_steps(level)) {
-        check(released);
-        CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
-        CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
-        CLUSTER_CHECK(add_raft_shard(released) == 0);
-    }
+    check(released);
+    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
+    CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
+    CLUSTER_CHECK(add_raft_shard(released) == 0);
 
     /* Data that was written at the new level survives a restart. */
     restart(released);
@@ -277,6 +268,15 @@ static void raise_by_start(struct released *released)
     cluster_stop(&released->cluster);
 }
 
+static void end_work(struct released *released, uint32_t level)
+{
+    if (level >= CLUSTER_LEVEL_MOVES)
+        end_moves(released);
+    end_removals(released, level);
+    if (level >= CLUSTER_LEVEL_ORDERS)
+        end_order(released);
+}
+
 static void open_archive(const char *script_path, const char *archive)
 {
     static struct released released;
@@ -286,11 +286,8 @@ static void open_archive(const char *script_path, const char *archive)
     uint32_t level = level_of(&released);
     if (level >= CLUSTER_LEVEL_HISTORY)
         script(&released, "history", released.cluster.dir);
-    if (level >= CLUSTER_LEVEL_MOVES)
-        end_moves(&released, level);
-    end_removals(&released, level);
-    if (level >= CLUSTER_LEVEL_ORDERS)
-        end_order(&released);
+    if (gets_all_steps(level))
+        end_work(&released, level);
     if (level >= CLUSTER_LEVEL_ACCESS)
         check_access_keys(&released);
     if (level >= CLUSTER_LEVEL_PLACES) {
@@ -301,9 +298,12 @@ static void open_archive(const char *script_path, const char *archive)
         check_balancing(&released);
     if (level >= CLUSTER_LEVEL_CONFIG)
         check_config(&released);
-    if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
-        check(&released);
-        CLUSTER_CHECK(upgrade(&released, NULL) == 0);
+    if (level == CLUSTER_LEVEL_PLACES)
+        refuses_collections(&released);
+    check(&released);
+    if (level == TORC_LEVEL_MAX || !gets_all_steps(level)) {
+        /* Without --yes, the command fails unless it has nothing to do. */
+        CLUSTER_CHECK(upgrade(&released, NULL) == (level == TORC_LEVEL_MAX ? 0 : 1));
         cluster_stop(&released.cluster);
         return;
     }

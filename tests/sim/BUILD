@@ -352,7 +352,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, consensus, seeds, tags in [
-        ("raft_test", "raft", "1..40", []),
+        ("raft_test", "raft", "1..15", []),
         ("raft_long_test", "raft", "1..280", ["long"]),
         ("mixed_test", "mixed", "1..15", ["quick"]),
         ("mixed_long_test", "mixed", "1..430", ["long"]),
@@ -383,23 +383,25 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("one_replica_test", "1..40", []),
+        ("one_replica_test", "1..15", []),
         ("one_replica_long_test", "1..140", ["long"]),
     ]
 ]
 
 # Nodes on hosts and in zones that fail together.
-sh_test(
-    name = "zones_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = [
-        "--zones",
-        "--seeds",
-        "1..30",
-    ],
-    tags = ["harness"],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--zones --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("zones_test", "1..12", []),
+        ("zones_long_test", "1..30", ["long"]),
+    ]
+]
 
 # The cluster grows, shrinks and replaces machines by itself.
 [
@@ -411,19 +413,25 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("orders_test", "1..12", []),
+        ("orders_test", "1..8", []),
         ("orders_long_test", "1..200", ["long"]),
     ]
 ]
 
 # A majority is lost for good, and the operator recovers the cluster.
-sh_test(
-    name = "recover_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = ["--recover --consensus mixed --seeds 1..40"],
-    tags = ["harness"],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--recover --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("recover_test", "1..15", []),
+        ("recover_long_test", "1..40", ["long"]),
+    ]
+]
 
 # Hashes, lists, sets, sorted sets and streams, with tiny pages.
 sh_test(
@@ -491,13 +499,19 @@ sh_test(
 ]
 
 # One machine's monotonic clock jumps or runs fast. Few runs of other batches have that fault.
-sh_test(
-    name = "clocks_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = ["--seeds 1..100 --seconds 8 --clients 3 --faults jumps,crashes,partitions,long_pauses"],
-    tags = ["harness"],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--seconds 8 --clients 3 --faults jumps,crashes,partitions,long_pauses --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("clocks_test", "1..40", []),
+        ("clocks_long_test", "1..100", ["long"]),
+    ]
+]
 
 # Long transactions, with tiny parts.
 [
@@ -510,8 +524,10 @@ sh_test(
     )
     for name, options, tags in [
         ("long_test", "--collections --seeds 1..40", ["quick"]),
-        ("long_strings_test", "--seeds 1..15 --twice", []),
-        ("long_recover_test", "--recover --seeds 1..15", []),
+        ("long_strings_test", "--seeds 1..5 --twice", []),
+        ("long_strings_long_test", "--seeds 1..15 --twice", ["long"]),
+        ("long_recover_test", "--recover --seeds 1..6", []),
+        ("long_recover_long_test", "--recover --seeds 1..15", ["long"]),
     ]
 ]
 
@@ -526,7 +542,8 @@ sh_test(
     )
     for name, options, tags in [
         ("history_test", "--seeds 1..40", []),
-        ("history_collections_test", "--collections --long --seeds 1..15", []),
+        ("history_collections_test", "--collections --long --seeds 1..6", []),
+        ("history_collections_long_test", "--collections --long --seeds 1..15", ["long"]),
         ("history_recover_test", "--recover --seeds 1..5 --twice", []),
         ("history_long_test", "--collections --seeds 1..260", ["long"]),
     ]
@@ -569,7 +586,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("twice_test", "1..10", []),
+        ("twice_test", "1..5", []),
         ("twice_long_test", "1..60", ["long"]),
     ]
 ]

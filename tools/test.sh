@@ -38,10 +38,11 @@ fi
 work=$(mktemp -d)
 tidy_pid=
 asan_pid=
+idle_mark=
 clean_up() {
     [[ -z $tidy_pid ]] || kill -- "-$tidy_pid" 2>/dev/null || true
     [[ -z $asan_pid ]] || kill "$asan_pid" 2>/dev/null || true
-    rm -rf "$work"
+    rm -rf "$work" "$idle_mark"
 }
 trap clean_up EXIT
 # Bazel catches Ctrl-C and exits in the ordinary way, after which the shell would continue with the next tier.
@@ -77,6 +78,9 @@ fi
 # Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
 sanitizer_flags=(--symlink_prefix=/ --copt=-wrapper --copt="$PWD/tools/idle.sh" --linkopt=-wrapper --linkopt="$PWD/tools/idle.sh")
 output_base=$(tools/bazel info output_base 2>/dev/null) || fail "bazel does not start: $(tools/bazel info 2>&1 | tail -5)"
+# Tests with sanitizers get only idle time while this file exists. The option stays the same, so that Bazel keeps their results.
+idle_mark=$output_base-idle
+sanitizer_flags+=(--run_under="$PWD/tools/idle.sh --if $idle_mark")
 
 # in_base NAME COMMAND... -- runs Bazel with an output base for this configuration. `plain` is the
 # ordinary one. So a change of the configuration does not rebuild everything.
@@ -107,7 +111,7 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
 }
 
 # labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --all it omits repetitions.
-# Without --long it omits long tests, and with sanitizers also slow ones.
+# Without --long it omits long tests, and with sanitizers also slow ones and repetitions.
 # A test with the tag `quick` or `exclusive` is only in that tier.
 labels_of() {
     local base=$1 expression="" tag
@@ -118,7 +122,7 @@ labels_of() {
     expression="($expression)"
     ((all)) || expression+=" - $(tagged repetitions)"
     ((long)) || expression+=" - $(tagged long)"
-    ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow)"
+    ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow) - $(tagged repetitions)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
     [[ $1 == quick || $1 == exclusive ]] || expression+=" - $(tagged exclusive)"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression"
@@ -292,11 +296,15 @@ start_tidy() {
 }
 
 # Starts the build with sanitizers, which also gets only idle time.
-# run_tier reports the errors of this build, because it builds again what has failed.
+# The suites of cores wait for nothing, so they run in that time too, and their tier finds the passes in Bazel's cache.
+# run_tier reports the errors, because it builds and runs again what has failed.
 start_asan_build() {
+    local command=(test --test_tag_filters=cores)
+    ((long == 0)) || command=(build) # A long run records each result when it arrives.
+    : >"$idle_mark"
     labels_of asan "${unit_tags[@]}" | not_passed unit-asan >"$work/asan_labels"
     labels_of asan fuzz_replay | not_passed fuzz >>"$work/asan_labels"
-    tools/bazel --output_base="$output_base-asan" build --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
+    tools/bazel --output_base="$output_base-asan" "${command[@]}" --config=asan "${sanitizer_flags[@]}" "${bazel_flags[@]}" \
         --keep_going --target_pattern_file="$work/asan_labels" >/dev/null 2>&1 </dev/null &
     asan_pid=$!
 }
@@ -305,6 +313,7 @@ finish_asan_build() {
     local started=$SECONDS
     wait "$asan_pid" || true
     asan_pid=
+    rm -f "$idle_mark"
     printf 'build-asan                                           %s after the tests\n' "$(minutes $((SECONDS - started)))"
 }
 

@@ -42,7 +42,10 @@ cc_binary(
             file,
             ":script",
         ],
-        tags = ["golden"],
+        tags = [
+            "cores",
+            "golden",
+        ],
     )
     for file in glob(["*.txt"])
 ]

@@ -39,7 +39,7 @@ if command == "info":
     print(logs if arguments[-1] == "bazel-testlogs" else os.path.abspath("output_base"))
 elif command == "query":
     print("\n".join(sorted(matches(arguments[-1], tests))))
-elif command == "build":
+elif command == "build" or "--test_tag_filters=cores" in arguments:
     sys.exit(scenario.get("build", 0))
 elif command == "test":
     path = next(a for a in arguments if a.startswith("--target_pattern_file=")).partition("=")[2]
@@ -164,10 +164,11 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ()), "110 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "1124 passed, 0 failed")
 
-    def test_repetitions_run_only_with_all_and_then_also_with_sanitizers(self):
+    def test_repetitions_run_only_with_all_and_with_sanitizers_only_with_long(self):
         tests = {"//a:x": {"tags": ["purity"]}, "//a:y": {"tags": ["unit", "repetitions"], "log": synthesis(10, 10)}}
         self.assertEqual(self.last_line(tests, 0, ()), "1 passed, 0 failed")
-        self.assertEqual(self.last_line(tests, 0, ("--all",)), "25 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all",)), "15 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "21 passed, 0 failed")
 
     def test_the_quick_tests_get_only_the_packages_that_they_use(self):
         missing = "chromium clang-tidy gcc libcriterion-dev prometheus"

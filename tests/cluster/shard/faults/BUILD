@@ -38,7 +38,8 @@ PRELOAD = [
         srcs = ["outage_test.c"],
         args = args,
         data = PRELOAD,
-        tags = ["long"] if name == "outage_test" else [],  # A power cut is the harder case.
+        # A power cut is the harder case. The tests of lib/pagecache leave out each kind of sync too.
+        tags = [] if name in ("power_cut_test", "power_cut_no_log_sync_test") else ["long"],
         deps = [
             "//lib/base:jansson",
             "//tests/cluster/lib:workload",

@@ -2,8 +2,9 @@
  * Sends snapshots to replicas that ask for them, all within one rate.
  *
  * Snapshots follow the rule of moves (shard/move/pace.h): they run as fast as their receivers write, and rest for a
- * share of the time while clients keep the node busy. But a shard lacks a replica meanwhile, so they never fall below
- * a rate that follows the processors. Beside clients chunks are small, because a request may wait behind each one.
+ * share of the time while clients keep the node busy. But a shard lacks a replica meanwhile, so they get twice the share
+ * of moves, and never fall below a rate that follows the processors (ADR 118). Beside clients chunks are small, because a
+ * request may wait behind each one.
  */
 #include "lib/base/assert.h"
 #include "ring/plan/nodes/repair.h"
@@ -11,6 +12,7 @@
 #include "shard/node/repair/repair_int.h"
 
 enum {
+    WORK_MS = 2 * MOVE_PACE_WORK_MS, /* The part of each period in which snapshots never rest. */
     CLIENTS_RECENT_MS = 1000,
     /* The copy itself may be what keeps the processors busy. So a rest lasts only while requests come this often. */
     REST_UNUSED_MS = 10,
@@ -193,9 +195,10 @@ static void measure_load(struct node_repair *repair)
         out->writing_ms = writing_ms;
         out->writing_at_ms = node->now_ms + NODE_REBUILD_INTERVAL_MS;
     }
-    bool uses_rest = node->now_ms - node->turn.request_ms < REST_UNUSED_MS;
+    bool may_rest = node->now_ms % MOVE_PACE_PERIOD_MS >= WORK_MS &&
+                    node->now_ms - node->turn.request_ms < REST_UNUSED_MS;
     move_pace_network(&out->pace, node->now_ms, node->turn.delay);
-    move_pace_turn(&out->pace, node->now_ms, uses_rest ? MOVE_PACE_AUTO : MOVE_PACE_UNLIMITED,
+    move_pace_turn(&out->pace, node->now_ms, may_rest ? MOVE_PACE_AUTO : MOVE_PACE_UNLIMITED,
                    node->turn.processors, node->turn.request_ms);
 }
 
@@ -227,8 +230,8 @@ static void spend(struct node_repair *repair, uint64_t bytes)
     out->next_us += bytes * 1000000 / cluster_repair_rate(rate_max, node->turn.processors.count);
     /* Chunks above the floor count towards it for one rest, so the floor holds in every period. */
     if (rate_max == 0)
-        out->next_us = node_lower(
-            out->next_us, now_us + UINT64_C(1000) * (MOVE_PACE_PERIOD_MS - MOVE_PACE_WORK_MS));
+        out->next_us =
+            node_lower(out->next_us, now_us + UINT64_C(1000) * (MOVE_PACE_PERIOD_MS - WORK_MS));
 }
 
 static void send_chunk(struct node_repair *repair, struct node_sending *sending)

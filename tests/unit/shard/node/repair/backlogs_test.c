@@ -343,11 +343,11 @@ Test(backlogs, other_groups_keep_their_entries_too)
 }
 
 /* Returns the bytes of a snapshot that arrive in one period of rests, beside a read every `interval_ms`. */
-static uint64_t copied_beside_reads(uint32_t busy_percent, uint32_t interval_ms)
+static uint64_t copied_beside_reads(struct move_processors processors, uint32_t interval_ms)
 {
     struct wire_op op = {.type = WIRE_OP_GET, .key = base_bytes_text("absent")};
     uint64_t before = shard_node_counters(trio_node(trio, receiver))->snapshot_bytes;
-    shard_node_processors(trio_node(trio, leader), (struct move_processors){1, busy_percent});
+    shard_node_processors(trio_node(trio, leader), processors);
     for (uint32_t ms = 0; ms < MOVE_PACE_PERIOD_MS; ms += interval_ms) {
         trio_request_burst(trio, leader, GROUP, ++sent, &op, 1);
         trio_run(trio, interval_ms);
@@ -360,14 +360,21 @@ static uint64_t copied_beside_reads(uint32_t busy_percent, uint32_t interval_ms)
 Test(backlogs, a_copy_rests_only_for_clients_that_keep_the_node_busy)
 {
     const uint64_t floor_bytes = 8 * MIB * MOVE_PACE_PERIOD_MS / 1000;
-    key_count = 1300;
+    const struct move_processors idle = {1, 10}, busy = {1, 100}, two_busy = {2, 100};
+    key_count = 2400;
     start(CLUSTER_CONSENSUS_PAXOS, 0 /* copy_rate */);
     replace();
-    cr_assert_gt(copied_beside_reads(10, 2), 2 * floor_bytes);
-    cr_assert_gt(copied_beside_reads(100, 200), 2 * floor_bytes);
-    copied_beside_reads(100, 2);
-    uint64_t shared = copied_beside_reads(100, 2);
-    cr_assert(10 * shared > 9 * floor_bytes && 2 * shared < 3 * floor_bytes, "%u",
-              (unsigned)shared);
+    cr_assert_gt(copied_beside_reads(idle, 2), 2 * floor_bytes);
+    uint64_t full = copied_beside_reads(busy, 200);
+    cr_assert_gt(full, 2 * floor_bytes);
+    copied_beside_reads(busy, 2);
+    uint64_t shared = copied_beside_reads(busy, 2);
+    cr_assert(100 * shared > 65 * full && 100 * shared < 75 * full, "%u of %u", (unsigned)shared,
+              (unsigned)full);
+    /* The floor of two CPUs is above that share. */
+    copied_beside_reads(two_busy, 2);
+    uint64_t floored = copied_beside_reads(two_busy, 2);
+    cr_assert(10 * floored > 9 * 2 * floor_bytes && 10 * floored > 11 * shared && floored < full,
+              "%u", (unsigned)floored);
     trio_free(trio);
 }

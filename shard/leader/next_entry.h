@@ -70,7 +70,7 @@ uint64_t shard_next_entry_at(struct shard_next_entry *next,
 struct shard_proposal {
     uint32_t request_count;
     bool has_left_requests;
-    uint32_t busy_percent; /* Of the machine's CPUs. */
+    uint32_t busy_percent; /* How busy the machine's CPUs are. */
 };
 void shard_next_entry_proposed(struct shard_next_entry *next, struct shard_proposal proposal,
                                uint64_t now_ms);

@@ -110,7 +110,9 @@ const char *settings_value_wanted(const struct base_settings_item *item, char *b
                  "%sa size from %s to %s, such as %s (units: " BASE_SIZE_UNITS ")",
                  settings_value_takes_auto(item) ? "auto or " : "", base_spell_size(item->min, min),
                  base_spell_size(item->max, max),
-                 item->min > 64 << 20 || item->max < 64 << 20 ? min : "64MiB");
+                 item->min > 64 << 20   ? min
+                 : item->max < 64 << 20 ? max
+                                        : "64MiB");
         return buffer;
     case BASE_SETTINGS_DURATION:
         snprintf(buffer, buffer_size,

@@ -420,7 +420,7 @@ Test(settings, least_values_and_plain_texts)
     cr_assert_str_eq(base_settings_value(two, 0, buffer, sizeof(buffer)), "0B");
     cr_assert_eq(base_settings_set(two, "size=3KiB", &error), TORC_MALFORMED);
     cr_assert_str_eq(error.text, "--set: size is 3KiB; it must be a size from 0B to 2KiB, such as "
-                                 "64MiB (units: B, KiB, MiB, GiB, TiB, kB, MB, GB, TB)");
+                                 "2KiB (units: B, KiB, MiB, GiB, TiB, kB, MB, GB, TB)");
     cr_assert_eq(base_settings_set(two, "name=a, b", &error), TORC_OK);
     cr_assert_str_eq(target.listen, "a, b");
     base_settings_free(two);

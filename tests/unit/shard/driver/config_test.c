@@ -86,7 +86,7 @@ Test(shard_driver_config, wrong_values_are_refused)
         {"listen: tcp://7401\n", "an address such as tcp://127.0.0.1:7401"},
         {"log_size_max: 1MiB\n", "128MiB"},
         {"memory: 100MiB\n", "auto or a size from 256MiB to 1TiB, such as 256MiB"},
-        {"state.block_size: 1MiB\n", "a size from 4KiB to 64KiB, such as 4KiB"},
+        {"state.block_size: 1MiB\n", "a size from 4KiB to 64KiB, such as 64KiB"},
         {"memory: 0\n", "auto or a size"},
         {"log_size_max: auto\n", "must be a size"},
         {"state.block_size: 1KiB\n", "from 4KiB to 64KiB"},

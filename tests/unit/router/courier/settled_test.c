@@ -8,10 +8,9 @@
 
 #define ZEROS   "*3\r\n$1\r\n0\r\n$1\r\n0\r\n$1\r\n0\r\n"
 #define GET_ALL "EVAL_RO \"return redis.call('MGET', unpack(KEYS))\" 3 $1 $2 $3"
-/* The router cannot know the second key before the first read is answered. */
+/* It declares no key. So the router reads one after the other, and no write waits for the script. */
 #define GET_IN_TURN                                                                                \
-    "EVAL_RO \"local a = redis.call('GET', KEYS[1]) return a .. redis.call('GET', ARGV[1])\" 1 "   \
-    "$2 $1"
+    "EVAL_RO \"return redis.call('GET', ARGV[1]) .. redis.call('GET', ARGV[2])\" 0 $2 $1"
 
 static const struct router_courier_counters *counters(void)
 {
@@ -63,7 +62,8 @@ TEST_BODY(settled, a_locked_key_is_not_settled, routed_begin_apart, routed_end)
 /* The script's first read runs before the change, and its second one after it. */
 static const char *read_around(const char *change)
 {
-    (void)requests_of("MGET $1 $2 $3", ZEROS);
+    (void)requests_of(GET_IN_TURN, "$2\r\n00\r\n");
+    cr_assert_eq(requests_of(GET_IN_TURN, "$2\r\n00\r\n"), 2);
     routed.holds_replies = true;
     routed_send(0, GET_IN_TURN);
     routed_run(5);

@@ -121,6 +121,9 @@ void hosts_format(unsigned host, unsigned node)
                  "host: host%u\nzone: z%u\n", host, HOSTS_ZONE(host));
     scratch_write(dir, name, settings);
     hosts_start(host);
+    /* `node add` gives a node five seconds to answer, and a first start on a busy disk may take longer. */
+    snprintf(settings, sizeof(settings), "event=started node=%u ", node);
+    hosts_await_log(host, settings);
 }
 
 void hosts_kill(unsigned host)

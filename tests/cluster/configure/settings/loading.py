@@ -15,11 +15,16 @@ BACKUP, OTHER, DAMAGED = (f"{DIR}-{name}" for name in ("backup", "other", "damag
 client = connect()
 
 
-def is_loading(call):
+def is_loading(call, tries=3):
     try:
         call()
     except redis.BusyLoadingError:
         return True
+    except redis.ResponseError as error:
+        # On a slow machine a router sends a write twice. A refusal of the second copy says nothing about the first.
+        if not str(error).startswith("UNKNOWN") or tries == 1:
+            raise
+        return is_loading(call, tries - 1)
     return False
 
 

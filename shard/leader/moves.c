@@ -377,6 +377,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .clock_is_ahead = turn->clock_is_ahead,
         .paused = moves->map->moves.paused,
         .defers_copies = moves->window_at_ms != BASE_NEVER,
+        .defers_seals = turn->defers_seals,
         .removed_groups_answer =
             moves->map->feature_level >= CLUSTER_LEVEL_CLOSES && moves->map->unasked_count == 0,
         .bytes_max = moves->are_automatic ? balancer_moves_bytes_max(moves->map)

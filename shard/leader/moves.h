@@ -53,6 +53,7 @@ struct shard_moves_turn {
     bool quiet;              /* All proposed entries are applied. */
     bool disk_full;          /* The disk of a member has no room for vnodes. */
     bool clock_is_ahead;     /* See service_outruns_other_groups. */
+    bool defers_seals;       /* See shard_transactions_want_all. */
     uint64_t request_ms;     /* As in struct shard_turn. */
     struct base_delay delay; /* The same. */
     struct move_processors processors;

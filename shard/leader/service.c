@@ -290,8 +290,11 @@ void service_start_write(struct shard_service *service, const struct wire_reques
                               SERVICE_PART_AGAIN);
         return;
     }
-    bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&
-                 !shard_moves_await(service->moves, request) && spans_groups(service, request);
+    /* A flush would wait here for one arriving vnode after the other. Only its attempts make the senders pause. */
+    bool spans =
+        request->op_count > 1 && !wire_request_is_staged(request) &&
+        (shard_request_locks_all(request) || !shard_moves_await(service->moves, request)) &&
+        spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */
     if (!spans && service->shortage.node != 0 &&
         (wire_request_growth(request) > growth_max(&service->shortage) ||

@@ -261,12 +261,14 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
         service->timed_from_ms = turn->now_ms;
     }
     bool is_ahead = service_outruns_other_groups(service, clocks, turn->now_ms);
+    bool wants_all = shard_transactions_want_all(service->txns, turn->now_ms);
     const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
                                                 .unix_ms =
                                                     shard_clocks_time_ms(clocks, turn->now_ms),
                                                 .quiet = is_quiet(service),
                                                 .disk_full = service->shortage.any_tight,
                                                 .clock_is_ahead = is_ahead,
+                                                .defers_seals = wants_all,
                                                 .request_ms = turn->request_ms,
                                                 .delay = turn->delay,
                                                 .processors = turn->processors,

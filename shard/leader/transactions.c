@@ -16,6 +16,8 @@ enum {
     /* The group takes part in the transactions that it coordinates, and gets its own messages at
      * once. So a turn has several rounds. */
     TXNS_ROUNDS_MAX = 8,
+    /* Longer than an attempt and the pause after it take. So long may a flush that has failed hold up moves. */
+    TXNS_ALL_WANTED_MS = 500,
 };
 
 /* ---- Life ---- */
@@ -32,7 +34,8 @@ struct shard_transactions_config shard_transactions_preset(uint32_t group, size_
                         .resend_ms = 100,
                         .vote_ms = 500,
                         .pause_ms = 2,
-                        .pause_max_ms = 200},
+                        .pause_max_ms = 200,
+                        .rest_max_ms = 500},
         .voter = {.attempts_max = TXNS_MAX, .bytes_max = TXNS_BYTES_MAX, .ask_ms = 500},
         .three_phase = {.group = group,
                         .resend_ms = 100,
@@ -451,8 +454,20 @@ void shard_transactions_applied(struct shard_transactions *txns,
 
 /* ---- The turn ---- */
 
+static void note_all_wanted(struct shard_transactions *txns, uint64_t now_ms)
+{
+    txns->all_wanted_until_ms = now_ms + TXNS_ALL_WANTED_MS;
+    txns->swaps_committed = shard_swaps_committed(txns->machine);
+}
+
+bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t now_ms)
+{
+    return now_ms < txns->all_wanted_until_ms &&
+           txns->swaps_committed == shard_swaps_committed(txns->machine);
+}
+
 static void coordinator_act(struct shard_transactions *txns, const struct txn_action *action,
-                            const struct shard_leader_sink *sink)
+                            uint64_t now_ms, const struct shard_leader_sink *sink)
 {
     struct txn_message message = {
         .from = txns->config.group,
@@ -465,6 +480,8 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
     };
     switch (action->type) {
     case TXN_SEND_PREPARE:
+        if (action->locks_all) /* This group gets its own part only when all others have voted. */
+            note_all_wanted(txns, now_ms);
         message.type = TXN_SAYS_PREPARE;
         txns_send(txns, &message, sink);
         break;
@@ -514,12 +531,14 @@ static bool propose_prepare(struct shard_transactions *txns, const struct txn_vo
  * first, nor during a recovery. Then the coordinator tries again after a pause, as if the attempt had
  * ended: an attempt that waited here would keep its locks in other groups. */
 static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
-                        const struct shard_leader_sink *sink)
+                        uint64_t now_ms, const struct shard_leader_sink *sink)
 {
     struct txn_entry_prepare entry;
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request request = txns_read_kept(entry.request);
+    if (shard_request_locks_all(&request))
+        note_all_wanted(txns, now_ms);
     /* A vnode that is about to leave waits for the locks of a stage, and only the commit releases them. */
     bool ends_stage = request.ops.data[0] == WIRE_OP_STAGE_COMMIT;
     if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, &request)) &&
@@ -565,7 +584,7 @@ static void send_vote(struct shard_transactions *txns, const struct txn_voter_ac
 }
 
 static void voter_act(struct shard_transactions *txns, const struct txn_voter_action *action,
-                      const struct shard_leader_sink *sink)
+                      uint64_t now_ms, const struct shard_leader_sink *sink)
 {
     struct txn_message message = {.from = txns->config.group,
                                   .to = action->attempt.group,
@@ -573,7 +592,7 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
                                   .payload = {NULL, 0}};
     switch (action->type) {
     case TXN_VOTER_PROPOSE_PREPARE:
-        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink)) {
+        if (may_prepare(txns, action, now_ms, sink) && propose_prepare(txns, action, sink)) {
             txn_voter_proposed(txns->voter, &action->attempt);
             txns_try_to_decide(txns, &action->attempt, sink);
         }
@@ -620,13 +639,13 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
     for (int round = 0; round < TXNS_ROUNDS_MAX && acted > 0; round++) {
         txn_coordinator_turn(txns->coordinator, now_ms, &ready);
         for (size_t i = 0; i < ready.action_count; i++)
-            coordinator_act(txns, &ready.actions[i], sink);
+            coordinator_act(txns, &ready.actions[i], now_ms, sink);
         acted = ready.action_count;
         if (txns->three_phase != NULL)
             acted += txns_three_phase_turn(txns, now_ms, sink, &wake_at_ms);
         txn_voter_turn(txns->voter, now_ms, &votes);
         for (size_t i = 0; i < votes.action_count; i++)
-            voter_act(txns, &votes.actions[i], sink);
+            voter_act(txns, &votes.actions[i], now_ms, sink);
         txns_propose_refusals(txns, sink);
         acted += votes.action_count;
     }

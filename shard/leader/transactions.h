@@ -124,6 +124,8 @@ struct shard_transactions_ends shard_transactions_ends(const struct shard_transa
 bool shard_transactions_are_slow(const struct shard_transactions *txns, uint64_t now_ms);
 /* Whether an attempt waited for a lock, or gave way, in the last turn. */
 bool shard_transactions_met_lock(const struct shard_transactions *txns);
+/* Whether a flush or a swap of databases is trying to lock all keys. It cannot while any vnode is between two owners. */
+bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t now_ms);
 /* The parts that come are noted there. It lives as long as `txns`. */
 struct shard_gap *shard_transactions_gap(struct shard_transactions *txns);
 /* Aborts if an invariant is broken. Linear cost. */

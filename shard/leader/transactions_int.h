@@ -31,6 +31,8 @@ struct shard_transactions {
     bool wants_room; /* The log had no room for a request in the last turn. */
     bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
+    /* The last try of a transaction that locks all keys, and shard_swaps_committed at that time. */
+    uint64_t all_wanted_until_ms, swaps_committed;
     struct shard_gap gap;
     bool is_held, drains;
     enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */

@@ -95,6 +95,7 @@ struct move_turn {
      * cannot be compared. */
     bool paused;
     bool defers_copies; /* Only begin no new copies. Call move_mover_mapped when that ends. */
+    bool defers_seals;  /* Copies go on, but no vnode is handed over, or keeps locks off. */
     /* The node answers for every group that was removed. So a silent group still exists. */
     bool removed_groups_answer;
     uint64_t bytes_max; /* The limit of shard/move/pace.h, for all copies that the group sends. */

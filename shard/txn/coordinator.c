@@ -208,6 +208,8 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
     txn->age = begin->age;
     txn->deadline_ms = begin->deadline_ms;
     txn->own_part_last = begin->own_part_last;
+    txn->locks_all = begin->locks_all;
+    txn->began_ms = BASE_NEVER;
     txn->vote_ms = coordinator->config.vote_ms;
     for (uint32_t i = 0; i < begin->part_count; i++) {
         TORC_ASSERT(i == 0 || begin->parts[i - 1].group < begin->parts[i].group);
@@ -220,6 +222,8 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
     coordinator->open_count++;
     coordinator->requests_size += txn->request.bytes.size;
     attempt_begin(coordinator, txn);
+    if (txn->locks_all) /* The attempt has asked nobody yet. The next turn knows whether it may. */
+        txn->state = TXN_PAUSED;
     return TORC_OK;
 }
 
@@ -407,7 +411,8 @@ static void add_action(struct txn_coordinator *coordinator, const struct txn *tx
                                 .bytes = bytes,
                                 .age = txn->age,
                                 .deadline_ms = txn->deadline_ms,
-                                .request = txn->request};
+                                .request = txn->request,
+                                .locks_all = txn->locks_all};
     action_add(coordinator, &action);
 }
 
@@ -563,6 +568,26 @@ static bool attempt_abort(struct txn_coordinator *coordinator, struct txn *txn, 
     return true;
 }
 
+/* Whether a paused transaction that locks all keys must wait for another such transaction, or for the rest after one. */
+static bool waits_in_line(const struct txn_coordinator *coordinator, const struct txn *txn,
+                          uint64_t now_ms)
+{
+    for (size_t i = 0; i < coordinator->txn_count; i++) {
+        const struct txn *other = coordinator->txns[i];
+        if (other->locks_all && (is_live(other) || txn_age_compare(&other->age, &txn->age) < 0))
+            return true;
+    }
+    return now_ms < coordinator->rest_until_ms;
+}
+
+/* Call it when all groups have released the locks of a committed transaction that locks all keys. */
+static void rest_begin(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
+{
+    txn->locks_all = false;
+    coordinator->rest_until_ms =
+        now_ms + base_earlier(now_ms - txn->began_ms, coordinator->config.rest_max_ms);
+}
+
 /* Handles a transaction that is not committed. Returns true if it is over. */
 static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
@@ -571,10 +596,13 @@ static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint
     if (txn->state == TXN_REFUSED || now_ms >= txn->deadline_ms)
         return attempt_abort(coordinator, txn, now_ms);
     if (txn->state == TXN_PAUSED && now_ms >= txn->resume_at_ms) {
-        if (has_window(coordinator))
+        if (has_window(coordinator) &&
+            !(txn->locks_all && waits_in_line(coordinator, txn, now_ms))) {
             attempt_begin(coordinator, txn);
-        else
+            txn->began_ms = base_earlier(txn->began_ms, now_ms);
+        } else {
             txn->resume_at_ms = now_ms + coordinator->config.pause_ms;
+        }
     }
     if (txn->state == TXN_VOTING)
         send_prepare(coordinator, txn, now_ms);
@@ -620,6 +648,8 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
             txn_remove(coordinator, i);
             continue;
         }
+        if (txn->locks_all && txn->state == TXN_FORGETTING)
+            rest_begin(coordinator, txn, now_ms);
         if (txn->state == TXN_FINISHING)
             send_commit(coordinator, txn, now_ms);
         else if (txn->state == TXN_FORGETTING)

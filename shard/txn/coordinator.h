@@ -19,6 +19,10 @@
  * The coordinating group also participates like any other group: it gets PREPARE and ABORT
  * messages. It needs no COMMIT message, because the COMMIT entry itself finishes its part.
  *
+ * A transaction that locks all keys, such as a flush, stops all others. So such transactions run one
+ * at a time, the oldest first. After each of them the coordinator rests for as long as it took. Without
+ * that rest, a transaction that pauses between its attempts would meet the next flush each time.
+ *
  * With three-phase commit the leader proposes PRECOMMIT in place of COMMIT. The transaction stays
  * PROPOSED until shard/txn/three_phase.h has committed or aborted the attempt.
  *
@@ -58,6 +62,7 @@ struct txn_coordinator_config {
     /* Longest pause before the second attempt. Doubles for each further one, up to pause_max_ms. */
     uint32_t pause_ms;
     uint32_t pause_max_ms; /* The actual pause is random, at least half of this. */
+    uint32_t rest_max_ms;  /* The longest rest after a transaction that locks all keys. */
 };
 
 /* One group's part of a transaction. */
@@ -82,6 +87,7 @@ struct txn_begin {
     uint32_t part_count;
     struct txn_request request;
     bool own_part_last; /* This group is asked when all others have voted YES. */
+    bool locks_all;     /* It locks all keys of its groups. */
 };
 
 enum txn_vote {
@@ -181,6 +187,7 @@ struct txn_action {
     struct txn_request request; /* Empty after the commit. */
     /* This PREPARE or COMMIT is sent for the first time, and will be repeated unless it is answered. */
     bool is_first_copy;
+    bool locks_all; /* As in struct txn_begin. */
 };
 
 struct txn_ready {

@@ -38,6 +38,8 @@ struct txn {
     uint64_t deadline_ms, resume_at_ms;
     uint64_t since_ms; /* Its first turn. Only for shard/txn/view.h. */
     uint32_t tries;
+    bool locks_all;    /* False again once its locks have gone. */
+    uint64_t began_ms; /* With locks_all: when its first attempt began, or BASE_NEVER. */
     bool own_part_last;
     bool may_decide; /* See txn_coordinator_may_decide. */
     uint64_t vote_ms;
@@ -72,6 +74,7 @@ struct txn_coordinator {
     size_t ask_count, ask_capacity;
     uint32_t silent[SILENT_PLACES]; /* Groups whose vote was overdue, each at its id's remainder. */
     struct base_delay delay;
+    uint64_t rest_until_ms; /* Until then no transaction that locks all keys begins an attempt. */
     struct base_prng *prng;
 };
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""FLUSHDB and DBSIZE with real nodes: beside transactions, and in a backup, a history and its feed."""
+"""FLUSHDB and DBSIZE with real nodes: beside transactions and moves, and in a backup, a history and its feed."""
 
 import json
 import re
@@ -13,6 +13,7 @@ from tests.cluster.lib import processes
 from tests.cluster.lib.waiting import wait_until
 
 OLD_KEYS = 40_000
+ROUNDS = 10
 
 
 def client_of(cluster, database):
@@ -25,10 +26,11 @@ def fill(client, prefix, count):
 
 
 def takes_effect_at_one_instant(cluster):
-    """Each MSET has keys in all shards, so a flush that took them step by step would tear one."""
+    """Each MSET has keys in all shards, so a flush that took them step by step would tear one.
+    The flushes follow each other without a pause, and must not starve the MSETs and MGETs."""
     cluster.create()
     keys, stops, torn = [f"family:{i}" for i in range(24)], threading.Event(), []
-    rounds = [0] * 3
+    rounds, flushes = [0] * 3, 0
 
     def write_and_read(number):
         client = client_of(cluster, 1)
@@ -46,14 +48,11 @@ def takes_effect_at_one_instant(cluster):
     for thread in threads:
         thread.start()
     try:
-        for _ in range(20):
-            for _ in range(2):
-                client.set("before", 1)
-                assert client.flushdb() and client.get("before") is None
-            # A flush comes before other transactions. Without a pause, the flushes would meet hardly any MSET.
-            before = list(rounds)
-            wait_until(lambda: all(now > then for now, then in zip(rounds, before)), "each thread writes again")
-        assert all(thread.is_alive() for thread in threads)
+        while flushes < 40 or min(rounds) < ROUNDS:
+            client.set("before", 1)
+            assert client.flushdb() and client.get("before") is None
+            flushes += 1
+            assert all(thread.is_alive() for thread in threads)
     finally:
         stops.set()
         for thread in threads:
@@ -63,6 +62,27 @@ def takes_effect_at_one_instant(cluster):
     other.set("short", 1, px=30)
     wait_until(lambda: other.get("short") is None, "the key expires")
     assert other.dbsize() == 2000
+
+
+def takes_turns_with_moves(cluster):
+    """Small vnodes move so fast that one of them is always between two owners. A flush and a swap need all vnodes."""
+    cluster.create()
+    client = client_of(cluster, 0)
+    fill(client, "old", 2000)
+
+    def vnodes_left():
+        return json.loads(tool("move", "list", "--json", "--nodes", cluster.addresses()[0]))["left"]
+
+    cluster.admin("rebalance", "--weight", "1=0", "--weight", "2=0", "--throttle", "off", "--detach", "--yes", expect=0)
+    ordered = vnodes_left()
+    wait_until(lambda: vnodes_left() < ordered, "the first vnodes have moved")
+    assert client.flushall() and client.dbsize() == 0
+    client.set("swapped", 1)
+    assert client.swapdb(0, 1) and client.get("swapped") is None
+    left = vnodes_left()
+    assert left > 0, "the flush or the swap has waited until the moves had ended"
+    wait_until(lambda: client.flushdb() and vnodes_left() < left, "the moves go on between further flushes", pause_s=0)
+    assert client_of(cluster, 1).keys() == [b"swapped"]
 
 
 def tool(*words):
@@ -133,4 +153,4 @@ def copies_lack_flushed_keys(cluster):
 
 
 if __name__ == "__main__":
-    processes.run(takes_effect_at_one_instant, *processes.if_long(copies_lack_flushed_keys))
+    processes.run(takes_effect_at_one_instant, takes_turns_with_moves, *processes.if_long(copies_lack_flushed_keys))

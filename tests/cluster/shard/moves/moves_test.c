@@ -272,9 +272,7 @@ int main(void)
 {
     static struct test test;
     static void *(*const runs[])(void *) = {count_by_router, count_by_library, transfer, walk};
-    /* The FLUSHALL of clear() may wait until its moves have ended, which takes seconds on a busy machine. */
-    struct cluster_options options = {
-        .nodes = 3, .shards = SHARDS, .sets = {"request_timeout_ms=15000", NULL}};
+    struct cluster_options options = {.nodes = 3, .shards = SHARDS};
     pthread_t threads[THREADS];
     cluster_start(&test.cluster, &options);
     seeds_find(&test.cluster, &test.seeds);

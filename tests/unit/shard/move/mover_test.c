@@ -50,6 +50,27 @@ Test(mover, transactions_are_kept_off)
     world_free(world);
 }
 
+/* A flush needs all vnodes at once. Meanwhile no vnode leaves, and none that was about to leave refuses its locks. */
+Test(mover, seals_can_be_deferred)
+{
+    struct world *world = calm_world();
+    struct group *owner = &world->groups[0];
+    owner->vnodes[0].locked = owner->vnodes[0].stays_locked = true;
+    order(world, 0, 2);
+    for (int i = 0; i < 500 && !move_mover_keeps_locks_off(owner->mover, 0); i++)
+        step(world);
+    cr_assert(move_mover_keeps_locks_off(owner->mover, 0));
+    world->defers_seals = true;
+    owner->vnodes[0].stays_locked = false;
+    run(world, 1000);
+    cr_assert_not(move_mover_keeps_locks_off(owner->mover, 0));
+    cr_assert_eq(owner->vnodes[0].log.state, MOVE_OWNED);
+    world->defers_seals = false;
+    run(world, 1000);
+    cr_assert(is_at_rest(world));
+    world_free(world);
+}
+
 /* A copy that its destination does not accept does not use up the limit of copies. It is offered
  * again later. */
 Test(mover, one_full_disk_holds_up_nobody_else)

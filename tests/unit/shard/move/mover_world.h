@@ -97,7 +97,7 @@ struct world {
     struct map maps[MAPS_MAX];
     size_t map_count;
     uint64_t now_ms;
-    bool calm, paused, removed_groups_answer;
+    bool calm, paused, defers_seals, removed_groups_answer;
     bool unlimited; /* Copies have no limit, so comparisons and deletions wait for them. */
     /* The effects of all writes so far. The owner of a vnode must have exactly these. */
     struct row truth[VNODES][KEYS];
@@ -706,6 +706,7 @@ static void group_step(struct world *world, struct group *group)
         .quiet = group->quiet,
         .disk_full = group->full || (!world->calm && chance(world, 10)),
         .paused = world->paused || (!world->calm && chance(world, 10)),
+        .defers_seals = world->defers_seals,
         .removed_groups_answer = world->removed_groups_answer,
         .bytes_max = world->unlimited ? MOVE_PACE_UNLIMITED : 0,
         .propose = propose,

@@ -13,7 +13,8 @@ static const struct txn_coordinator_config config = {.group = HOME,
                                                      .resend_ms = RESEND_MS,
                                                      .vote_ms = 500,
                                                      .pause_ms = PAUSE_MS,
-                                                     .pause_max_ms = 40};
+                                                     .pause_max_ms = 40,
+                                                     .rest_max_ms = 300};
 static const struct base_generation generation = {5, 1, 1};
 static const struct txn_age age = {.time = 77, .number = 1};
 
@@ -117,6 +118,61 @@ Test(coordinator, a_transaction_commits)
     txn_coordinator_proposed(bench.coordinator, &attempt);
     txn_coordinator_forgotten(bench.coordinator, &attempt);
     cr_assert_eq(txn_coordinator_count(bench.coordinator), 0);
+    bench_end(&bench);
+}
+
+static void begin_flush(struct bench *bench, uint64_t time)
+{
+    static const struct txn_part parts[] = {{HOME, {NULL, 0}}, {7, {NULL, 0}}};
+    const struct txn_begin begin = {.age = {.time = time},
+                                    .deadline_ms = DEADLINE_MS,
+                                    .parts = parts,
+                                    .part_count = 2,
+                                    .locks_all = true};
+    cr_assert_eq(txn_coordinator_begin(bench->coordinator, &begin), TORC_OK);
+}
+
+/* Runs turns from `now_ms` on, until the flush with this age asks for votes. Commits the flush, and has its locks
+ * released after `takes_ms`. No other flush may begin meanwhile. Returns when the flush began. */
+static uint64_t run_flush(struct bench *bench, uint64_t time, uint64_t now_ms, uint64_t takes_ms)
+{
+    for (turn(bench, now_ms); count(bench, TXN_SEND_PREPARE, 7) == 0; turn(bench, now_ms)) {
+        now_ms = bench->ready.wake_at_ms;
+        cr_assert_lt(now_ms, DEADLINE_MS);
+    }
+    cr_assert_eq(bench->ready.action_count, 2);
+    cr_assert_eq(bench->ready.actions[0].age.time, time);
+    const struct txn_attempt attempt = bench->ready.actions[0].attempt;
+    vote(bench, attempt.counter, 7, TXN_VOTE_YES);
+    vote(bench, attempt.counter, HOME, TXN_VOTE_YES);
+    txn_coordinator_proposed(bench->coordinator, &attempt);
+    txn_coordinator_committed(bench->coordinator, &attempt);
+    turn(bench, now_ms + takes_ms - 1);
+    cr_assert_eq(count(bench, TXN_SEND_PREPARE, 7), 0);
+    txn_coordinator_acknowledged(bench->coordinator, &attempt, 7);
+    turn(bench, now_ms + takes_ms);
+    txn_coordinator_proposed(bench->coordinator, &attempt);
+    txn_coordinator_forgotten(bench->coordinator, &attempt);
+    return now_ms;
+}
+
+/* Transactions that lock all keys run one at a time, the oldest first. Each is followed by a rest that is as long as
+ * it took, up to a limit. Other transactions do not wait for that rest. */
+Test(coordinator, flushes_leave_time_for_others)
+{
+    struct bench bench;
+    bench_begin(&bench);
+    begin_flush(&bench, 2);
+    begin_flush(&bench, 1);
+    begin_flush(&bench, 3);
+    cr_assert_eq(run_flush(&bench, 1, 0, 100), 0);
+    uint64_t second_ms = run_flush(&bench, 2, 100, 1000);
+    cr_assert(second_ms >= 200 && second_ms <= 200 + PAUSE_MS);
+    uint64_t third_ms = run_flush(&bench, 3, second_ms + 1000, 100);
+    cr_assert(third_ms >= second_ms + 1300 && third_ms <= second_ms + 1300 + PAUSE_MS);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, third_ms + 100);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
     bench_end(&bench);
 }
 

@@ -5,6 +5,7 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 exports_files(
     [
         "pace.c",
+        "remover.c",
         "service.c",
         "service_clock.c",
         "service_reads.c",

@@ -1,12 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# For the test that plants bugs in it.
-exports_files(
-    ["ops.c"],
-    visibility = ["//tests:__subpackages__"],
-)
-
 # Checks and runs the requests of clients. Pure.
 cc_library(
     name = "requests",

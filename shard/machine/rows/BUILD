@@ -3,7 +3,10 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 
 # For the test that plants bugs in it.
 exports_files(
-    ["pages.c"],
+    [
+        "pages.c",
+        "rows.c",
+    ],
     visibility = ["//tests:__subpackages__"],
 )
 

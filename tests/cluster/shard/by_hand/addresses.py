@@ -62,10 +62,14 @@ def numbers_are_exchanged(cluster):
 def shard_serves_without_group_0(cluster):
     """Routers follow an address that the map cannot get."""
     cluster.create(count=5, shards=5)
-    # A shard serves with two replicas, but its third one cannot start without group 0.
-    wait_until(lambda: all(replica.get("applied") for group in cluster.status()["groups"]
-                           for replica in group["replicas"]), "all replicas have started")
-    groups = [{replica["node"] for replica in group["replicas"]} for group in cluster.status()["groups"]]
+
+    def nodes_of_groups():
+        """A shard serves with two replicas, but its third one cannot start without group 0."""
+        started = [{replica["node"] for replica in group["replicas"] if replica.get("applied")}
+                   for group in cluster.status()["groups"]]
+        return started if all(len(nodes) == 3 for nodes in started) else None
+
+    groups = wait_until(nodes_of_groups, "all replicas have started")
     first, second = set(range(1, 6)) - groups[0]
     assert any({first, second} <= group for group in groups)
     cluster.stop(*groups[0])

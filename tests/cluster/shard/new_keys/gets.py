@@ -10,6 +10,7 @@ import time
 from tests.cluster.lib.processes import run
 from tests.cluster.lib.redis_servers import LATER, Server, admin_json, create, do
 from tests.cluster.lib.waiting import wait_until
+from tests.cluster.lib.watched import Cluster, scrape
 
 SCALE = float(os.environ.get("TORC_SCALE", 1))
 GETS_MAX = 0.1
@@ -65,10 +66,18 @@ def measure(cluster, torc, what, load):
     assert gets <= GETS_MAX * keys
 
 
+def flush(cluster, torc):
+    """Until the flushed rows are removed, their keys are not new, and the removal has gets of its own."""
+    assert torc("FLUSHALL") == "OK"
+    wait_until(lambda: not any(scrape(cluster.http(node))[f'torc_state_rows{{kind="{kind}"}}']
+                               for node in cluster.places for kind in ("keys", "pages", "expiries")),
+               "the flushed rows are removed")
+
+
 def new_keys(cluster):
     # After an election a load repeats its last writes, whose keys are then no longer new.
-    cluster.settings = {"memory": "512MiB", "election_timeout_ms": 3000}
-    cluster.router_settings = {"silence_timeout_ms": 3000, "request_timeout_ms": 30000}
+    cluster.settings.update({"memory": "512MiB", "election_timeout_ms": 3000})
+    cluster.router_settings.update({"silence_timeout_ms": 3000, "request_timeout_ms": 30000})
     torc, backup = create(cluster, count=3), cluster.dir / "backup"
     cluster.stop(3)  # A node that starts without keys covers all vnodes too.
     cluster.start(3, 3)
@@ -77,16 +86,16 @@ def new_keys(cluster):
     admin_json(cluster, "backup", backup)
 
     # The same keys come again, which the filters have seen.
-    assert torc("FLUSHALL") == "OK"
+    flush(cluster, torc)
     measure(cluster, torc, "restore", lambda: admin_json(cluster, "restore", backup, "--yes"))
 
     if "TORC_TEST_LONG" in os.environ:  # An import writes its keys as a restore does.
         source = Server(cluster, 201)
         fill(source)
         file = source.save()
-        assert torc("FLUSHALL") == "OK"
+        flush(cluster, torc)
         measure(cluster, torc, "import", lambda: admin_json(cluster, "import", file, "--yes"))
     cluster.admin("verify", expect=0)
 
 
-run(new_keys)
+run(new_keys, kind=Cluster)

@@ -15,9 +15,10 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
                "test $$(diff $(location {0}) $@ | grep -c '^>') -eq 1").format(source),
     )
     for name, source in [
-        ("ops", "//shard/machine/requests:ops.c"),
+        ("rows", "//shard/machine/rows:rows.c"),
         ("pages", "//shard/machine/rows:pages.c"),
         ("pace", "//shard/leader:pace.c"),
+        ("remover", "//shard/leader:remover.c"),
     ]
 ]
 
@@ -25,9 +26,10 @@ cc_binary(
     name = "torc-shard-planted",
     testonly = True,
     srcs = [
-        "planted_ops.c",
         "planted_pace.c",
         "planted_pages.c",
+        "planted_remover.c",
+        "planted_rows.c",
         "//shard/driver:main.c",
     ],
     deps = [

@@ -50,6 +50,7 @@ static bool delays_messages(const struct sim *sim)
  * The switch holds all messages, beacons too, so every right clock of a peer looks slow by that time. If the wrong clock
  * is slow too, a starting node finds such a late reading as the median. The error outlasts the queue while the right
  * clocks that the node hears are no majority of all machines. So the longest hold so far counts, and counts once.
+ * The fault `handovers` holds single messages of moves. Such a message may be the only reading of a dead node's clock.
  *
  * The queue of a single link earns no slack: beacons overtake it, and nodes ignore the wall clocks of overtaken messages.
  * No delay makes a clock look fast, so check_clock allows nothing for delays.

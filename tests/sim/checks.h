@@ -143,7 +143,7 @@ void check_confirm_used(void *context, struct wire_client_id client,
 
 /* check_clock.c: a state of the group has this clock. */
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock);
-/* The switch holds a message between two nodes for this time. */
+/* The switch or a fault holds a message between two nodes for this time. */
 void check_clock_held(struct sim *sim, uint64_t held_us);
 /* The time to live of a key counts from `clock`. The client asked for the write at `asked_us`. */
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us);

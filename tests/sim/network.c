@@ -79,8 +79,11 @@ static uint64_t arrival_us(struct sim *sim, const struct sim_packet *packet, uin
     }
     if (type == WIRE_TYPE_MOVE && sim_has(sim, SIM_FAULT_handovers) && !calm &&
         sim_chance(sim, sim->now_us < sim->moves.slow_until_us ? NETWORK_MOVES_LATE
-                                                               : NETWORK_MOVES_LATE / 5))
-        return packet->left_us + delay + sim_draw(sim, 0, NETWORK_MOVE_US_MAX);
+                                                               : NETWORK_MOVES_LATE / 5)) {
+        uint64_t held_us = sim_draw(sim, 0, NETWORK_MOVE_US_MAX);
+        check_clock_held(sim, held_us);
+        return packet->left_us + delay + held_us;
+    }
     if (straggles(sim, type)) {
         /* A few arrive only after their sender has given up. */
         sim_happened(sim, SIM_FAULT_stragglers);

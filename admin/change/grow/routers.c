@@ -70,7 +70,21 @@ static bool nodes_tell(const struct admin_status *status, Torc__Wire__ForgetRout
     return is_done;
 }
 
-void admin_resize_forget_routers(const struct admin_resize *run)
+/* A node may still list a router that the run has reported at its start, and the run then tells the nodes again. */
+static void report_once(struct admin_resize *run, const struct admin_router *router)
+{
+    for (uint32_t i = 0; i < run->forgotten_count; i++) {
+        if (run->forgotten_routers[i] == router->instance)
+            return;
+    }
+    if (run->forgotten_count < WIRE_ROUTERS_MAX)
+        run->forgotten_routers[run->forgotten_count++] = router->instance;
+    fprintf(admin_out(),
+            "The router at %s was on a dead machine, and `status` no longer lists it.\n",
+            router->address);
+}
+
+void admin_resize_forget_routers(struct admin_resize *run)
 {
     const struct admin_status *status = &run->command.view.status;
     const struct admin_router *lost[WIRE_ROUTERS_MAX];
@@ -89,8 +103,6 @@ void admin_resize_forget_routers(const struct admin_resize *run)
     }
     const bool is_done = forget.n_instances > 0 && nodes_tell(status, &forget);
     for (size_t i = 0; i < forget.n_instances && is_done; i++)
-        fprintf(admin_out(),
-                "The router at %s was on a dead machine, and `status` no longer lists it.\n",
-                lost[i]->address);
+        report_once(run, lost[i]);
     admin_routers_free(&routers);
 }

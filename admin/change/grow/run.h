@@ -8,6 +8,7 @@
 
 #include "admin/change/nodes/joiners.h"
 #include "admin/change/rebalance/plan.h"
+#include "lib/wire/routers.h"
 #include "ring/order/plan.h"
 
 struct admin_resize {           /* It is large, and points into itself: keep it in static memory. */
@@ -23,6 +24,8 @@ struct admin_resize {           /* It is large, and points into itself: keep it 
     /* The map forgets the address and host of a node that has left. */
     struct cluster_map_node dead_nodes[CLUSTER_MAP_NODES_MAX];
     uint32_t dead_count;
+    uint32_t forgotten_routers[WIRE_ROUTERS_MAX]; /* The instances that this run has reported. */
+    uint32_t forgotten_count;
     bool chose_measure;
     bool takes_steps; /* The cluster cannot store `order`. */
     /* All plans of a run use one measurement. A vnode's load is unknown for a while after its move. */
@@ -82,7 +85,7 @@ void admin_resize_step(struct admin_resize *run, struct order_verdict *ret_verdi
 /* Fills `dead_nodes` from `leavers`. */
 void admin_resize_note_dead(struct admin_resize *run);
 /* Has the cluster forget the unreachable routers of the machines whose nodes are all among these. */
-void admin_resize_forget_routers(const struct admin_resize *run);
+void admin_resize_forget_routers(struct admin_resize *run);
 
 /* ---- follow.c ---- */
 

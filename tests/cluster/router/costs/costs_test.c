@@ -327,8 +327,11 @@ static void large_answers(void)
 int main(void)
 {
     static struct cluster cluster;
-    /* A slow machine must not make commands fail. */
-    cluster_start(&cluster, &(struct cluster_options){.sets = {"request_timeout_ms=50000"}});
+    /* A slow machine must not make commands fail. With a tenth of a processor, a node needs over a second for one entry
+     * with these values. By the default timeout, the others would then take its leadership away again and again. */
+    cluster_start(&cluster, &(struct cluster_options){.sets = {"request_timeout_ms=50000",
+                                                               "election_timeout_ms=5000",
+                                                               "silence_timeout_ms=5000"}});
     memory_cap(&cluster);
     struct connection connection = connection_open(&cluster);
     appends(&connection);

@@ -36,7 +36,7 @@ def grow_and_close_the_terminal(cluster):
     command = cluster.run(*grow, "--throttle", "4KiB").wait_for_question().answer()
     command.close_terminal(after="--cancel")
     wait_until(lambda: cluster.order()["wait"] == "vnodes", "the grow moves vnodes")
-    check_console(cluster, "grow machine4.*Step vnodes.*iB left.*grow --cancel")
+    check_console(cluster, "grow machine4.*Moving vnodes.*iB is left to move.*grow --cancel")
     for rival in ["shrink", 3], ["shard", "add"], ["shard", "remove", 1], ["rebalance"], ["replica", "balance"]:
         assert "a grow is under way" in cluster.run(*rival, "--dry-run").finish(expect=1)
     assert cluster.json(*grow, "--dry-run")["plan"]["ms"] is None

@@ -134,7 +134,7 @@ enum torc_status shard_service_transaction(struct shard_service *service,
 enum torc_status shard_service_move(struct shard_service *service,
                                     const struct move_message *message);
 
-/* Makes new long transactions wait for the next second, so that the stages drain. Those that have begun go on,
+/* Makes new long transactions give way for the next second, so that the stages drain. Those that have begun go on,
  * since they may hold locks in other shards. The caller repeats the call while it needs the pause. */
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms);
 /* Ends that pause early. */

@@ -241,7 +241,7 @@ bool service_block(struct shard_service *service, const struct wire_request *req
 /* Tells whether a request that is held back waits for a lock or for a vnode. */
 enum wire_cause service_block_cause(const struct shard_service *service,
                                     const struct wire_request *request);
-/* Calls shard_gap_refuses. True: the request gets WIRE_CHECK_FAILED with SERVICE_PART_AGAIN. */
+/* Whether the request would open a stage during a drain or a gap. True: the request gets WIRE_CHECK_FAILED with SERVICE_PART_AGAIN. */
 bool service_stage_gives_way(struct shard_service *service, const struct wire_request *request,
                              uint64_t now_ms);
 #define SERVICE_PART_AGAIN ((uint64_t)WIRE_PART_AGAIN << 32)

@@ -38,7 +38,6 @@ void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
 
 void shard_service_admit_stages(struct shard_service *service)
 {
-    service->unlocked |= service->stages_off.until_ms != 0;
     service->stages_off.until_ms = 0;
 }
 
@@ -112,8 +111,14 @@ void service_refuse_waiter(struct shard_service *service, const struct wire_requ
     waiter_answer(service, request, WIRE_BUSY, detail, turn);
 }
 
+static bool opens_stage(const struct wire_request *request, struct wire_op *ret_op)
+{
+    return wire_op_next(request, &(size_t){0}, ret_op) && ret_op->type == WIRE_OP_STAGE &&
+           ret_op->a == 0;
+}
+
 /* A recovery waits until all stages have gone, so none may open or stay open meanwhile. And a vnode that is
- * about to leave waits until its locks have gone, as do a backup and a CLEAR. */
+ * about to leave waits until its locks have gone. */
 static bool stage_must_wait(const struct shard_service *service, const struct wire_request *request)
 {
     struct wire_op op;
@@ -121,16 +126,18 @@ static bool stage_must_wait(const struct shard_service *service, const struct wi
         return false;
     if (service_hold(service) != 0)
         return true;
-    if (!wire_op_next(request, &(size_t){0}, &op) || op.type != WIRE_OP_STAGE || op.a != 0)
-        return false;
-    return shard_moves_keep_locks_off(service->moves, request) ||
-           (service->stages_off.until_ms != 0 &&
-            base_key_stage_id(op.key).time > service->stages_off.from_unix_us);
+    return opens_stage(request, &op) && shard_moves_keep_locks_off(service->moves, request);
 }
 
+/* While stages drain, a new long transaction must not wait here. It may have a stage in a shard whose drain began
+ * later. A flush would wait for that stage, and would meanwhile renew the drain here. */
 bool service_stage_gives_way(struct shard_service *service, const struct wire_request *request,
                              uint64_t now_ms)
 {
+    struct wire_op op;
+    if (now_ms < service->stages_off.until_ms && opens_stage(request, &op) &&
+        base_key_stage_id(op.key).time > service->stages_off.from_unix_us)
+        return true;
     return shard_gap_refuses(shard_transactions_gap(service->txns), service->machine, request,
                              service->stamp.last, now_ms);
 }
@@ -222,8 +229,9 @@ static bool may_stay(const struct shard_service *service, const struct wire_requ
 void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
-    if (turn->now_ms >= service->stages_off.until_ms)
-        shard_service_admit_stages(service);
+    if (shard_transactions_want_flush(service->txns, turn->now_ms) &&
+        shard_stages_first(service->machine) != NULL)
+        shard_service_drain_stages(service, turn->now_ms);
     shard_gap_turn(shard_transactions_gap(service->txns), service->machine, turn->now_ms);
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
     if (!service->unlocked && turn->now_ms < pass_at_ms)
@@ -290,9 +298,7 @@ static bool is_flush_in_the_way(struct shard_service *service, const struct wire
                part->ops.data[0] != WIRE_OP_STAGE_COMMIT;
     if (!shard_txn_has_locked(service->machine, part))
         return false;
-    if (shard_stages_first(service->machine) != NULL)
-        shard_service_drain_stages(service, now_ms);
-    else
+    if (shard_stages_first(service->machine) == NULL)
         *flush = (struct service_flush){now_ms + FLUSH_FIRST_MS, committed};
     return true;
 }

@@ -17,7 +17,7 @@ enum {
      * once. So a turn has several rounds. */
     TXNS_ROUNDS_MAX = 8,
     /* Longer than an attempt and the pause after it take. So long may a flush that has failed hold up moves. */
-    TXNS_ALL_WANTED_MS = 500,
+    TXNS_WISH_MS = 500,
 };
 
 /* ---- Life ---- */
@@ -205,6 +205,28 @@ static struct txn_attempt mark_of(const struct shard_transactions *txns, uint32_
     return (struct txn_attempt){group, {1, 0, 0}, 1};
 }
 
+/* ---- Flushes and swaps ---- */
+
+static void wish_note(struct shard_transactions *txns, const struct wire_request *part)
+{
+    if (!shard_request_locks_all(part))
+        return;
+    txns->wish.is_new = true;
+    txns->wish.is_flush = shard_request_is_flush(part);
+    txns->wish.swaps_committed = shard_swaps_committed(txns->machine);
+}
+
+bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t now_ms)
+{
+    return (txns->wish.is_new || now_ms < txns->wish.until_ms) &&
+           txns->wish.swaps_committed == shard_swaps_committed(txns->machine);
+}
+
+bool shard_transactions_want_flush(const struct shard_transactions *txns, uint64_t now_ms)
+{
+    return txns->wish.is_flush && shard_transactions_want_all(txns, now_ms);
+}
+
 /* ---- Messages ---- */
 
 /* Messages to this group do not leave the process: they are received at once. */
@@ -288,6 +310,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         if (op.key.size == 0)
             return false;
     }
+    wish_note(txns, &request); /* Also if the part is refused below, since it will come again. */
     if (wire_request_growth(&request) > txns->growth_max) {
         refuse_part(txns, message, WIRE_REFUSED, TORC_FULL);
         return true;
@@ -454,20 +477,8 @@ void shard_transactions_applied(struct shard_transactions *txns,
 
 /* ---- The turn ---- */
 
-static void note_all_wanted(struct shard_transactions *txns, uint64_t now_ms)
-{
-    txns->all_wanted_until_ms = now_ms + TXNS_ALL_WANTED_MS;
-    txns->swaps_committed = shard_swaps_committed(txns->machine);
-}
-
-bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t now_ms)
-{
-    return now_ms < txns->all_wanted_until_ms &&
-           txns->swaps_committed == shard_swaps_committed(txns->machine);
-}
-
 static void coordinator_act(struct shard_transactions *txns, const struct txn_action *action,
-                            uint64_t now_ms, const struct shard_leader_sink *sink)
+                            const struct shard_leader_sink *sink)
 {
     struct txn_message message = {
         .from = txns->config.group,
@@ -480,8 +491,10 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
     };
     switch (action->type) {
     case TXN_SEND_PREPARE:
-        if (action->locks_all) /* This group gets its own part only when all others have voted. */
-            note_all_wanted(txns, now_ms);
+        if (action->locks_all) { /* This group gets its own part only after all other votes. */
+            struct wire_request part = txns_read_kept(action->bytes);
+            wish_note(txns, &part);
+        }
         message.type = TXN_SAYS_PREPARE;
         txns_send(txns, &message, sink);
         break;
@@ -531,14 +544,12 @@ static bool propose_prepare(struct shard_transactions *txns, const struct txn_vo
  * first, nor during a recovery. Then the coordinator tries again after a pause, as if the attempt had
  * ended: an attempt that waited here would keep its locks in other groups. */
 static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
-                        uint64_t now_ms, const struct shard_leader_sink *sink)
+                        const struct shard_leader_sink *sink)
 {
     struct txn_entry_prepare entry;
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request request = txns_read_kept(entry.request);
-    if (shard_request_locks_all(&request))
-        note_all_wanted(txns, now_ms);
     /* A vnode that is about to leave waits for the locks of a stage, and only the commit releases them. */
     bool ends_stage = request.ops.data[0] == WIRE_OP_STAGE_COMMIT;
     if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, &request)) &&
@@ -584,7 +595,7 @@ static void send_vote(struct shard_transactions *txns, const struct txn_voter_ac
 }
 
 static void voter_act(struct shard_transactions *txns, const struct txn_voter_action *action,
-                      uint64_t now_ms, const struct shard_leader_sink *sink)
+                      const struct shard_leader_sink *sink)
 {
     struct txn_message message = {.from = txns->config.group,
                                   .to = action->attempt.group,
@@ -592,7 +603,7 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
                                   .payload = {NULL, 0}};
     switch (action->type) {
     case TXN_VOTER_PROPOSE_PREPARE:
-        if (may_prepare(txns, action, now_ms, sink) && propose_prepare(txns, action, sink)) {
+        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink)) {
             txn_voter_proposed(txns->voter, &action->attempt);
             txns_try_to_decide(txns, &action->attempt, sink);
         }
@@ -639,16 +650,19 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
     for (int round = 0; round < TXNS_ROUNDS_MAX && acted > 0; round++) {
         txn_coordinator_turn(txns->coordinator, now_ms, &ready);
         for (size_t i = 0; i < ready.action_count; i++)
-            coordinator_act(txns, &ready.actions[i], now_ms, sink);
+            coordinator_act(txns, &ready.actions[i], sink);
         acted = ready.action_count;
         if (txns->three_phase != NULL)
             acted += txns_three_phase_turn(txns, now_ms, sink, &wake_at_ms);
         txn_voter_turn(txns->voter, now_ms, &votes);
         for (size_t i = 0; i < votes.action_count; i++)
-            voter_act(txns, &votes.actions[i], now_ms, sink);
+            voter_act(txns, &votes.actions[i], sink);
         txns_propose_refusals(txns, sink);
         acted += votes.action_count;
     }
+    if (txns->wish.is_new)
+        txns->wish.until_ms = now_ms + TXNS_WISH_MS;
+    txns->wish.is_new = false;
     txns->met_lock = counters->waited + counters->gave_way > met;
     wake_at_ms = ready.wake_at_ms < wake_at_ms ? ready.wake_at_ms : wake_at_ms;
     txns->wake_at_ms = votes.wake_at_ms < wake_at_ms ? votes.wake_at_ms : wake_at_ms;

@@ -126,6 +126,8 @@ bool shard_transactions_are_slow(const struct shard_transactions *txns, uint64_t
 bool shard_transactions_met_lock(const struct shard_transactions *txns);
 /* Whether a flush or a swap of databases is trying to lock all keys. It cannot while any vnode is between two owners. */
 bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t now_ms);
+/* The same, only for a flush. A flush also needs a moment without long transactions. */
+bool shard_transactions_want_flush(const struct shard_transactions *txns, uint64_t now_ms);
 /* The parts that come are noted there. It lives as long as `txns`. */
 struct shard_gap *shard_transactions_gap(struct shard_transactions *txns);
 /* Aborts if an invariant is broken. Linear cost. */

@@ -31,8 +31,12 @@ struct shard_transactions {
     bool wants_room; /* The log had no room for a request in the last turn. */
     bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
-    /* The last try of a transaction that locks all keys, and shard_swaps_committed at that time. */
-    uint64_t all_wanted_until_ms, swaps_committed;
+    struct {         /* The last attempt of a flush or swap, which wishes to lock all keys. */
+        bool is_new; /* It has come since the last turn. */
+        bool is_flush;
+        uint64_t until_ms;
+        uint64_t swaps_committed; /* At its arrival. The wish ends with the next commit. */
+    } wish;
     struct shard_gap gap;
     bool is_held, drains;
     enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */

@@ -143,12 +143,15 @@ static bool opens_stage(uint64_t number, uint64_t began_unix_us, uint64_t wait_m
          .key = base_key_stage_write(key, 0, (struct base_stage_id){began_unix_us, number})},
         {.type = WIRE_OP_PUT, .key = base_bytes_of(&number, sizeof(number))},
     };
-    return trio_request_ops(trio, leader, number, ops, 2, wait_ms, &answer) &&
-           answer.status == WIRE_DONE;
+    /* A part that waited would keep the locks of its transaction in other shards, where a flush waits for them. */
+    cr_assert(trio_request_ops(trio, leader, number, ops, 2, wait_ms, &answer), "the part waits");
+    cr_assert(answer.status == WIRE_DONE ||
+              (answer.status == WIRE_CHECK_FAILED && answer.detail >> 32 == WIRE_PART_AGAIN));
+    return answer.status == WIRE_DONE;
 }
 
 /* Otherwise steady long transactions would leave no instant for the cut. */
-Test(node_backups, new_long_transactions_wait_for_a_cut)
+Test(node_backups, new_long_transactions_give_way_to_a_cut)
 {
     const uint64_t past = 1, future = UINT64_MAX / 2;
     trio_raise_level(trio, CLUSTER_LEVEL_STAGES);

@@ -393,7 +393,8 @@ static uint64_t take_passed_ms(struct shard_stamp *stamp, uint64_t time_ms, uint
     uint64_t risen_ms = time_ms > stamp->time_ms ? time_ms - stamp->time_ms : 0;
     if (risen_ms > 0 || time_ms + SHARD_CLOCK_ERROR_MS < stamp->time_ms)
         stamp->time_ms = time_ms;
-    stamp->last_ms = now_ms;
+    if (risen_ms > 0) /* The time that peers confirm rises only with their messages. */
+        stamp->last_ms = now_ms;
     return risen_ms < measured_ms ? risen_ms : measured_ms;
 }
 
@@ -420,9 +421,12 @@ uint64_t shard_clocks_next_stamp(const struct shard_clocks *clocks, struct shard
 {
     uint64_t limit_ms = clock_peers_limit_ms(clocks);
     uint64_t before = stamp->last > group_clock ? stamp->last : group_clock;
+    /* Past the limit, half the speed of a fast clock would carry the group further and further ahead. */
+    if (base_hlc_to_ms(before) > limit_ms)
+        return shard_stamp_next(stamp, group_clock, clocks->confirmed_ms, now_ms);
     uint64_t next =
         shard_stamp_next(stamp, group_clock, shard_clocks_stamp_ms(clocks, now_ms), now_ms);
-    if (base_hlc_to_ms(before) <= limit_ms && base_hlc_to_ms(next) > limit_ms)
+    if (base_hlc_to_ms(next) > limit_ms)
         stamp->last = base_hlc_to_ms(before) < limit_ms ? base_hlc_from_ms(limit_ms) : before;
     return stamp->last;
 }

@@ -146,7 +146,7 @@ int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node);
 /* State for the stamps of one group's leader. Set it to zero when a leadership begins. */
 struct shard_stamp {
     uint64_t last;    /* The last stamp. */
-    uint64_t last_ms; /* Time of the last stamp, on the monotonic clock. */
+    uint64_t last_ms; /* When time_ms last rose, on the monotonic clock. */
     uint64_t time_ms; /* The highest time of late. */
 };
 
@@ -154,7 +154,8 @@ struct shard_stamp {
  * ahead of that time, the stamps go on from there at half speed until the time has caught up. */
 uint64_t shard_stamp_next(struct shard_stamp *stamp, uint64_t group_clock, uint64_t time_ms,
                           uint64_t now_ms);
-/* The same with the node's time for stamps. Half speed does not carry a stamp past what other machines confirm. */
+/* The same with the node's time for stamps. Half speed does not carry a stamp past what other machines confirm.
+ * A stamp that is past it already advances only with the confirmed time. */
 uint64_t shard_clocks_next_stamp(const struct shard_clocks *clocks, struct shard_stamp *stamp,
                                  uint64_t group_clock, uint64_t now_ms);
 

@@ -240,6 +240,20 @@ Test(clock_peers, a_time_ahead_of_most_clocks_is_not_taken)
     expect_true_time();
 }
 
+/* The wall clocks set the time of the fast node back again and again. Its stamps then lie past what the peer confirms. */
+Test(clock_peers, a_fast_clock_does_not_drive_a_shard_that_is_ahead)
+{
+    enum { INHERITED_MS = 1100 }; /* The peer has started meanwhile, and has taken the fast time. */
+    start("abc");
+    nodes[2].is_away = true;
+    nodes[1].clocks.offset_ms += INHERITED_MS;
+    moves_wall = is_judged = false;
+    for (int turn = 0; turn < 2000; turn++) {
+        run(TURN_MS, 6 * TURN_MS);
+        cr_assert_leq(base_hlc_to_ms(nodes[0].stamp.last), true_ms + 2 * SHARD_CLOCK_ERROR_MS);
+    }
+}
+
 Test(clock_peers, a_shard_on_one_machine_keeps_its_time_without_peers)
 {
     struct cluster_map_group group = {

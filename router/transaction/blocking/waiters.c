@@ -20,8 +20,6 @@ enum {
     WAVE_MAX = 64,
     SLOW_TRY_US = 100000,
     SLOW_LISTEN_US = 500000,
-    /* However short its timeout is, a command gets an element that is there. So its first try has this time. */
-    FIRST_TRY_MS_MIN = 1000,
 };
 
 struct awaited;
@@ -54,6 +52,8 @@ struct router_waiter {
      * for its other keys must not starve. So it tries alone, and does not count in a wave. */
     bool has_failed;
     uint64_t began_us;
+    /* However short its timeout is, a command gets an element that is there. So its first try has the time of any request. */
+    uint32_t first_try_ms;
     struct interest **interests;
     size_t count, capacity;
 };
@@ -368,7 +368,8 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
     TORC_ASSERT(transaction->waiter == NULL && !transaction->is_exec);
     *waiter = (struct router_waiter){.transaction = transaction,
                                      .wait.ids = base_builder_empty(all->allocator),
-                                     .began_us = router->now_us};
+                                     .began_us = router->now_us,
+                                     .first_try_ms = router->config.courier.request_timeout_ms};
     all->count++;
     transaction->waiter = waiter;
     router_blocking_set(router, connection_of(waiter), ROUTER_TRIES);
@@ -405,7 +406,8 @@ static bool is_released(const struct router_waiter *waiter)
 static uint64_t timeout_ms_of(const struct router_waiter *waiter)
 {
     uint64_t ms = waiter->wait.timeout_ms;
-    return ms == 0 || waiter->wait.has_waited || ms > FIRST_TRY_MS_MIN ? ms : FIRST_TRY_MS_MIN;
+    return ms == 0 || waiter->wait.has_waited || ms > waiter->first_try_ms ? ms
+                                                                           : waiter->first_try_ms;
 }
 
 static uint64_t until_us_of(const struct router_waiter *waiter)

@@ -247,19 +247,19 @@ TEST(a_woken_waiter_takes_nothing_after_its_timeout)
     with_shard_expect(0, "LLEN l|", ":1|:1|");
 }
 
-TEST(a_first_try_has_a_second_however_short_its_timeout_is)
+TEST(a_first_try_has_the_time_of_a_request_however_short_its_timeout_is)
 {
     with_shard.router->config.courier.request_timeout_ms = 5000;
     with_shard_expect(0, "RPUSH l a b|", ":2|");
     leader_lose();
     with_shard_expect(1, "BLPOP l 0.01|", "");
-    with_shard_wait(500);
+    with_shard_wait(3000);
     leader_find();
     with_shard_expect(1, "", "*2|$1|l|$1|a|");
     leader_lose();
     with_shard_expect(1, "BLPOP l 0.01|", "");
-    with_shard_wait(1100);
+    with_shard_wait(5100);
     leader_find();
-    with_shard_expect(1, "", "-TIMEOUT nothing was done: the command's timeout has passed...");
+    with_shard_expect(1, "", "-TIMEOUT nothing was done...");
     with_shard_expect(0, "LLEN l|", ":1|");
 }

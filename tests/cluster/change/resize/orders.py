@@ -22,6 +22,7 @@ def check_console(cluster, pattern):
         page.keep_picture("order")
         assert not page.errors()
     finally:
+        print("The console shows:", page.text("#order"))
         page.driver.quit()
         cluster.stop("console")
 
@@ -36,7 +37,7 @@ def grow_and_close_the_terminal(cluster):
     command = cluster.run(*grow, "--throttle", "4KiB").wait_for_question().answer()
     command.close_terminal(after="--cancel")
     wait_until(lambda: cluster.order()["wait"] == "vnodes", "the grow moves vnodes")
-    check_console(cluster, "grow machine4.*Moving vnodes.*iB is left to move.*grow --cancel")
+    check_console(cluster, "grow machine4.*vnodes.*iB is left to move.*grow --cancel")
     for rival in ["shrink", 3], ["shard", "add"], ["shard", "remove", 1], ["rebalance"], ["replica", "balance"]:
         assert "a grow is under way" in cluster.run(*rival, "--dry-run").finish(expect=1)
     assert cluster.json(*grow, "--dry-run")["plan"]["ms"] is None

@@ -106,7 +106,14 @@ def tenants_that_fit_are_spread():
 
 def the_largest_tenant_is_isolated():
     fill(1, LARGEST)
-    assert "(hash tag {tenant1}) alone has" in admin("ring", "plan").stdout
+
+    def names_the_tenant():
+        """The tool leaves the name out if the leader needs more than a second to list the vnode's keys."""
+        shown = admin("ring", "plan").stdout
+        assert " alone has" in shown, shown
+        return "(hash tag {tenant1}) alone has" in shown
+
+    wait_until(names_the_tenant, "the plan names the tenant")
     plan = rebalance_by_size()  # The cluster has kept the choice.
     now, found = owners(), ratios()
     shard = now[vnodes[1]]

@@ -41,6 +41,8 @@ static uint64_t kind_due_at(const struct shard_remover *remover, enum shard_remo
 {
     struct shard_removal_info info = shard_removal_info(remover->machine, kind);
     uint64_t clock_ms = base_hlc_to_ms(stamp), at_ms = now_ms;
+    if (kind == SHARD_REMOVAL_KEYS && remover->is_held)
+        return BASE_NEVER;
     if (info.is_running)
         return info.is_waiting ? BASE_NEVER : now_ms;
     if (info.due_ms == 0)

@@ -22,6 +22,9 @@ struct shard_remover {
     uint32_t first_kind;    /* This kind has the next turn. */
     uint64_t sweep_from_ms; /* When the last step of the sweep was proposed, */
     bool is_sweeping;       /* and whether that step is still under way. */
+    /* Removes no keys and no fields. The removal of a field gives its hash a new version. If a flush is prepared, that
+     * version would be above the flush's mark, and the hash would survive. */
+    bool is_held;
 };
 
 /* Call it when this replica begins or ceases to lead. */

@@ -306,6 +306,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
     service->upkeep.now_ms = turn->now_ms;
+    service->upkeep.remover.is_held = shard_transactions_lock_all(service->txns);
     service_recover_turn(service);
     lead_moves(service, clocks, turn, &sink);
     if (!shard_moves_wants_quiet(service->moves))

@@ -83,6 +83,7 @@ void shard_transactions_retire(struct shard_transactions *txns)
     txns->coordinator = NULL;
     txns->voter = NULL;
     txns_refusals_free(txns);
+    txns->locking_all = (struct txn_attempt){0};
     txns->wants_room = false;
     txns->wake_at_ms = BASE_NEVER;
 }
@@ -225,6 +226,11 @@ bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t
 bool shard_transactions_want_flush(const struct shard_transactions *txns, uint64_t now_ms)
 {
     return txns->wish.is_flush && shard_transactions_want_all(txns, now_ms);
+}
+
+bool shard_transactions_lock_all(const struct shard_transactions *txns)
+{
+    return txns->locking_all.group != 0 || shard_swap_is_prepared(txns->machine);
 }
 
 /* ---- Messages ---- */
@@ -445,6 +451,8 @@ void shard_transactions_applied(struct shard_transactions *txns,
     case SHARD_TXN_PRECOMMIT:
         break; /* The next turn finds it in the state. */
     case SHARD_TXN_PREPARE:
+        if (txn_attempt_compare(&outcome->attempt, &txns->locking_all) == 0)
+            txns->locking_all = (struct txn_attempt){0};
         txn_voter_prepare_applied(txns->voter, &outcome->attempt, outcome->result, outcome->answer);
         break;
     case SHARD_TXN_END:
@@ -544,22 +552,33 @@ static bool propose_prepare(struct shard_transactions *txns, const struct txn_vo
  * first, nor during a recovery. Then the coordinator tries again after a pause, as if the attempt had
  * ended: an attempt that waited here would keep its locks in other groups. */
 static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
-                        const struct shard_leader_sink *sink)
+                        const struct wire_request *part, const struct shard_leader_sink *sink)
 {
-    struct txn_entry_prepare entry;
-    enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
-    TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
-    struct wire_request request = txns_read_kept(entry.request);
     /* A vnode that is about to leave waits for the locks of a stage, and only the commit releases them. */
-    bool ends_stage = request.ops.data[0] == WIRE_OP_STAGE_COMMIT;
-    if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, &request)) &&
-        !shard_moves_await(txns->moves, &request) &&
-        (sink->may_lock == NULL || sink->may_lock(sink->context, &request)))
+    bool ends_stage = part->ops.data[0] == WIRE_OP_STAGE_COMMIT;
+    if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, part)) &&
+        !shard_moves_await(txns->moves, part) &&
+        (sink->may_lock == NULL || sink->may_lock(sink->context, part)))
         return true;
     txn_voter_proposed(txns->voter, &action->attempt);
     txn_voter_prepare_applied(txns->voter, &action->attempt, TXN_PREPARE_AGAIN,
                               base_bytes_of(NULL, 0));
     return false;
+}
+
+static void prepare_part(struct shard_transactions *txns, const struct txn_voter_action *action,
+                         const struct shard_leader_sink *sink)
+{
+    struct txn_entry_prepare entry;
+    enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
+    TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
+    struct wire_request part = txns_read_kept(entry.request);
+    if (!may_prepare(txns, action, &part, sink) || !propose_prepare(txns, action, sink))
+        return;
+    if (shard_request_locks_all(&part))
+        txns->locking_all = action->attempt;
+    txn_voter_proposed(txns->voter, &action->attempt);
+    txns_try_to_decide(txns, &action->attempt, sink);
 }
 
 /* If a part was refused because its vnode has moved, returns the new owner from this group's log.
@@ -603,10 +622,7 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
                                   .payload = {NULL, 0}};
     switch (action->type) {
     case TXN_VOTER_PROPOSE_PREPARE:
-        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink)) {
-            txn_voter_proposed(txns->voter, &action->attempt);
-            txns_try_to_decide(txns, &action->attempt, sink);
-        }
+        prepare_part(txns, action, sink);
         break;
     case TXN_VOTER_PROPOSE_END:
         if (propose_end(txns, action, sink))

@@ -37,6 +37,8 @@ struct shard_transactions {
         uint64_t until_ms;
         uint64_t swaps_committed; /* At its arrival. The wish ends with the next commit. */
     } wish;
+    /* The last flush or swap whose PREPARE is proposed and not yet applied. Its group is 0 if there is none. */
+    struct txn_attempt locking_all;
     struct shard_gap gap;
     bool is_held, drains;
     enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */

@@ -64,6 +64,20 @@ def takes_effect_at_one_instant(cluster):
     assert other.dbsize() == 2000
 
 
+def takes_hashes_whose_fields_expire(cluster):
+    """The removal of a field gives its hash a new version. Between the two phases of a flush, that would save the hash."""
+    cluster.create(count=1)
+    client = client_of(cluster, 0)
+    for _ in range(12):
+        pipeline = client.pipeline(transaction=False)
+        for hash_number in range(12):
+            pipeline.hset(f"hash:{hash_number}", "lasting", 1)
+            for field in range(50):
+                pipeline.execute_command("HSETEX", f"hash:{hash_number}", "PX", 1 + 8 * field, "FIELDS", 1, field, 1)
+        pipeline.execute()
+        assert client.flushall() and client.keys() == []
+
+
 def takes_turns_with_moves(cluster):
     """Small vnodes move so fast that one of them is always between two owners. A flush and a swap need all vnodes."""
     cluster.create()
@@ -153,4 +167,5 @@ def copies_lack_flushed_keys(cluster):
 
 
 if __name__ == "__main__":
-    processes.run(takes_effect_at_one_instant, takes_turns_with_moves, *processes.if_long(copies_lack_flushed_keys))
+    processes.run(takes_effect_at_one_instant, takes_hashes_whose_fields_expire, takes_turns_with_moves,
+                  *processes.if_long(copies_lack_flushed_keys))

@@ -108,6 +108,10 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
     sim->coverage->snapshots_with_stages += check_stages_stored(sim, host, host->gather, group);
     sim->coverage->states_overwritten += replica->applied > 0;
     sim_trace(sim, "installs", host->index, group, slot, 0);
+    /* A full disk has made this snapshot necessary. If the replica leads next, its log begins behind the snapshot. */
+    uint64_t *dropped = &sim->ledger->groups[group].dropped_for_room;
+    if (replica->decided_synced < *dropped && slot > *dropped)
+        *dropped = slot;
     note_installed(replica, slot);
 }
 

@@ -65,7 +65,7 @@ def takes_effect_at_one_instant(cluster):
 
 
 def takes_hashes_whose_fields_expire(cluster):
-    """The removal of a field gives its hash a new version. Between the two phases of a flush, that would save the hash."""
+    """The removal of a field gives its hash a new version. That must not save the hash from a prepared flush."""
     cluster.create(count=1)
     client = client_of(cluster, 0)
     for _ in range(12):

@@ -265,12 +265,6 @@ static enum torc_status begin_transaction(struct shard_service *service,
     if (service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES)
         shard_transactions_allow_decide(service->txns);
     shard_gap_note(shard_transactions_gap(service->txns), service->machine, request);
-    /* The coordinator queues its own part last, while the other shards already hold their locks. */
-    if (shard_request_locks_all(request)) {
-        shard_throttle_drain(&service->throttle);
-        service->swap_client = request->client;
-        service->swap_number = request->number;
-    }
     shard_throttle_begun(&service->throttle, request->encoded.size);
     return shard_transactions_begin(service->txns, request, service->groups, now_ms + left_ms);
 }

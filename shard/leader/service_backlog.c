@@ -193,10 +193,10 @@ static bool may_pass(void *context, const struct shard_held *held)
     return shard_throttle_take(&service->throttle, kind_of(held->size), held->size);
 }
 
-static bool has_swap(struct shard_service *service)
+static bool has_swap(const struct shard_service *service, uint64_t now_ms)
 {
     return shard_swap_is_prepared(service->machine) ||
-           shard_pending_wait(service->pending, service->swap_client, service->swap_number) != NULL;
+           shard_transactions_want_all(service->txns, now_ms);
 }
 
 void service_gate_turn(struct shard_service *service, struct shard_turn *turn)
@@ -204,7 +204,7 @@ void service_gate_turn(struct shard_service *service, struct shard_turn *turn)
     struct shard_gate *gate = &service->gate;
     struct shard_held *held;
     if (shard_throttle_drains(&service->throttle))
-        shard_throttle_end_drain_if_done(&service->throttle, has_swap(service));
+        shard_throttle_end_drain_if_done(&service->throttle, has_swap(service, turn->now_ms));
     while (gate->count > 0 && (held = shard_gate_take(gate, may_pass, service)) != NULL) {
         leave(service, held, false /* is_overdue */, turn);
         (void)shard_gate_release(gate, held);

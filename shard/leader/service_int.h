@@ -121,9 +121,6 @@ struct shard_service {
         uint64_t first_until_ms;
         uint64_t committed; /* shard_swaps_committed at that time. */
     } flush;
-    /* The last swap of databases or flush that this shard has coordinated. */
-    struct wire_client_id swap_client;
-    uint64_t swap_number;
     uint64_t gate_at_ms;       /* The next look for overdue writes in the gate. */
     uint64_t slowed_count;     /* Writes that have waited for removal. */
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */

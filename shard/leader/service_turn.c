@@ -313,8 +313,14 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
                           &sink);
     shard_transactions_delayed(service->txns, turn->delay);
-    if (shard_transactions_wake_at(service->txns) <= turn->now_ms)
-        shard_transactions_turn(service->txns, turn->now_ms, &sink);
+    if (shard_transactions_wake_at(service->txns) > turn->now_ms)
+        return;
+    bool wanted_all = shard_transactions_want_all(service->txns, turn->now_ms);
+    shard_transactions_turn(service->txns, turn->now_ms, &sink);
+    /* The coordinator of a flush queues its own part last, while the other shards already hold their locks. A flush
+     * that only waits in line must not hold writes up. */
+    if (!wanted_all && shard_transactions_want_all(service->txns, turn->now_ms))
+        shard_throttle_drain(&service->throttle);
 }
 
 /* ---- The turn ---- */

@@ -35,7 +35,7 @@ struct shard_transactions_config shard_transactions_preset(uint32_t group, size_
                         .vote_ms = 500,
                         .pause_ms = 2,
                         .pause_max_ms = 200,
-                        .rest_max_ms = 500},
+                        .rest_max_ms = 1000},
         .voter = {.attempts_max = TXNS_MAX, .bytes_max = TXNS_BYTES_MAX, .ask_ms = 500},
         .three_phase = {.group = group,
                         .resend_ms = 100,

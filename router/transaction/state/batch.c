@@ -200,7 +200,9 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         .part = part,
     };
     /* The batch may have begun before the router had a map, and so without a limit. */
-    size_t size_max = router_limits(batch->router)->request_size_max;
+    size_t size_max = batch->limits.request_size_max > 0
+                          ? batch->limits.request_size_max
+                          : router_limits(batch->router)->request_size_max;
     batch->overflows |= op_count > WIRE_OPS_MAX ||
                         (size_max > 0 && WIRE_REQUEST_HEADER_SIZE + ops->size > size_max);
     if (!batch->overflows) {

@@ -9,7 +9,8 @@ enum {
     SOURCE_OFFER_MS =
         5000, /* If the destination has not taken a vnode by then, another one has its turn. */
     SOURCE_PAUSE_MS = 300,    /* Pause after a copy that failed. */
-    SOURCE_SEAL_MS = 2,       /* Pause after the log had no room for SEAL, or SEAL was deferred. */
+    SOURCE_SEAL_MS = 2,       /* Pause after the log had no room for SEAL. */
+    SOURCE_DEFERRED_MS = 10,  /* Pause while SEAL is deferred. */
     SOURCE_RESERVE_MS = 50,   /* For this time, budget is reserved for an offered copy. */
     SOURCE_HOLD_MS = 500,     /* The longest time for which clients' writes wait for a copy. */
     SOURCE_OPEN_MAX = 64,     /* Keys that SEAL may name at first. They are sent while nobody
@@ -270,7 +271,7 @@ static void try_to_seal(struct move_mover *mover, struct mover_copy *copy,
     if (turn->defers_seals) {
         copy->seal_deadline_ms = BASE_NEVER;
         copy->is_locked = false;
-        mover_wake(mover, turn->now_ms + SOURCE_SEAL_MS);
+        mover_wake(mover, turn->now_ms + SOURCE_DEFERRED_MS);
         return;
     }
     if (turn->now_ms < copy->locks_on_until_ms) {

@@ -568,16 +568,19 @@ static bool attempt_abort(struct txn_coordinator *coordinator, struct txn *txn, 
     return true;
 }
 
-/* Whether a paused transaction that locks all keys must wait for another such transaction, or for the rest after one. */
-static bool waits_in_line(const struct txn_coordinator *coordinator, const struct txn *txn,
-                          uint64_t now_ms)
+/* When a paused transaction may begin its next attempt. BASE_NEVER: it locks all keys, and another such transaction
+ * comes first. */
+static uint64_t resume_at(const struct txn_coordinator *coordinator, const struct txn *txn)
 {
+    if (!txn->locks_all)
+        return txn->resume_at_ms;
     for (size_t i = 0; i < coordinator->txn_count; i++) {
         const struct txn *other = coordinator->txns[i];
         if (other->locks_all && (is_live(other) || txn_age_compare(&other->age, &txn->age) < 0))
-            return true;
+            return BASE_NEVER;
     }
-    return now_ms < coordinator->rest_until_ms;
+    return txn->resume_at_ms > coordinator->rest_until_ms ? txn->resume_at_ms
+                                                          : coordinator->rest_until_ms;
 }
 
 /* Call it when all groups have released the locks of a committed transaction that locks all keys. */
@@ -595,9 +598,8 @@ static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint
         watch_votes(coordinator, txn, now_ms);
     if (txn->state == TXN_REFUSED || now_ms >= txn->deadline_ms)
         return attempt_abort(coordinator, txn, now_ms);
-    if (txn->state == TXN_PAUSED && now_ms >= txn->resume_at_ms) {
-        if (has_window(coordinator) &&
-            !(txn->locks_all && waits_in_line(coordinator, txn, now_ms))) {
+    if (txn->state == TXN_PAUSED && now_ms >= resume_at(coordinator, txn)) {
+        if (has_window(coordinator)) {
             attempt_begin(coordinator, txn);
             txn->began_ms = base_earlier(txn->began_ms, now_ms);
         } else {
@@ -612,11 +614,11 @@ static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint
 }
 
 /* The next time at which this transaction needs a turn. */
-static uint64_t wake_at(const struct txn *txn)
+static uint64_t wake_at(const struct txn_coordinator *coordinator, const struct txn *txn)
 {
     uint64_t at_ms = is_open(txn) ? txn->deadline_ms : BASE_NEVER;
     if (txn->state == TXN_PAUSED)
-        at_ms = base_earlier(at_ms, txn->resume_at_ms);
+        at_ms = base_earlier(at_ms, resume_at(coordinator, txn));
     if (txn->state != TXN_VOTING && txn->state != TXN_FINISHING)
         return at_ms;
     for (uint32_t i = 0; i < txn->part_count; i++) {
@@ -654,8 +656,10 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
             send_commit(coordinator, txn, now_ms);
         else if (txn->state == TXN_FORGETTING)
             add_action(coordinator, txn, TXN_PROPOSE_FORGET, 0, base_bytes_of(NULL, 0));
-        wake_at_ms = base_earlier(wake_at_ms, wake_at(txn));
         i++;
     }
+    /* Only now, because the end of one flush may be the turn of an earlier one in the list. */
+    for (size_t i = 0; i < coordinator->txn_count; i++)
+        wake_at_ms = base_earlier(wake_at_ms, wake_at(coordinator, coordinator->txns[i]));
     *ret_ready = (struct txn_ready){coordinator->actions, coordinator->action_count, wake_at_ms};
 }

@@ -234,6 +234,8 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
     const struct shard_clock_sample sample = {node, machine, offset_of(wall_ms, now_ms), now_ms};
     if (falls_behind(clocks, sample))
         clocks->ahead_since_ms = 0;
+    if (node == clocks->node)
+        clock_peers_watch_gap(clocks, &sample);
     store_sample(clocks, sample);
     update(clocks, AGE_UNKNOWN, now_ms);
     clock_peers_confirm(clocks, peer, own_ms_of(clocks, now_ms), now_ms);
@@ -315,7 +317,7 @@ bool shard_clocks_lack_time(const struct shard_clocks *clocks, uint64_t now_ms)
     /* No third clock will ever settle a dispute of two nodes, so they go by the slower time. */
     if (clocks->machine_count < 3)
         return !is_confirmed(clocks, now_ms) && clock_peers_doubt_step(clocks, now_ms);
-    return !clocks->is_known || !is_confirmed(clocks, now_ms) ||
+    return !clocks->is_known || !is_confirmed(clocks, now_ms) || clocks->gap_ms != 0 ||
            clock_peers_dispute(clocks, now_ms);
 }
 
@@ -363,8 +365,8 @@ uint64_t shard_clocks_tell_ms(struct shard_clocks *clocks, uint32_t node, bool h
     /* A peer that starts takes any time. One that has a time compares, and needs ours if it was paused. */
     if (peer == NULL || !has_echo || !peer->tells_time)
         return shard_clocks_time_ms(clocks, now_ms);
-    return clocks->is_known && !clock_peers_doubt_step(clocks, now_ms) ? own_ms_of(clocks, now_ms)
-                                                                       : 0;
+    bool is_doubted = clock_peers_doubt_step(clocks, now_ms) || clocks->gap_ms != 0;
+    return clocks->is_known && !is_doubted ? own_ms_of(clocks, now_ms) : 0;
 }
 
 uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms)

@@ -56,6 +56,7 @@ struct shard_clock_lead {
 struct shard_clocks {
     uint32_t turn_interval_ms; /* An idle node takes a turn at least so often. */
 
+    uint32_t node;                   /* This one. */
     uint32_t machine, machine_count; /* This node's, and how many the cluster has. */
     bool has_no_pulses;              /* The feature level is too low. */
     bool serves_alone;               /* This machine has most voters of a shard. */
@@ -77,6 +78,7 @@ struct shard_clocks {
 
     uint64_t confirmed_ms; /* A Unix time that this machine and another have both reached. */
     uint64_t stepped_ms;   /* So much of the time comes from unconfirmed steps. */
+    uint64_t gap_ms;       /* When a gap came that no peer has cleared up since. 0: never. */
     uint64_t alone_at_ms;  /* From then on no other machine counts as heard. */
     struct shard_clock_lead lead;
 

@@ -41,6 +41,8 @@ static inline uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks)
 struct shard_clock_peer *clock_peers_find(struct shard_clocks *clocks, uint32_t node);
 /* Notices a step of the monotonic clock. Call it before anything is stored at `now_ms`. */
 void clock_peers_tick(struct shard_clocks *clocks, uint64_t now_ms);
+/* Notices a gap between this node's two clocks. Call it before the sample of its own wall clock is stored. */
+void clock_peers_watch_gap(struct shard_clocks *clocks, const struct shard_clock_sample *own);
 /* Confirms this node's time, `own_ms`, as far as the message that `peer` has just sent allows. `peer` may be NULL. */
 void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_peer *peer,
                          uint64_t own_ms, uint64_t now_ms);

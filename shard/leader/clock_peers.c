@@ -61,6 +61,29 @@ bool clock_peers_doubt_step(const struct shard_clocks *clocks, uint64_t now_ms)
     return clocks->stepped_ms + step_ms_of(clocks, now_ms) > NOISE_MS;
 }
 
+/* ---- Gaps. The wall clock has jumped ahead, or the monotonic clock has stood still while the machine was paused. After a
+ * pause the time is behind, and a peer that starts would take it. So the node lacks the time until a peer is not ahead. ---- */
+
+void clock_peers_watch_gap(struct shard_clocks *clocks, const struct shard_clock_sample *own)
+{
+    if (!clocks->is_known)
+        return;
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        if (clocks->samples[i].node == own->node &&
+            own->offset_ms > clocks->samples[i].offset_ms + SHARD_CLOCK_ERROR_MS)
+            clocks->gap_ms = own->heard_ms;
+    }
+}
+
+/* The first pulses after a gap may have waited through the pause, and then they are as far behind as this node. */
+static void clear_gap(struct shard_clocks *clocks, uint64_t reading_ms, uint64_t sent_after_ms,
+                      uint64_t now_ms)
+{
+    if (now_ms >= clocks->gap_ms + NOISE_MS && sent_after_ms >= clocks->gap_ms &&
+        offset_of(reading_ms, now_ms) <= clocks->offset_ms + SHARD_CLOCK_ERROR_MS)
+        clocks->gap_ms = 0;
+}
+
 /* ---- The limit ---- */
 
 bool shard_clocks_is_cut_off(const struct shard_clocks *clocks, uint64_t now_ms)
@@ -91,6 +114,8 @@ void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_p
     }
     bool trusts_itself =
         !is_checked(clocks) || (clocks->serves_alone && now_ms >= clocks->alone_at_ms);
+    if (trusts_itself || clocks->machine_count < 3)
+        clocks->gap_ms = 0;
     if (trusts_itself || clocks->confirmed_ms > own_ms)
         clocks->confirmed_ms = own_ms;
     if (clocks->stepped_ms > own_ms - clocks->confirmed_ms)
@@ -188,7 +213,11 @@ void clock_peers_compare(struct shard_clocks *clocks, struct shard_clock_peer *p
                          const struct shard_clock_pulse *pulse, bool is_outvoted, uint64_t now_ms)
 {
     peer->tells_time = pulse->time_ms != 0;
-    if (!peer->tells_time || pulse->is_overtaken || peer->machine == clocks->machine)
+    if (pulse->is_overtaken || peer->machine == clocks->machine)
+        return;
+    clear_gap(clocks, peer->tells_time ? pulse->time_ms : reading_ms_of(peer), pulse->sent_after_ms,
+              now_ms);
+    if (!peer->tells_time)
         return;
     peer->skew_ms = offset_of(pulse->time_ms, peer->wall_ms);
     if (!clocks->is_known || pulse->sent_after_ms == 0 || pulse->sent_after_ms > BASE_HLC_MS_MAX)

@@ -184,6 +184,55 @@ Test(clock_peers, a_paused_machine_takes_the_time_of_a_peer)
     }
 }
 
+/* The first machine has a slow wall clock, which goes on while its monotonic clock stands still. */
+static void pause_with_a_slow_wall_clock(bool peer_restarts)
+{
+    moves_wall = false;
+    start("abc");
+    nodes[0].wall_ms -= HOUR_MS;
+    run(1000, 0);
+    nodes[0].is_away = nodes[2].is_away = true;
+    is_judged = false;
+    run(20000, -TURN_MS);
+    is_judged = true;
+    if (peer_restarts) {
+        restart(1);
+        nodes[0].sent_ms[1] = 1; /* The paused node has not noticed the restart. */
+    }
+    nodes[0].is_away = false;
+    shard_clocks_stood(&nodes[0].clocks, nodes[0].now_ms);
+    run(1000, 0);
+}
+
+Test(clock_peers, a_paused_machine_gives_its_old_time_to_no_peer_that_starts)
+{
+    pause_with_a_slow_wall_clock(true /* the peer restarts */);
+    cr_assert(shard_clocks_lack_time(&nodes[0].clocks, nodes[0].now_ms));
+    cr_assert(shard_clocks_lack_time(&nodes[1].clocks, nodes[1].now_ms));
+    restart(2);
+    run(3000, 0);
+    expect_true_time();
+}
+
+Test(clock_peers, a_paused_machine_with_a_slow_wall_clock_takes_the_time_of_a_peer)
+{
+    pause_with_a_slow_wall_clock(false /* the peer restarts */);
+    expect_true_time();
+}
+
+Test(clock_peers, one_peer_shows_that_a_wall_clock_has_only_jumped)
+{
+    for (uint32_t restarts = 0; restarts < 2; restarts++) {
+        start("abc");
+        nodes[2].is_away = true;
+        nodes[0].wall_ms += HOUR_MS;
+        if (restarts)
+            restart(1);
+        run(600, 0);
+        expect_true_time();
+    }
+}
+
 static void hear_lead(uint64_t lead_ms)
 {
     struct node *receiver = &nodes[1];

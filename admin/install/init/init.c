@@ -140,10 +140,12 @@ static int spec_make(const struct command *command, struct admin_map_spec *spec,
 
 static void report(const struct admin_map_spec *spec)
 {
-    printf("%u nodes have the initial configuration: %u shards of %u replicas, %u vnodes\n"
+    printf("%u %s the initial configuration: %u shard%s of %u replica%s, %u vnodes\n"
            "The initial configuration is version 1 of the cluster map, which lists the nodes and "
            "shards.\n",
-           spec->node_count, spec->shard_count, spec->replica_count, spec->vnode_count);
+           spec->node_count, spec->node_count == 1 ? "node has" : "nodes have", spec->shard_count,
+           spec->shard_count == 1 ? "" : "s", spec->replica_count,
+           spec->replica_count == 1 ? "" : "s", spec->vnode_count);
     admin_init_warnings(spec, reason, sizeof(reason));
     fflush(stdout); /* Print the warnings after the line that they are about. */
     fputs(reason, stderr);

@@ -195,7 +195,7 @@ def clones_are_refused(cluster):
 
     cluster.resolve(1, 1)
     text = cluster.tool("init", "--nodes", f"{cluster.address('1a')},node1.test:{cluster.port}", "--yes")
-    assert "1 nodes have the initial configuration" in text, text
+    assert "1 node has the initial configuration" in text, text
     add = ["node", "add", "--yes", "--nodes", cluster.address("1a")]
     assert "have the same storage id" in cluster.tool(*add, cluster.address("2a"), expect=1)
     assert "is in the cluster" in cluster.tool(*add, cluster.name(1))

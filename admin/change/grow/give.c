@@ -158,7 +158,11 @@ static int give_order(struct admin_resize *run)
     if (admin_resize_set_throttle(run) != 0 ||
         admin_joiners_take_in(&run->joiners, &run->command) != 0)
         return 1;
-    if (admin_order_refresh(&run->command) != 0 || make_plan(run, &wish) != 0)
+    if (admin_order_refresh(&run->command) != 0)
+        return 1;
+    /* Another command may have chosen a measure meanwhile, which only --by may replace. */
+    (void)admin_resize_inherit_measure(run);
+    if (make_plan(run, &wish) != 0)
         return 1;
     if (is_given(run))
         return join_order(run);

@@ -86,19 +86,27 @@ static bool has_load_ended(const struct admin_view *view)
     return !lasts;
 }
 
+bool admin_resize_inherit_measure(struct admin_resize *run)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    const bool extends =
+        cluster_order_is_under_way(&map->order) && map->order.kind != CLUSTER_ORDER_REPLACE;
+    if (run->has_by)
+        return true;
+    if (!extends && !map->balancing.is_chosen && map->feature_level >= CLUSTER_LEVEL_BALANCE &&
+        run->leavers.kind != CLUSTER_ORDER_REPLACE)
+        return false;
+    run->leavers.by = extends ? map->order.by : map->balancing.by;
+    return true;
+}
+
 int admin_resize_measure(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     const struct cluster_map *map = &view->map;
-    const bool extends =
-        cluster_order_is_under_way(&map->order) && map->order.kind != CLUSTER_ORDER_REPLACE;
-    run->chose_measure = !run->has_by && !extends && !map->balancing.is_chosen &&
-                         map->feature_level >= CLUSTER_LEVEL_BALANCE &&
-                         run->leavers.kind != CLUSTER_ORDER_REPLACE;
-    if (!run->has_by)
-        run->leavers.by = extends              ? map->order.by
-                          : run->chose_measure ? CLUSTER_BY_SIZE
-                                               : map->balancing.by;
+    run->chose_measure = !admin_resize_inherit_measure(run);
+    if (run->chose_measure)
+        run->leavers.by = CLUSTER_BY_SIZE;
     int code = ask_usage(run);
     if (code == 0 && run->chose_measure &&
         admin_choose_measure(map, &run->usage) == CLUSTER_BY_LOAD && !has_load_ended(view))

@@ -58,6 +58,8 @@ const struct admin_found *admin_resize_joiner(const struct admin_resize *run, ui
 
 /* ---- plan.c ---- */
 
+/* Without --by, takes the measure in `leavers` from the map. Returns false if neither names a measure. */
+bool admin_resize_inherit_measure(struct admin_resize *run);
 /* Fills `usage`, and chooses the measure in `leavers` unless --by has. */
 int admin_resize_measure(struct admin_resize *run);
 /* Fills `usage` with whatever the nodes know now. */

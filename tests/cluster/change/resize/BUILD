@@ -12,6 +12,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     for name, script, cases, tags in [
         ("adds_test", "adds.py", [], ["long"]),
         ("resize_test", "resize.py", ["a_loaded_cluster_grows_and_shrinks"], []),
+        ("late_answer_test", "resize.py", ["a_late_answer_keeps_the_measure_of_the_cluster"], []),
         ("interrupted_test", "resize.py", ["commands_are_killed_and_repeated", "ctrl_c_leaves_the_moves_running"], ["long"]),
         ("bulk_load_test", "resize.py", ["new_shards_get_new_keys_after_a_bulk_load"], ["long"]),
         ("at_once_test", "resize.py", ["two_commands_run_at_once"], ["long"]),

@@ -123,6 +123,16 @@ def two_commands_run_at_once(cluster):
     cluster.check_data()
 
 
+def a_late_answer_keeps_the_measure_of_the_cluster(cluster):
+    """The waiting command has chosen size by itself, and the operator chooses another measure meanwhile."""
+    cluster.create(shards=3)
+    grow = ["grow", *cluster.boot(4)]
+    waiting = cluster.run(*grow).wait_for_question()
+    assert cluster.json(*grow, "--by", "vnodes", "--yes")["done"]
+    assert "Nothing is left to do" in waiting.answer().finish()
+    cluster.check_repeat(*grow, "--by", "vnodes")
+
+
 def zones_stay_apart(cluster):
     cluster.zones = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b"}
     cluster.fill()
@@ -138,4 +148,5 @@ def zones_stay_apart(cluster):
 
 
 run(a_loaded_cluster_grows_and_shrinks, commands_are_killed_and_repeated, ctrl_c_leaves_the_moves_running,
-    two_commands_run_at_once, zones_stay_apart, new_shards_get_new_keys_after_a_bulk_load, kind=Loaded)
+    two_commands_run_at_once, zones_stay_apart, new_shards_get_new_keys_after_a_bulk_load,
+    a_late_answer_keeps_the_measure_of_the_cluster, kind=Loaded)

@@ -138,16 +138,16 @@ enum torc_status shard_first_count_run(struct shard_run *run, const struct wire_
     return TORC_OK;
 }
 
-void shard_first_count_at_birth(struct shard_run *run)
+enum torc_status shard_first_count_at_birth(struct shard_run *run)
 {
     if (!shard_is_guarded(run->machine))
-        return;
-    if (step_run(run) != TORC_OK)
-        shard_sums_note_mismatch(run->machine->sums);
+        return TORC_OK;
+    enum torc_status status = step_run(run);
     /* No replica can have lost a key yet, so there is nothing to compare. */
     const struct shard_first_count *count = shard_sums_first_count(run->machine->sums);
     if (count->is_done)
         leaders_set(run, count->found);
+    return status;
 }
 
 /* ---- For the leader, and for the status ---- */

@@ -518,8 +518,8 @@ bool shard_needs_merge(struct shard_needs *needs, struct shard_merge *ret_merge)
 
 /* Applies COUNT_ROWS or ROWS_COUNTED. */
 shard_run_function shard_first_count_run;
-/* Counts the few rows of a group that is about to apply GENESIS. */
-void shard_first_count_at_birth(struct shard_run *run);
+/* Counts the few rows of a group that is about to apply GENESIS. TORC_IO, TORC_DAMAGED. */
+enum torc_status shard_first_count_at_birth(struct shard_run *run);
 /* Runs the trial of COUNT_ROWS (iterations.c), and names the other rows that it will read. */
 void shard_first_count_name(struct shard_needs *needs);
 

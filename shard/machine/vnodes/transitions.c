@@ -52,7 +52,9 @@ enum torc_status shard_genesis_run(struct shard_run *run, const struct wire_op *
     if (machine->state.genesis)
         return TORC_OK;
     TORC_ASSERT(machine->vnodes_owned == 0);
-    shard_first_count_at_birth(run);
+    enum torc_status status = shard_first_count_at_birth(run);
+    if (status != TORC_OK)
+        return status;
     shard_counts_at_birth(run);
     shard_bytes_at_birth(machine);
     machine->state.genesis = true;

@@ -59,8 +59,8 @@ struct shard_leader_sink {
     void (*answer)(void *context, struct wire_client_id client, uint64_t number,
                    struct base_bytes answer);
     /* Called before the PREPARE of a part is proposed. False: other requests come first, and the
-     * transaction must try again. NULL: always true. */
-    bool (*may_lock)(void *context, const struct wire_request *part);
+     * transaction must try again. `is_own`: this leader coordinates the transaction. NULL: always true. */
+    bool (*may_lock)(void *context, const struct wire_request *part, bool is_own);
     void *context;
 };
 

@@ -193,9 +193,12 @@ static bool may_pass(void *context, const struct shard_held *held)
     return shard_throttle_take(&service->throttle, kind_of(held->size), held->size);
 }
 
+/* The coordinating group is unlocked first. Its writes would fill the disks that it shares with the other groups,
+ * ahead of the entries that unlock those. So it waits for them. */
 static bool has_swap(const struct shard_service *service, uint64_t now_ms)
 {
     return shard_swap_is_prepared(service->machine) ||
+           shard_transactions_unlock_all(service->txns) ||
            shard_transactions_want_all(service->txns, now_ms);
 }
 

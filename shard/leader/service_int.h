@@ -117,7 +117,7 @@ struct shard_service {
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
     struct shard_gate gate; /* Writes that wait for the throttle, or until removal has caught up. */
     struct shard_throttle throttle;
-    struct service_flush { /* A flush has met a lock, and comes first until it has committed. */
+    struct service_flush { /* A flush waits for locks, and comes first until it has committed. */
         uint64_t first_until_ms;
         uint64_t committed; /* shard_swaps_committed at that time. */
     } flush;
@@ -254,7 +254,7 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn);
 /* Whether a request or a transaction waits for a lock. */
 bool service_locks_are_awaited(const struct shard_service *service);
 /* See `may_lock` in struct shard_leader_sink. */
-bool service_may_lock(struct shard_service *service, const struct wire_request *part,
+bool service_may_lock(struct shard_service *service, const struct wire_request *part, bool is_own,
                       uint64_t now_ms);
 
 /* service_backlog.c */

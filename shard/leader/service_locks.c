@@ -25,7 +25,9 @@ enum {
     STUCK_WAITERS_MAX = 16,
     PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
     STAGES_OFF_MS = 1000,   /* Longer than a backup or a router waits before it tries again. */
-    FLUSH_FIRST_MS = 250,   /* Longer than a coordinator pauses before it tries again. */
+    /* Longer than a flush needs to get here again. Its coordinator pauses, and asks its own group only after
+     * the other groups have logged their parts. Under overload each entry takes some hundred ms. */
+    FLUSH_FIRST_MS = 1000,
 };
 
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms)
@@ -286,21 +288,24 @@ static bool drains_locks(const struct shard_service *service, uint64_t now_ms)
 }
 
 /* A flush needs a moment without any lock in all shards at once, and must not wait here while it has locked the other
- * shards. So it tries again, and until then this shard prepares no further attempts. Long transactions may take
- * seconds, so short ones go on until those have ended. */
+ * shards. So it tries again, and meanwhile a shard that has locks prepares no further attempts. The coordinating
+ * shard begins with that before its own part has come. Otherwise the first attempt would lock the other shards in
+ * vain. Long transactions may take seconds, so short ones go on until those have ended. */
 static bool is_flush_in_the_way(struct shard_service *service, const struct wire_request *part,
-                                uint64_t now_ms)
+                                bool is_own, uint64_t now_ms)
 {
     struct service_flush *flush = &service->flush;
     uint64_t committed = shard_swaps_committed(service->machine);
-    if (!shard_request_is_flush(part))
-        return now_ms < flush->first_until_ms && flush->committed == committed &&
-               part->ops.data[0] != WIRE_OP_STAGE_COMMIT;
-    if (!shard_txn_has_locked(service->machine, part))
-        return false;
-    if (shard_stages_first(service->machine) == NULL)
+    const struct txn_participant *participant = shard_machine_participant(service->machine);
+    if (shard_transactions_want_flush(service->txns, now_ms) &&
+        txn_participant_prepared_count(participant) > 0 &&
+        shard_stages_first(service->machine) == NULL)
         *flush = (struct service_flush){now_ms + FLUSH_FIRST_MS, committed};
-    return true;
+    if (shard_request_is_flush(part))
+        return shard_txn_has_locked(service->machine, part);
+    /* The coordinator's part comes last. Its commit frees the other shards as soon as its refusal would. */
+    return now_ms < flush->first_until_ms && flush->committed == committed && !is_own &&
+           part->ops.data[0] != WIRE_OP_STAGE_COMMIT;
 }
 
 /* Whether one of the checks with which the part begins fails in the applied state. False also if that is not known at once. */
@@ -328,7 +333,7 @@ static bool has_failing_check(struct shard_service *service, const struct wire_r
     return fails;
 }
 
-bool service_may_lock(struct shard_service *service, const struct wire_request *part,
+bool service_may_lock(struct shard_service *service, const struct wire_request *part, bool is_own,
                       uint64_t now_ms)
 {
     if (shard_swap_holds_back(service->machine, part))
@@ -338,7 +343,7 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
         /* Such a part will lock nothing. Its router reserves the keys itself only once it has heard of the conflict. */
         return has_failing_check(service, part);
     }
-    if (is_flush_in_the_way(service, part, now_ms))
+    if (is_flush_in_the_way(service, part, is_own, now_ms))
         return false;
     if (shard_request_locks_all(part))
         shard_throttle_drain(&service->throttle);

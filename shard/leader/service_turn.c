@@ -230,10 +230,10 @@ static void sink_answer(void *context, struct wire_client_id client, uint64_t nu
     service_answer_pending(at->service, client, number, answer, at->turn);
 }
 
-static bool sink_may_lock(void *context, const struct wire_request *part)
+static bool sink_may_lock(void *context, const struct wire_request *part, bool is_own)
 {
     struct lead_turn *at = context;
-    return service_may_lock(at->service, part, at->turn->now_ms);
+    return service_may_lock(at->service, part, is_own, at->turn->now_ms);
 }
 
 /* Whether all proposed entries are applied. */

@@ -233,6 +233,11 @@ bool shard_transactions_lock_all(const struct shard_transactions *txns)
     return txns->locking_all.group != 0 || shard_swap_is_prepared(txns->machine);
 }
 
+bool shard_transactions_unlock_all(const struct shard_transactions *txns)
+{
+    return txns->coordinator != NULL && txn_coordinator_is_unlocking_all(txns->coordinator);
+}
+
 /* ---- Messages ---- */
 
 /* Messages to this group do not leave the process: they are received at once. */
@@ -556,9 +561,10 @@ static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_
 {
     /* A vnode that is about to leave waits for the locks of a stage, and only the commit releases them. */
     bool ends_stage = part->ops.data[0] == WIRE_OP_STAGE_COMMIT;
+    bool is_own = action->attempt.group == txns->config.group;
     if (!txns->is_held && (ends_stage || !shard_moves_keep_locks_off(txns->moves, part)) &&
         !shard_moves_await(txns->moves, part) &&
-        (sink->may_lock == NULL || sink->may_lock(sink->context, part)))
+        (sink->may_lock == NULL || sink->may_lock(sink->context, part, is_own)))
         return true;
     txn_voter_proposed(txns->voter, &action->attempt);
     txn_voter_prepare_applied(txns->voter, &action->attempt, TXN_PREPARE_AGAIN,

@@ -130,6 +130,8 @@ bool shard_transactions_want_all(const struct shard_transactions *txns, uint64_t
 bool shard_transactions_want_flush(const struct shard_transactions *txns, uint64_t now_ms);
 /* Whether a flush or a swap is prepared, or may be so when an entry that is proposed now gets applied. */
 bool shard_transactions_lock_all(const struct shard_transactions *txns);
+/* Whether this leader has committed a flush or a swap that other groups have yet to finish. */
+bool shard_transactions_unlock_all(const struct shard_transactions *txns);
 /* The parts that come are noted there. It lives as long as `txns`. */
 struct shard_gap *shard_transactions_gap(struct shard_transactions *txns);
 /* Aborts if an invariant is broken. Linear cost. */

@@ -159,6 +159,15 @@ struct txn_attempt txn_coordinator_mark(const struct txn_coordinator *coordinato
     return mark;
 }
 
+bool txn_coordinator_is_unlocking_all(const struct txn_coordinator *coordinator)
+{
+    for (size_t i = 0; i < coordinator->txn_count; i++) {
+        if (coordinator->txns[i]->locks_all && coordinator->txns[i]->state == TXN_FINISHING)
+            return true;
+    }
+    return false;
+}
+
 /* True if another attempt stays within the number that participants may have to remember. */
 static bool has_window(const struct txn_coordinator *coordinator)
 {

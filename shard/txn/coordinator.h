@@ -213,6 +213,8 @@ uint32_t txn_coordinator_group(const struct txn_coordinator *coordinator,
 /* All attempts of this group before this one are over. Every message of this leader carries this
  * mark. */
 struct txn_attempt txn_coordinator_mark(const struct txn_coordinator *coordinator);
+/* Whether a transaction that locks all keys has committed, and some group may still hold its locks. */
+bool txn_coordinator_is_unlocking_all(const struct txn_coordinator *coordinator);
 
 /* This leader's knowledge about the end of an attempt. */
 enum txn_decision {

@@ -146,10 +146,13 @@ static uint64_t run_flush(struct bench *bench, uint64_t time, uint64_t now_ms, u
     vote(bench, attempt.counter, 7, TXN_VOTE_YES);
     vote(bench, attempt.counter, HOME, TXN_VOTE_YES);
     txn_coordinator_proposed(bench->coordinator, &attempt);
+    cr_assert_not(txn_coordinator_is_unlocking_all(bench->coordinator));
     txn_coordinator_committed(bench->coordinator, &attempt);
     turn(bench, now_ms + takes_ms - 1);
     cr_assert_eq(count(bench, TXN_SEND_PREPARE, 7), 0);
+    cr_assert(txn_coordinator_is_unlocking_all(bench->coordinator));
     txn_coordinator_acknowledged(bench->coordinator, &attempt, 7);
+    cr_assert_not(txn_coordinator_is_unlocking_all(bench->coordinator));
     turn(bench, now_ms + takes_ms);
     txn_coordinator_proposed(bench->coordinator, &attempt);
     txn_coordinator_forgotten(bench->coordinator, &attempt);

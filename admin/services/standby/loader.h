@@ -102,6 +102,10 @@ enum admin_loader_status admin_loader_take(struct admin_loader *loader) TORC_MUS
 /* Whether the standby is still taken, as far as the loader knows. A failed call may have given it up. */
 bool admin_loader_has_taken(const struct admin_loader *loader);
 
+/* Whether the standby's target is this point of the archive, or a later one. NULL stands for any point. */
+bool admin_standby_covers(const struct admin_standby *standby,
+                          const struct admin_history_head *point);
+
 /* Whether this cluster can have the rows of the point. OK, UNFIT, FAILED. */
 enum admin_loader_status admin_loader_check(struct admin_loader *loader,
                                             const struct admin_history_head *head) TORC_MUST_CHECK;
@@ -114,10 +118,10 @@ enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader,
 /* Whether the standby could be promoted now, even if the archive were lost. It asks no shard. */
 Torc__Wire__ToolReport__Promotion admin_loader_promotion(const struct admin_loader *loader);
 /* For a dry run: reads and checks all that the steps up to `last` would load, and changes nothing. It needs a look
- * before it. It fails where those steps would, unless the shards cause their failure. */
-enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
-                                               const struct admin_loader_input *input,
-                                               uint64_t last) TORC_MUST_CHECK;
+ * before it. It fails where those steps would, unless the shards cause their failure. NULL stands for any point. */
+enum admin_loader_status
+admin_loader_rehearse(struct admin_loader *loader, const struct admin_loader_input *input,
+                      const struct admin_history_head *last) TORC_MUST_CHECK;
 
 /* ---- These need a standby that is taken. ---- */
 

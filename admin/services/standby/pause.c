@@ -22,7 +22,7 @@ static int pause_run(struct admin_site *site, const char *archive)
         if (!admin_agree_to_harm("Pause the standby?"))
             return 1;
         site->phase = "pausing";
-        code = admin_site_reach(site, 0 /* any point */) == ADMIN_LOADER_OK
+        code = admin_site_reach(site, NULL /* any point */) == ADMIN_LOADER_OK
                    ? admin_site_conclude(site, admin_loader_pause)
                    : admin_fail("%s", admin_loader_failure(site->loader));
     }

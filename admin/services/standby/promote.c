@@ -93,6 +93,14 @@ static int open_unloaded(struct promotion *promotion)
 
 /* ---- At a point ---- */
 
+/* Returns the archive's newest point if the standby lacks it, or else NULL. */
+static const struct admin_history_head *later_point(const struct promotion *promotion)
+{
+    const struct admin_history_head *newest = &promotion->newest;
+    return newest->number != 0 && !admin_standby_covers(promotion->site.standby, newest) ? newest
+                                                                                         : NULL;
+}
+
 /* Prints how the source's settings at the point differ, and returns the same for --json. That takes up to 200
  * requests to the archive, so a real run opens the cluster first. */
 static json_t *settings_show(struct promotion *promotion, uint64_t point)
@@ -124,9 +132,9 @@ static int dry_run_show(struct promotion *promotion, struct admin_standby_point 
 static int rehearse(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
-    const struct admin_history_head *newest = &promotion->newest;
-    if (!promotion->is_as_is && newest->number > site->standby->position.target.number) {
-        if (admin_loader_rehearse(site->loader, &site->input, newest->number) == ADMIN_LOADER_OK)
+    const struct admin_history_head *newest = later_point(promotion);
+    if (!promotion->is_as_is && newest != NULL) {
+        if (admin_loader_rehearse(site->loader, &site->input, newest) == ADMIN_LOADER_OK)
             return dry_run_show(promotion,
                                 (struct admin_standby_point){newest->number, newest->time_ms});
         admin_print(admin_out(),
@@ -135,7 +143,7 @@ static int rehearse(struct promotion *promotion)
         if (admin_site_look(site) != 0)
             return 1;
     }
-    if (admin_loader_rehearse(site->loader, &site->input, 0 /* any point */) != ADMIN_LOADER_OK)
+    if (admin_loader_rehearse(site->loader, &site->input, NULL /* any point */) != ADMIN_LOADER_OK)
         return admin_fail("the standby is between two points, so it cannot be promoted: %s",
                           admin_loader_failure(site->loader));
     return dry_run_show(promotion, site->standby->position.target);
@@ -181,7 +189,7 @@ static void plan_print(const struct promotion *promotion)
     if (site->input.reader == NULL)
         admin_print(admin_out(), "The archive cannot be read, so no later point is loaded: %s.\n",
                     site->archive_failure);
-    else if (newest->number > position->target.number)
+    else if (later_point(promotion) != NULL)
         fprintf(admin_out(), "The archive has %s, which %s.\n",
                 admin_standby_point_text(
                     (struct admin_standby_point){newest->number, newest->time_ms}, text),
@@ -211,9 +219,9 @@ static int reach(struct promotion *promotion)
     if (!admin_agree_to_harm("Promote the standby all the same?"))
         return 1;
     /* With --as-is a paused standby stays so, since its follower would load the next point at once. */
-    uint64_t last = promotion->is_as_is ? 0 : promotion->newest.number;
-    if (site->view.map.settings.mark == WIRE_MARK_PAUSED &&
-        last > site->standby->position.target.number && admin_site_mark(site) != 0)
+    const struct admin_history_head *last = promotion->is_as_is ? NULL : later_point(promotion);
+    if (site->view.map.settings.mark == WIRE_MARK_PAUSED && last != NULL &&
+        admin_site_mark(site) != 0)
         return 1;
     if (admin_site_reach(site, last) == ADMIN_LOADER_OK)
         return 0;

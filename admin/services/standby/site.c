@@ -480,7 +480,8 @@ static void await_whole(struct admin_site *site, uint64_t deadline_ms)
     site->phase = phase;
 }
 
-enum admin_loader_status admin_site_reach(struct admin_site *site, uint64_t last)
+enum admin_loader_status admin_site_reach(struct admin_site *site,
+                                          const struct admin_history_head *last)
 {
     const struct admin_standby *standby = site->standby;
     uint64_t deadline_ms = admin_now_ms() + AWAIT_MS;
@@ -488,10 +489,9 @@ enum admin_loader_status admin_site_reach(struct admin_site *site, uint64_t last
     enum admin_loader_status status = ADMIN_LOADER_OK;
     for (int tries = 0; tries < TRIES_MAX;) {
         status = admin_loader_has_taken(site->loader) ? ADMIN_LOADER_OK : take(site);
-        if (status != ADMIN_LOADER_OK ||
-            (standby->is_whole && standby->position.target.number >= last))
+        if (status != ADMIN_LOADER_OK || (standby->is_whole && admin_standby_covers(standby, last)))
             break;
-        status = admin_loader_step(site->loader, &site->input, last);
+        status = admin_loader_step(site->loader, &site->input, last != NULL ? last->number : 0);
         progress_show(site);
         if (status == ADMIN_LOADER_REPLACED)
             admin_view_refresh(&site->view);
@@ -514,7 +514,7 @@ int admin_site_conclude(struct admin_site *site,
         if (status == ADMIN_LOADER_OK && conclude != admin_loader_empty &&
             !site->standby->is_whole && !site->standby->is_blank &&
             site->view.map.settings.history.id == 0)
-            (void)admin_site_reach(site, 0 /* any point */);
+            (void)admin_site_reach(site, NULL /* any point */);
         if (status == ADMIN_LOADER_OK && !admin_loader_has_taken(site->loader))
             status = ADMIN_LOADER_REPLACED;
         else if (status == ADMIN_LOADER_OK)

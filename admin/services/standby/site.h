@@ -82,9 +82,10 @@ int admin_site_equip(struct admin_site *site, const char *archive,
 
 /* Takes the standby from its follower, which stays away while this process reports. */
 int admin_site_take(struct admin_site *site);
-/* The same, and makes the standby whole, at the point `last` or later. Any other status than OK has its reason in
- * admin_loader_failure, and the standby may be whole all the same. */
-enum admin_loader_status admin_site_reach(struct admin_site *site, uint64_t last);
+/* The same, and makes the standby whole, at the point `last` or later. NULL stands for any point. Any other status than
+ * OK has its reason in admin_loader_failure, and the standby may be whole all the same. */
+enum admin_loader_status admin_site_reach(struct admin_site *site,
+                                          const struct admin_history_head *last);
 /* Takes the standby, and calls a function of the loader. It tries again if a follower gets in between. */
 int admin_site_conclude(struct admin_site *site,
                         enum admin_loader_status (*conclude)(struct admin_loader *loader));

@@ -7,6 +7,17 @@
  * archive may have begun again. */
 enum { LIST_INTERVAL_MS = 10000 };
 
+/* A number alone says nothing, since an archive that has begun again counts from the start. But its points have
+ * a later time, or at least a later clock of the shards if the wall clock was wrong. */
+bool admin_standby_covers(const struct admin_standby *standby,
+                          const struct admin_history_head *point)
+{
+    const struct admin_position *position = &standby->position;
+    return point == NULL ||
+           (position->target.number >= point->number &&
+            position->target.time_ms >= point->time_ms && position->clock >= point->clock);
+}
+
 static bool newest_find(struct admin_loader *loader, const struct admin_loader_input *input,
                         uint64_t last)
 {
@@ -78,20 +89,20 @@ static bool row_skip(void *loader, uint32_t vnode, const struct move_row *row)
 }
 
 static bool rehearse(struct admin_loader *loader, const struct admin_loader_input *input,
-                     uint64_t last)
+                     const struct admin_history_head *point)
 {
     const struct admin_position *position = &loader->standby.position;
     const struct admin_history_visitor visitor = {.row = row_skip, .context = loader};
     uint64_t base = position->base.number, unreadable = 0;
     struct admin_history_head head;
-    bool continues;
-    if (last <= position->target.number &&
+    bool continues, is_covered = admin_standby_covers(&loader->standby, point);
+    if (is_covered &&
         (loader->standby.is_whole || (base != 0 && loader_finish_spool(loader, input))))
         return true;
     if (input->reader == NULL)
         return loader_fail(loader, ADMIN_LOADER_FAILED,
                            "the standby needs the archive to reach a point");
-    last = last > position->target.number ? last : position->target.number;
+    uint64_t last = is_covered ? position->target.number : point->number;
     if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;
     if (admin_history_read_head(input->reader, last, &head) != TORC_OK)
@@ -112,7 +123,7 @@ static bool rehearse(struct admin_loader *loader, const struct admin_loader_inpu
 
 enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
                                                const struct admin_loader_input *input,
-                                               uint64_t last)
+                                               const struct admin_history_head *last)
 {
     TORC_ASSERT(loader->feeder != NULL);
     loader->status = ADMIN_LOADER_OK;

@@ -160,7 +160,8 @@ static int last_point_check(struct handover *handover, struct admin_history_head
 {
     struct admin_site *site = &handover->to.site;
     const struct cluster_map *source = &handover->from.site.view.map;
-    uint64_t newest = head.number++;
+    const struct admin_history_head newest = head;
+    head.number++;
     head.feature_level = source->feature_level;
     head.limits = source->limits;
     if (admin_history_recoveries(head.recovery) != source->recovery.begun)
@@ -170,7 +171,7 @@ static int last_point_check(struct handover *handover, struct admin_history_head
     if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK ||
         admin_loader_check_clocks(site->loader, head.clock) != ADMIN_LOADER_OK ||
         (admin_is_dry_run &&
-         admin_loader_rehearse(site->loader, &site->input, newest) != ADMIN_LOADER_OK))
+         admin_loader_rehearse(site->loader, &site->input, &newest) != ADMIN_LOADER_OK))
         return admin_fail("%s cannot take over: %s", handover->to.name,
                           admin_loader_failure(site->loader));
     return 0;
@@ -300,7 +301,7 @@ static void stage_set(struct handover *handover, enum stage next)
         TORC_ASSERT(is_of(source, &handover->from));
     }
     if (next == BEGINS_HISTORY)
-        TORC_ASSERT(handover->point.number >= handover->last.number);
+        TORC_ASSERT(admin_standby_covers(handover->to.site.standby, &handover->last));
     if (next == OPENS) {
         TORC_ASSERT(is_of(source, &handover->to));
         TORC_ASSERT(cluster_map_is_standby(&handover->from.site.view.map));
@@ -312,7 +313,7 @@ static int standby_reach(struct handover *handover)
     struct admin_site *site = enter(&handover->to);
     if (site == NULL)
         return 1;
-    if (admin_site_reach(site, handover->last.number) != ADMIN_LOADER_OK)
+    if (admin_site_reach(site, &handover->last) != ADMIN_LOADER_OK)
         return admin_fail("%s has not reached the last point: %s", handover->to.name,
                           admin_loader_failure(site->loader));
     handover->point = site->standby->position.target;

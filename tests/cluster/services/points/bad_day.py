@@ -81,6 +81,35 @@ def a_slow_switch_takes_the_point_of_the_recorder(cluster):
         assert done.returncode == 0 and standby.client().get("last") == b"1", done
 
 
+@contextlib.contextmanager
+def behind_a_new_archive(cluster):
+    """The standby's follower has stopped. Its point has a higher number than any of the archive, which is later."""
+    with followed(cluster) as standby:
+        wait_until(lambda: len(cluster.points()) >= 10, "the first archive has ten points")
+        caught_up(standby)
+        standby.stop("loader")
+        cluster.stop("recorder")
+        shutil.rmtree(cluster.archive)
+        cluster.client().set("last", 1)
+        cluster.start_recorder()
+        cluster.wait_point()
+        cluster.stop("recorder", number=signal.SIGTERM)
+        yield standby
+
+
+def a_switch_loads_an_archive_that_has_begun_again(cluster):
+    with behind_a_new_archive(cluster) as standby:
+        done = switch(cluster, standby)
+        assert done.returncode == 0 and standby.client().get("last") == b"1", done
+
+
+def a_promotion_loads_an_archive_that_has_begun_again(cluster):
+    with behind_a_new_archive(cluster) as standby:
+        assert "is loaded first" in standby.admin("standby", "promote", "--dry-run", expect=0)[1]
+        standby.admin("standby", "promote", "--yes", expect=0)
+        assert standby.client().get("last") == b"1"
+
+
 def old_disks_stop_the_standby_and_the_source_learns_of_its_promotion(cluster):
     with followed(cluster) as standby:
         prometheus = watching(cluster)
@@ -169,4 +198,5 @@ def a_cursor_of_another_archive_gives_a_resync(cluster):
 processes.run(failed_switches_leave_the_source_open, old_disks_stop_the_standby_and_the_source_learns_of_its_promotion,
               clocks_that_are_ahead_are_problems, the_history_outlasts_a_recovery_to_an_earlier_map,
               a_cursor_of_another_archive_gives_a_resync, a_slow_switch_takes_the_point_of_the_recorder,
+              a_switch_loads_an_archive_that_has_begun_again, a_promotion_loads_an_archive_that_has_begun_again,
               kind=recorded.Cluster)

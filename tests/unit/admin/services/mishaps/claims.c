@@ -155,15 +155,16 @@ void claims_demand_standby(bool opens)
 void claims_demand_switch(void)
 {
     struct world *world = day.world;
-    uint64_t last = rig.state->head.number;
+    const struct admin_history_head last = rig.state->head;
     world_restart_loader(world);
     TORC_ASSERT(admin_loader_look(world->loader) == ADMIN_LOADER_OK);
     bool was_promotable = is_promotable();
-    bool is_promised = admin_loader_rehearse(world->loader, &world->input, last) == ADMIN_LOADER_OK;
+    bool is_promised =
+        admin_loader_rehearse(world->loader, &world->input, &last) == ADMIN_LOADER_OK;
     enum admin_loader_status status = admin_loader_take(world->loader);
     while (status == ADMIN_LOADER_OK &&
-           !(world->standby->is_whole && world->standby->position.target.number >= last))
-        status = admin_loader_step(world->loader, &world->input, last);
+           !(world->standby->is_whole && admin_standby_covers(world->standby, &last)))
+        status = admin_loader_step(world->loader, &world->input, last.number);
     if (status != ADMIN_LOADER_OK && (is_promised || (was_promotable && !is_promotable())))
         day_breach("a switch fails after its checks: %s", admin_loader_failure(world->loader));
     if (status == ADMIN_LOADER_OK && standby_digest() != day.truths[day.truth_count - 1].digest)

@@ -160,7 +160,7 @@ static bool object_flip(void *archive, const char *name, uint64_t size)
 static enum admin_loader_status rehearse(void)
 {
     cr_assert_eq(admin_loader_look(world->loader), ADMIN_LOADER_OK);
-    return admin_loader_rehearse(world->loader, &world->input, source->state.head.number);
+    return admin_loader_rehearse(world->loader, &world->input, &source->state.head);
 }
 
 /* A dry run finds the damage too, and the standby continues when the object is repaired. */

@@ -525,6 +525,19 @@ void admin_recorder_set_kept(struct admin_recorder *recorder, uint64_t oldest_ms
     recorder->progress.keep_ms = keep_ms;
 }
 
+/* A commit notices only a rival's point with the next number. But if the archive was emptied, a rival may have added a
+ * point with its old, higher number. Readers would take that point for the newest one. */
+void admin_recorder_saw_point(struct admin_recorder *recorder, uint64_t number)
+{
+    struct admin_recorder_status *status = &recorder->context.status;
+    TORC_ASSERT(!recorder->context.config.is_for_switch);
+    /* This recorder's own next point may be stored before its commit has heard of that. */
+    if (status->end != ADMIN_RECORDER_RUNS || number <= recorder->newest + 1)
+        return;
+    status->end = ADMIN_RECORDER_OVERTAKEN;
+    snprintf(status->failure, sizeof(status->failure), "another recorder writes to this archive");
+}
+
 struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,
                                                     struct admin_history_kept kept)
 {

@@ -78,7 +78,7 @@ struct admin_recorder_config {
 enum admin_recorder_end {
     ADMIN_RECORDER_RUNS,
     ADMIN_RECORDER_STOPPED, /* The cluster's history was ended. */
-    ADMIN_RECORDER_OVERTAKEN, /* Another recorder has written the next point. A new recorder may go on from there. */
+    ADMIN_RECORDER_OVERTAKEN, /* Another recorder has written a later point. A new recorder may go on from there. */
     ADMIN_RECORDER_REFUSED, /* It cannot record this cluster into this archive. `failure` says why. */
 };
 
@@ -113,6 +113,8 @@ void admin_recorder_leave(struct admin_recorder *recorder);
 
 /* Takes the Unix time of the oldest point that pruning has left, and the archive's retention. 0: not known. */
 void admin_recorder_set_kept(struct admin_recorder *recorder, uint64_t oldest_ms, uint64_t keep_ms);
+/* The archive has a point with this number. If another recorder must have stored it, this one is overtaken. */
+void admin_recorder_saw_point(struct admin_recorder *recorder, uint64_t number);
 /* For the scrubber. `kept` is the pruner's. */
 struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,
                                                     struct admin_history_kept kept);

@@ -27,7 +27,7 @@ struct recorder_upkeep {
     pthread_mutex_t mutex; /* It guards the rest. */
     pthread_cond_t has_changed;
     struct admin_history_written written;
-    uint64_t oldest_ms, keep_ms;
+    uint64_t oldest_ms, keep_ms, newest;
     const struct admin_history_finding
         *finding; /* The scrubber waits until the recorder has taken it. */
 };
@@ -66,6 +66,7 @@ static void *prune(void *context)
         pthread_mutex_lock(&upkeep->mutex);
         upkeep->keep_ms = keep_ms;
         upkeep->oldest_ms = result.oldest_ms;
+        upkeep->newest = result.newest;
         upkeep->written.kept = result.kept;
         pthread_mutex_unlock(&upkeep->mutex);
         if (result.status != TORC_OK && !upkeep->is_ending &&
@@ -176,6 +177,7 @@ void recorder_upkeep_exchange(struct recorder_upkeep *upkeep, struct admin_recor
     TORC_ASSERT(!upkeep->is_ending);
     pthread_mutex_lock(&upkeep->mutex);
     admin_recorder_set_kept(recorder, upkeep->oldest_ms, upkeep->keep_ms);
+    admin_recorder_saw_point(recorder, upkeep->newest);
     if (upkeep->finding != NULL) {
         admin_recorder_found(recorder, upkeep->finding, admin_cut_now_us());
         upkeep->finding = NULL;

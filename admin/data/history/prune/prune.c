@@ -268,6 +268,7 @@ struct admin_history_pruning admin_history_prune(struct admin_history_pruner *pr
     }
     pruner->result.kept = pruner->span.kept;
     pruner->result.has_more &= pruner->result.status == TORC_OK;
+    pruner->result.newest = pruner->span.newest;
     pruner->result.oldest = pruner->oldest.number;
     pruner->result.oldest_ms = pruner->oldest.time_ms;
     return pruner->result;

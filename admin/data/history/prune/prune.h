@@ -27,6 +27,7 @@ struct admin_history_pruning {
     uint64_t deleted;        /* So many objects were deleted by this call. */
     /* The oldest point that can be restored, and its time. 0: there is none, or it is not known yet. */
     uint64_t oldest, oldest_ms;
+    uint64_t newest; /* The highest number of a point that the pruner has seen. */
     struct admin_history_kept
         kept; /* It may be ahead of the archive's marker. All zero: not known. */
 };

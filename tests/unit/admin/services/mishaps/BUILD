@@ -14,7 +14,7 @@ WRAPPED = [
 ]
 
 # A planted bug is searched for over several days. Without --long, one of the history and one of the standby are.
-FIRST_CASES = "the_claims_of_the_status_hold|NO_NEW_IMAGES|ALWAYS_PROMOTABLE"
+FIRST_CASES = "the_claims_of_the_status_hold|numbers_of_a_lost_archive_mislead_nobody|NO_NEW_IMAGES|ALWAYS_PROMOTABLE"
 
 cc_test(
     name = "day_test",

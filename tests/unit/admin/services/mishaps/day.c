@@ -170,6 +170,7 @@ static void upkeep_run(void)
         day_breach("an archive that is kept for ever is pruned");
     day.kept = result.kept;
     admin_recorder_set_kept(rig.recorder, result.oldest_ms, day.retention.keep_ms);
+    admin_recorder_saw_point(rig.recorder, result.newest);
     admin_scrubber_run(day.scrubber);
 }
 

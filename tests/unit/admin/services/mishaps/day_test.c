@@ -38,6 +38,15 @@ Test(mishaps, the_claims_of_the_status_hold)
                                 seen.switches > 0 && seen.denials > 0 && seen.narrowed_claims > 0));
 }
 
+/* On both days the archive loses all its points. Seed 322: a recorder then stores a point with its old number, while
+ * another one begins at 1. Seed 332: a switch comes while the standby's point has a higher number than the new ones. */
+Test(mishaps, numbers_of_a_lost_archive_mislead_nobody)
+{
+    hush();
+    cr_expect_null(day_live(322), "%s\n%s", day.breach, day.story);
+    cr_expect_null(day_live(332), "%s\n%s", day.breach, day.story);
+}
+
 static void find(enum planted bug, const char *words)
 {
     hush();

@@ -121,8 +121,12 @@ async function inspect() {
 
 async function list() {
     const queue = new Queue("jobs", { connection });
+    const failed = await queue.getJobs("failed");
     for (const state of ["waiting", "prioritized", "delayed", "waiting-children", "active", "failed"]) {
-        for (const job of await queue.getJobs(state)) console.log(job.data.number, state);
+        for (const job of await queue.getJobs(state)) {
+            const child = failed.find((other) => other.parent?.id === job.id);
+            console.log(job.data.number, child ? `${state}, since a child has failed: ${child.failedReason}` : state);
+        }
     }
 }
 

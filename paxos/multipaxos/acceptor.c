@@ -150,14 +150,16 @@ void paxos_send_reply(struct replica *replica, uint32_t member,
     message->durable = replica_durable_reported(replica);
 }
 
-/* Extends an acknowledgement that is still queued to cover the next slots. False: they do not fit
- * together. */
+/* Extends an acknowledgement that is still queued to cover the next slots. A promise also stands for its repeats, each
+ * of which would carry the same entries. False: the two replies do not fit together. */
 bool paxos_merge_replies(struct consensus_message *old, const struct consensus_message *message)
 {
-    if (old->type != PAXOS_ACCEPTED || message->type != PAXOS_ACCEPTED || old->to != message->to)
+    if (old->type != message->type || old->to != message->to ||
+        !base_generation_equal(old->generation, message->generation))
         return false;
-    if (!base_generation_equal(old->generation, message->generation) ||
-        old->last + 1 != message->first)
+    if (old->type == PAXOS_PROMISE)
+        return old->first == message->first;
+    if (old->type != PAXOS_ACCEPTED || old->last + 1 != message->first)
         return false;
     old->last = message->last;
     return true;

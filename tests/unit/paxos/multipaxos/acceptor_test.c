@@ -197,3 +197,18 @@ TEST_BODY(paxos_acceptor, replies_that_wait_for_the_log_are_bounded, setup, tear
         cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
     cr_assert_eq(rig.counting.bytes, bytes);
 }
+
+/* A promise carries all undecided entries. So the repeats of a PREPARE that come during a slow sync get one answer. */
+TEST_BODY(paxos_acceptor, repeated_prepares_get_one_promise, setup, teardown)
+{
+    rig_start(&rig, NULL);
+    for (uint32_t i = 0; i < 10; i++)
+        cr_assert_eq(rig_receive(&rig, 2, rig_vote_request(&rig, rig_generation(1, 2))), TORC_OK);
+    cr_assert_null(rig_sent(&rig, PAXOS_PROMISE, 2));
+    struct consensus_event event = {.type = CONSENSUS_PERSISTED, .u.persisted_seq = rig.seq};
+    cr_assert_eq(rig_step(&rig, event), TORC_OK);
+    struct consensus_ready ready;
+    consensus_ready(rig.machine, &ready);
+    cr_assert_eq(ready.message_count, 1);
+    cr_assert_eq(ready.messages[0].type, PAXOS_PROMISE);
+}

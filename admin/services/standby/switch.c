@@ -301,7 +301,7 @@ static void stage_set(struct handover *handover, enum stage next)
         TORC_ASSERT(is_of(source, &handover->from));
     }
     if (next == BEGINS_HISTORY)
-        TORC_ASSERT(admin_standby_covers(handover->to.site.standby, &handover->last));
+        TORC_ASSERT(handover->point.number >= handover->last.number);
     if (next == OPENS) {
         TORC_ASSERT(is_of(source, &handover->to));
         TORC_ASSERT(cluster_map_is_standby(&handover->from.site.view.map));

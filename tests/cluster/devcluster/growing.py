@@ -10,7 +10,8 @@ from pathlib import Path
 
 import redis
 
-from tests.cluster.lib.processes import ADMIN, free_ports
+from tests.cluster.lib.ports import free_ports
+from tests.cluster.lib.processes import ADMIN
 from tests.cluster.lib.waiting import wait_until
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))

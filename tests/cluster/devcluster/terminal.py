@@ -14,7 +14,8 @@ import tempfile
 from pathlib import Path
 
 from tests.cluster.lib.manual import check_output, steps_under
-from tests.cluster.lib.processes import ADMIN, free_ports
+from tests.cluster.lib.ports import free_ports
+from tests.cluster.lib.processes import ADMIN
 from tests.cluster.lib.waiting import wait_until
 
 SAMPLE_COUNT = 500

@@ -1,6 +1,16 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests/cluster:defs.bzl", "torc_python_test")
 
 package(default_visibility = ["//tests:__subpackages__"])
+
+# Ports that no other test takes.
+cc_library(
+    name = "ports",
+    testonly = True,
+    srcs = ["ports.c"],
+    hdrs = ["ports.h"],
+    deps = ["//lib/base"],
+)
 
 # A real cluster under torc-admin dev.
 cc_library(
@@ -10,6 +20,7 @@ cc_library(
     hdrs = ["cluster.h"],
     linkopts = ["-lpthread"],
     deps = [
+        ":ports",
         "//lib/base",
         "//lib/base:jansson",
         "//tests/lib:scratch",
@@ -86,6 +97,7 @@ cc_library(
     hdrs = ["redis.h"],
     deps = [
         ":cluster",
+        ":ports",
         "//lib/base",
     ],
 )
@@ -135,3 +147,9 @@ filegroup(
 
 # The main() of a torc_python_test that has `with_cluster`.
 exports_files(["run_script.c"])
+
+torc_python_test(
+    name = "ports_test",
+    size = "small",
+    script = "ports_test.py",
+)

@@ -1,23 +1,21 @@
 #include "tests/cluster/lib/cluster.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "tests/cluster/lib/ports.h"
 
 enum {
     OUTPUT_SIZE = 1 << 20,
@@ -25,8 +23,6 @@ enum {
     COSTLY_MS = 3,
     COSTLY_POLL_MS = 50,
     DOWN_MS_MAX = 30000,
-    PORT_FIRST = 24000, /* Above the ports of the archives in tests/released. */
-    PORT_LAST = 30000,
     TAIL_BYTES = 3000,
     LIVE_MAX = 8,
 };
@@ -262,51 +258,16 @@ int cluster_ask(const struct cluster *cluster, char *output, size_t output_size,
 
 /* ---- Starting and ending ---- */
 
-static bool port_free(uint16_t port)
-{
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int one = 1;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    CLUSTER_CHECK(fd >= 0);
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    bool free = bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-    close(fd);
-    return free;
-}
-
-/* Keeps other tests away from a port until this one ends, also while its cluster is down. The claim is the
- * UDP port of the same number. */
-static bool port_claim(uint16_t port)
-{
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    CLUSTER_CHECK(fd >= 0);
-    if (port_free(port) && bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
-        return true;
-    close(fd);
-    return false;
-}
-
 /*
  * Returns the first of nodes + 1 free ports in a row: one for the router, and one for each node.
- * The port before them is free too, for tests that need it. All of them are below the range of
- * outgoing connections. Tests that run at the same time begin their search at different ports.
+ * The port before them is free too, for tests that need it.
  */
 static uint16_t ports_find(uint32_t nodes)
 {
-    uint32_t span = PORT_LAST - PORT_FIRST - nodes;
-    uint32_t first = (uint32_t)getpid() * 37 % span;
-    for (uint32_t tried = 0; tried < span; tried++) {
-        uint16_t port = (uint16_t)(PORT_FIRST + (first + tried) % span);
-        uint32_t free_count = 0;
-        while (free_count <= nodes + 1 && port_claim((uint16_t)(port - 1 + free_count)))
-            free_count++;
-        if (free_count > nodes + 1)
-            return port;
-    }
-    cluster_fail("no %u free ports in a row from %d to %d", nodes + 1, PORT_FIRST, PORT_LAST);
+    uint16_t first = ports_claim(nodes + 2);
+    if (first == 0)
+        cluster_fail("no %u free ports in a row from %d to %d", nodes + 2, PORTS_FIRST, PORTS_LAST);
+    return first + 1;
 }
 
 /* Makes a directory of binaries in which torc-shard is the program from the options. */

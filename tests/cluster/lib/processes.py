@@ -29,18 +29,6 @@ def library(name):
     return str(Path(f"tests/cluster/lib/preload/lib{name}.so").resolve(strict=True))
 
 
-def free_ports(count):
-    """Returns the first. They lie below the ports that the system hands out."""
-    while True:
-        first = int(os.environ.get("TORC_PORT") or random.randrange(10000, 26000))
-        try:
-            for port in range(first, first + count):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-        except OSError:
-            assert "TORC_PORT" not in os.environ
-
-
 class Cluster:
     """Each place is an address 127.X.Y.PLACE. All use one port, as pods do."""
 

@@ -11,24 +11,13 @@
 #include <unistd.h>
 
 #include "tests/cluster/lib/cluster.h"
+#include "tests/cluster/lib/ports.h"
 
 /* Debian's package redis-server starts a service, and has only a link to this file of redis-tools. The
  * program is the server when it is started under that name. */
 #define REDIS_SERVER "/usr/bin/redis-check-rdb"
 
 enum { WAIT_MS = 20000 };
-
-static uint16_t free_port(void)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET};
-    socklen_t size = sizeof(address);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    CLUSTER_CHECK(bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0);
-    CLUSTER_CHECK(getsockname(fd, (struct sockaddr *)&address, &size) == 0);
-    close(fd);
-    return ntohs(address.sin_port);
-}
 
 pid_t redis_start(const char *dir, uint16_t *ret_port)
 {
@@ -38,7 +27,8 @@ pid_t redis_start(const char *dir, uint16_t *ret_port)
 pid_t redis_start_program(const char *path, const char *dir, uint16_t *ret_port)
 {
     char text[8];
-    *ret_port = free_port();
+    *ret_port = ports_claim(1);
+    CLUSTER_CHECK(*ret_port != 0);
     snprintf(text, sizeof(text), "%u", *ret_port);
     pid_t pid = fork();
     CLUSTER_CHECK(pid >= 0);

@@ -10,8 +10,6 @@ from __future__ import annotations
 
 import json
 import os
-import random
-import socket
 import ssl
 import subprocess
 import sys
@@ -21,6 +19,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from tests.cluster.lib import signing
+from tests.cluster.lib.ports import free_ports
 
 PROGRAM = Path(__file__).resolve().parents[3] / "tools/build/unpacked-seaweedfs/bin/weed"
 SERVICES = [f"{name}.port{grpc}" for name in ("master", "volume", "filer", "s3") for grpc in ("", ".grpc")]
@@ -32,17 +31,6 @@ def skip_if_missing() -> None:
         sys.exit(0)
 
 
-def free_ports(count: int) -> list[int]:
-    """Takes ports below those of outgoing connections, so they are still free after a kill."""
-    ports: list[int] = []
-    while len(ports) < count:
-        port = random.randrange(26000, 27000)
-        with socket.socket() as probe:
-            if port not in ports and probe.connect_ex(("127.0.0.1", port)) != 0:
-                ports.append(port)
-    return ports
-
-
 class Seaweed:
     bucket = "torc-test"
 
@@ -50,7 +38,7 @@ class Seaweed:
         skip_if_missing()
         self.dir, self.tls = Path(directory) / "seaweed", tls
         self.dir.mkdir()
-        self.ports = dict(zip(SERVICES, free_ports(len(SERVICES))))
+        self.ports = {name: port for port, name in enumerate(SERVICES, free_ports(len(SERVICES)))}
         self.endpoint = f"{'https' if tls else 'http'}://127.0.0.1:{self.ports['s3.port']}"
         self.process: subprocess.Popen[bytes] | None = None
         user = {"name": "test", "actions": ["Admin", "Read", "Write", "List"],

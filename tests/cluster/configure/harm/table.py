@@ -16,7 +16,8 @@ from pathlib import Path
 import redis
 
 from tests.cluster.lib import manual
-from tests.cluster.lib.processes import ADMIN, SHARD, free_ports, if_long
+from tests.cluster.lib.ports import free_ports
+from tests.cluster.lib.processes import ADMIN, SHARD, if_long
 from tests.cluster.lib.waiting import wait_until
 
 DELETES, ENDS, INTERRUPTS, DOUBTFUL = "deletes_data", "ends_protection", "interrupts_clients", "doubtful"

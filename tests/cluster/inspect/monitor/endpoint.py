@@ -15,6 +15,7 @@ import redis
 
 from tests.cluster.lib import processes
 from tests.cluster.lib.manual import text_under
+from tests.cluster.lib.ports import free_ports
 from tests.cluster.lib.waiting import wait_until
 from tests.cluster.lib.watched import Cluster, get, program, scrape
 
@@ -190,7 +191,7 @@ def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):
         return {process["id"]: process["http"] for process in json.loads(dev("ps", "--json"))}
 
     try:
-        dev("up", "--detach", "--no-load", "--nodes", "1", "--segment-size", "20971520", "--port", str(two_ports()))
+        dev("up", "--detach", "--no-load", "--nodes", "1", "--segment-size", "20971520", "--port", str(free_ports(2)))
         first = addresses()
         dev("restart", "s1")
         assert addresses() == first
@@ -207,17 +208,6 @@ def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):
         assert addresses() == {**first, "r1": None}
     finally:
         dev("down")
-
-
-def two_ports():
-    """Returns the first of two free ports of 127.0.0.1. They lie below those that other tests and the system choose."""
-    for port in range(10000 + os.getpid() % 4000 * 2, 20000, 2):
-        try:
-            with socket.create_server(("127.0.0.1", port)), socket.create_server(("127.0.0.1", port + 1)):
-                return port
-        except OSError:
-            continue
-    raise AssertionError("no two ports are free")
 
 
 processes.run(readiness_follows_the_life_of_a_process, pages_have_all_metrics_and_no_byte_of_a_client,

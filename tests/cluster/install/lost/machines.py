@@ -16,6 +16,7 @@ from pathlib import Path
 
 import redis
 
+from tests.cluster.lib.ports import free_ports
 from tests.cluster.lib.waiting import wait_until
 from tests.cluster.lib.worker import Worker
 
@@ -38,7 +39,7 @@ class Site:
         self.dir = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
         net = f"127.{random.randrange(1, 255)}.{random.randrange(1, 255)}"
         self.hosts = {name: f"{net}.{number}" for number, name in enumerate("abcd", 1)}
-        self.port = random.randrange(20000, 28000)  # Below the ports that the kernel gives out.
+        self.port = free_ports(11)
         (self.dir / "bin").mkdir()
         for program in PROGRAMS:
             (self.dir / "bin" / Path(program).name).symlink_to(BUILT / program)

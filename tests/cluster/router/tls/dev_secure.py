@@ -14,7 +14,8 @@ from pathlib import Path
 
 import redis
 
-from tests.cluster.lib.processes import ADMIN, SHARD, free_ports
+from tests.cluster.lib.ports import free_ports
+from tests.cluster.lib.processes import ADMIN, SHARD
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
 DIR = SCRATCH / "it's secure"

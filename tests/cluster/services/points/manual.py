@@ -21,7 +21,8 @@ import redis
 
 import recorded
 from tests.cluster.lib.manual import check_output, commands_under, steps_under
-from tests.cluster.lib.processes import ADMIN, free_ports
+from tests.cluster.lib.ports import free_ports
+from tests.cluster.lib.processes import ADMIN
 from tests.cluster.lib.waiting import wait_until
 
 PAGE = "docs/run/history.md"

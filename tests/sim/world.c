@@ -435,6 +435,29 @@ static void run_faults(struct sim *sim)
     }
 }
 
+static uint32_t shards_on(const struct sim *sim, uint32_t node)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g <= sim->group_last; g++) {
+        for (uint32_t i = 0; i < sim->groups[g].replica_count; i++)
+            count += sim->groups[g].replicas[i].node == node;
+    }
+    return count;
+}
+
+/* Only equally slow nodes must keep their shards (docs/understand/replicas.md). A node with more shards than a peer
+ * logs more bytes, whoever leads. Its log can be full while the peer's has room, so one handover to that peer helps.
+ * A peer without shards proves nothing, since any busy disk is slower than an idle one. */
+static uint64_t count_handovers_to_less_work(const struct sim *sim, const uint32_t *first_leaders)
+{
+    uint64_t count = 0;
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        uint32_t shards = shards_on(sim, sim->leaders[g]);
+        count += shards > 0 && shards < shards_on(sim, first_leaders[g]);
+    }
+    return count;
+}
+
 /* Work waits on every node of an overloaded cluster. Without a fault, that is no reason for another leader. */
 static void run_overload(struct sim *sim)
 {
@@ -442,10 +465,13 @@ static void run_overload(struct sim *sim)
     bool has_fault = plan->limit == OVERLOAD_FOLLOWER ||
                      (plan->event != OVERLOAD_NOTHING && plan->event != OVERLOAD_MOVE);
     uint64_t before = sim->coverage->leader_changes;
+    uint32_t first_leaders[SIM_GROUPS_MAX];
+    memcpy(first_leaders, sim->leaders, sizeof(first_leaders));
     overload_run(sim);
-    if (!has_fault && sim->coverage->leader_changes > before)
+    uint64_t changes = sim->coverage->leader_changes - before;
+    if (!has_fault && changes > count_handovers_to_less_work(sim, first_leaders))
         sim_miss(sim, "flapping", "overload without a fault has changed leaders %llu times",
-                 (unsigned long long)(sim->coverage->leader_changes - before));
+                 (unsigned long long)changes);
 }
 
 static void reach_rest(struct sim *sim)

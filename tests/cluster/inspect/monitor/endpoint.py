@@ -119,6 +119,12 @@ def loop_seconds(process):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def rests(process):
+    used = loop_seconds(process)
+    time.sleep(1.5)
+    return loop_seconds(process) - used < 0.05
+
+
 def flood(address, request, seconds):
     """Keeps 64 connections busy with a request, of which each takes as much as it can. Returns how many have ended."""
     host, _, port = address.partition(":")
@@ -139,6 +145,9 @@ def flood(address, request, seconds):
 
 def floods_get_a_small_share_of_the_loop(cluster):
     cluster.create(count=1, shards=2)
+    # The first writes reach RocksDB within a second. The kernel then clears the pages of the node's Bloom filter, and
+    # that time would count for the first flood.
+    wait_until(lambda: rests(cluster.running[1]), "the node rests")
     for name, request in {
         "valid": b"GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n",
         "malformed": b"\xff\x00 <b>\r\n\r\n",

@@ -111,10 +111,23 @@ static struct node_router *hear(struct node_router_table *table, struct node_rou
     return router;
 }
 
+/* Returns a text that is equal for two addresses if both are wildcards with the same port. Such listeners take the
+ * same clients, and status shows them under the same address. */
+static const char *without_wildcard(const char *address)
+{
+    static const char *const wildcards[] = {"0.0.0.0:", "[::]:", "*:"};
+    for (size_t i = 0; i < sizeof(wildcards) / sizeof(wildcards[0]); i++) {
+        if (strncmp(address, wildcards[i], strlen(wildcards[i])) == 0)
+            return address + strlen(wildcards[i]);
+    }
+    return address;
+}
+
 /* Routers that share a port differ only in their ids, if at all. */
 static uint64_t place_of(const Torc__Wire__RouterReport *report, const char *peer)
 {
-    const char *const texts[] = {peer, report->host, report->listen, report->tls_listen,
+    const char *const texts[] = {peer, report->host, without_wildcard(report->listen),
+                                 without_wildcard(report->tls_listen),
                                  report->shares_port ? report->id : ""};
     uint64_t hash = 0;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)

@@ -77,6 +77,21 @@ Test(node_router_table, a_router_replaces_the_one_at_its_address)
     cr_assert(state_of(1) == GONE && table.count == 3);
 }
 
+/* torc-setup once wrote 0.0.0.0, and now writes [::]. So a machine that is set up anew has the other wildcard. */
+Test(node_router_table, all_wildcards_are_one_address)
+{
+    char addresses[][16] = {"0.0.0.0:7379", "[::]:7379", "*:7379", "10.0.0.1:7379", "[::]:7380"};
+    const size_t counts[] = {1, 1, 1, 2, 3};
+    for (uint32_t i = 0; i < 5; i++) {
+        now_ms += 200;
+        report.listen = "";
+        report.tls_listen = addresses[i];
+        origin.route = origin.instance = i + 1;
+        cr_assert(node_router_table_report(&table, origin, &report, now_ms));
+        cr_assert_eq(table.count, counts[i], "%s", addresses[i]);
+    }
+}
+
 /* A sibling on a shared port must not hide a crash. Only a process that started afterwards is a replacement. */
 Test(node_router_table, siblings_on_one_port_do_not_replace_each_other)
 {

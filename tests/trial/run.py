@@ -80,6 +80,9 @@ class Run:
             thread.join()
         if self.world.primary.are_invites_old:  # During a fault, torc-setup would have started a killed node.
             self.world.primary.invite_all()
+        if KINDS[steps[-1].kind].is_fault:
+            work.forget_routers(self.world.primary)
+        self.world.primary.retired.clear()
         self.await_health()
 
     def play(self) -> None:

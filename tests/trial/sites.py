@@ -91,6 +91,7 @@ class Site:
         self.recorder, self.loader = f"{name}/recorder", f"{name}/loader"
         self.last_healthy = 0.0
         self.are_invites_old = False
+        self.retired: list[Machine] = []  # In this round.
 
     @property
     def spare(self) -> Machine:

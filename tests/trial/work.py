@@ -1,10 +1,13 @@
 """An operator's work, with the commands of docs/run/. At a function's `yield`, the round's other step begins."""
 
+import functools
 import json
 import random
 import re
 import time
 from collections.abc import Iterator
+
+from processes import Failure, wait_until
 
 from tests.cluster.lib import workload
 from tests.trial import bounds, catalog, programs
@@ -39,6 +42,24 @@ def retire(site: Site, machine: Machine) -> None:
     edited.rename(path)
     site.admin("cluster", "invite")
     site.are_invites_old = True
+    site.retired.append(machine)
+
+
+def forgets_router(site: Site, machine: Machine) -> bool:
+    """The command fails while a node does not answer, or while the router's silence is too short."""
+    if any(router["peer"] == machine.address for router in site.status().get("routers", [])):
+        try:
+            site.admin("router", "forget", machine.address)
+        except Failure:
+            time.sleep(1)
+            return False
+    return True
+
+
+def forget_routers(site: Site) -> None:
+    """A fault may have kept nodes from hearing that a router has stopped. docs/run/repair.md then asks for this."""
+    for machine in site.retired:
+        wait_until(functools.partial(forgets_router, site, machine), "the nodes forget the router that has left")
 
 
 def grow(world: World, step: Step) -> Iterator[None]:

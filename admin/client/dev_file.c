@@ -87,9 +87,10 @@ void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buf
 void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
                     char buffer[PATH_MAX])
 {
-    char name[ADMIN_DEV_NAME_SIZE], file[ADMIN_DEV_NAME_SIZE + 8];
-    snprintf(file, sizeof(file), "%s%s", admin_dev_name(dev, index, name), suffix);
-    admin_dev_file_path(dev, file, buffer);
+    char name[ADMIN_DEV_NAME_SIZE];
+    int size =
+        snprintf(buffer, PATH_MAX, "%s/%s%s", dev->dir, admin_dev_name(dev, index, name), suffix);
+    TORC_ASSERT(size < PATH_MAX); /* admin_dev_load leaves room for these names. */
 }
 
 uint32_t admin_dev_replica_count(const struct admin_dev *dev)

@@ -75,7 +75,7 @@ const char *admin_dev_address(const struct admin_dev *dev, size_t index,
  * for other processes, and in a cluster without zones. */
 const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE]);
-/* Writes the path DIR/NAME and the suffix: ".log", ".yaml", or "" for the data directory. */
+/* Writes the path DIR/NAME and the suffix, such as ".log", ".yaml", "/superblock.0", or "" for the data directory. */
 void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
                     char buffer[PATH_MAX]);
 void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buffer[PATH_MAX]);

@@ -15,6 +15,11 @@ torc_python_test(
     tags = ["long"],
 )
 
+torc_python_test(
+    name = "largest_test",
+    script = "largest.py",
+)
+
 PAGES = [
     "//:README.md",
     "//docs:packaged",

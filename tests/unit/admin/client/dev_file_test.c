@@ -62,6 +62,15 @@ TEST_BODY(dev_file, processes_have_names_ports_and_paths, set_up, tear_down)
     cr_assert_str_eq(path + strlen(dev.dir), "/s1.log");
 }
 
+/* A path that is cut short names no file, so the node would seem to have lost its data. */
+TEST_BODY(dev_file, the_longest_name_keeps_a_long_suffix, set_up, tear_down)
+{
+    char path[PATH_MAX];
+    dev.node_count = ADMIN_DEV_NODES_MAX;
+    admin_dev_path(&dev, ADMIN_DEV_NODES_MAX - 1, "/superblock.0", path);
+    cr_assert_str_eq(path + strlen(dev.dir), "/s16/superblock.0");
+}
+
 /* A directory with other content never counts as empty. */
 TEST_BODY(dev_file, other_directories_are_foreign, set_up, tear_down)
 {

@@ -48,8 +48,8 @@ def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:
     parts = [part for part in PARTS if part in words] or list(STORES if words else PARTS)
     parts = [part for part in parts if part not in STORES or set(ops) & set(STORES[part].ops)]
     if not parts:
-        raise ValueError("--only leaves nothing to run: only torc has transactions over two shards,"
-                         " and etcd has no plain SETs")
+        raise ValueError("--only leaves nothing to run: only torc has transactions over two shards and orders of"
+                         " pipelines, and etcd has no plain SETs")
     return parts, ops, [int(size) for size in sizes if size in words] or list(SIZES)
 
 
@@ -109,7 +109,7 @@ def phases_of(samples: list[Found]) -> list[Found]:
 
 def bars(rows: list[Found]) -> list[Found]:
     """A ratio counts only if the nodes were the limit of the smallest cluster. Otherwise it would be too high."""
-    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] in ("set", "get")]
+    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] in ("set", "keys", "get")]
     saturated = {one["case"] for one in torc if one["nodes"] == SIZES[0] and one["limit"] == NODES}
     return judged([(f"{one['case']}: rate of {SIZES[-1]} nodes / of {SIZES[0]}", ">=", AIM,
                     one["times"] if one["case"] in saturated else None) for one in torc if one["nodes"] == SIZES[-1]])

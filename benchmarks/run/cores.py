@@ -14,7 +14,8 @@ import capacity
 import cgroups
 import outputs
 from filled import Found, bar_table, judged, say, verdicts
-from limited import CLIENTS_PER_NODE, KEYS_PER_NODE, NODE_SETTINGS, OPS, PIPELINE, ROUTER_SETTINGS, Limited
+from limited import (CLIENTS_PER_NODE, KEYS_PER_NODE, NODE_SETTINGS, OPS, PIPELINE, ROUTER_SETTINGS, Limited,
+                     resp_options)
 from processes import Failure, Process, run, wait_until
 from servers import ADMIN, BIN, FILL, LOAD
 
@@ -80,7 +81,7 @@ class Hosts(Limited):
         self.admin("leader", "balance")
 
     def loads(self, op: str) -> list[list[str]]:
-        return [[LOAD, "--backend", "resp", "--ports", str(port), "--op", op, "--pipeline", str(PIPELINE),
+        return [[LOAD, "--backend", "resp", "--ports", str(port), *resp_options(op),
                  "--clients", str(CLIENTS_PER_NODE * self.size // HOSTS)] for port in self.ports]
 
 
@@ -103,7 +104,7 @@ def rows_of(turns: list[Found]) -> list[Found]:
     def of(op: str, each: int) -> list[Found]:
         return [one for one in turns if one["op"] == op and one["nodes"] == HOSTS * each]
 
-    return [row_of(of(op, each), of(op, FEW)) for op in ("set", "get") for each in (FEW, MANY)]
+    return [row_of(of(op, each), of(op, FEW)) for op in OPS if of(op, FEW) for each in (FEW, MANY)]
 
 
 def bars(rows: list[Found]) -> list[Found]:
@@ -144,7 +145,7 @@ def measure(options: argparse.Namespace, folder: str, quotas: cgroups.Quotas) ->
         stack.callback(quotas.lift)
         for pids in (pids for cluster in clusters for pids in cluster.nodes):
             quotas.limit(pids)
-        for op, number in itertools.product(("get", "set"), range(options.rounds)):
+        for op, number in itertools.product(("get", "keys", "set"), range(options.rounds)):
             for cluster in reversed(clusters) if number % 2 else clusters:
                 turns.append({**cluster.turn(op, options.seconds, seed=2 + number), "quota_percent": options.quota})
                 say(f"  {OPS[op]}, {cluster.size // HOSTS} of each: {turns[-1]['ops_s']:8,.0f}/s")

@@ -24,7 +24,8 @@ NODE_SETTINGS = ["election_timeout_ms=3s", "heartbeat_interval_ms=500ms", "retra
 ROUTER_SETTINGS = ["silence_timeout_ms=1500ms", "request_timeout_ms=50s"]
 REDIS_SETTINGS = ["hz", "1", "cluster-node-timeout", "150000"]
 ETCD_FLAGS = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
-OPS = {"set": "SET", "get": "GET", "plain": "plain SET", "multi": "two-shard MULTI"}
+OPS = {"set": "SET", "keys": "SET in the order keys", "get": "GET", "plain": "plain SET",
+       "multi": "two-shard MULTI"}
 
 
 def exact_cpu_seconds(pids: Iterable[int]) -> float:
@@ -43,7 +44,9 @@ def cpu_wait_seconds(pids: Iterable[int]) -> float:
 
 
 def resp_options(op: str) -> list[str]:
-    """A plain SET is sent as a MULTI is: its client waits for the reply."""
+    """A plain SET is sent as a MULTI is: its client waits for the reply. Only `keys` leaves torc's default order."""
+    if op == "keys":
+        return [*resp_options("set"), "--first", "CLIENT ORDER KEYS"]
     return ["--op", "set"] if op == "plain" else ["--op", op, "--pipeline", str(PIPELINE)]
 
 

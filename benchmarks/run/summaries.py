@@ -75,12 +75,12 @@ def faults(run: Run) -> str:
 
 
 def scaling(run: Run) -> str:
-    """The page has pipelined commands too. The summary takes those that come one at a time, and GET."""
     smallest, largest = capacity.SIZES[0], capacity.SIZES[-1]
-    words = {"plain SET": "SET", "GET": "pipelined GET", "two-shard MULTI": "a transaction over two shards"}
-    rows = [row for row in run.rows("the limit") if row[""].removeprefix("torc, ") in words]
-    for row in rows:
-        row[""] = words[row[""].removeprefix("torc, ")]
+    words = {"plain SET": "SET", "GET": "pipelined GET", "two-shard MULTI": "a transaction over two shards",
+             "SET": "pipelined SET in the default, strict order",
+             "SET in the order keys": "pipelined SET in [the weaker order `keys`](docs/use/pipelines.md)"}
+    rows = [{**row, "": name} for case, name in words.items() for row in run.rows("the limit")
+            if row[""] == f"torc, {case}"]
     times = [f"{float(row[f'times {smallest} nodes']):.1f} for {row['']}" for row in rows
              if row["nodes"] == str(largest)]
     others = [f"{row['']} on {row['nodes']} nodes ({row['the limit']})" for row in rows

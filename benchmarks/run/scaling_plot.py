@@ -7,7 +7,7 @@ from typing import NamedTuple, Optional
 
 from plot import short
 
-WIDTH, MARGIN, AXIS_WIDTH, LABEL_WIDTH = 840, 16, 42, 44
+WIDTH, MARGIN, AXIS_WIDTH, LABEL_WIDTH = 1040, 16, 42, 44
 HEAD_HEIGHT, PANEL_HEIGHT, TIME_HEIGHT = 58, 270, 220
 TITLE_HEIGHT, FOOT_HEIGHT, LINE_HEIGHT, LETTER_WIDTH = 34, 42, 13, 6.5
 # The picture paints its own background. So it stays legible where a page's theme is not that of the system.

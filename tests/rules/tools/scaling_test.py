@@ -54,7 +54,8 @@ class FiguresTest(unittest.TestCase):
                          [("a", 90), ("b", 60)])
 
     def test_only_chooses_parts_operations_and_sizes(self):
-        self.assertEqual(capacity.chosen(None), (list(capacity.PARTS), ["set", "keys", "get", "plain", "multi"], [3, 6, 12]))
+        self.assertEqual(capacity.chosen(None),
+                         (list(capacity.PARTS), ["set", "keys", "get", "plain", "multi"], [3, 6, 12]))
         self.assertEqual(capacity.chosen("12,get,3"), (["torc", "redis", "etcd"], ["get"], [3, 12]))
         self.assertEqual(capacity.chosen("multi")[0], ["torc"])
         self.assertEqual(capacity.chosen("rebalance")[0], ["rebalance"])

@@ -10,6 +10,7 @@ torc_program_test(
     deps = [
         "//admin/data/objects",
         "//admin/data/objects:open",
+        "//admin/data/objects:s3",
         "//lib/base:thread",
         "//tests/lib:scratch",
     ],

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "admin/data/objects/open.h"
+#include "admin/data/objects/s3.h"
 #include "lib/base/prng.h"
 #include "lib/base/thread.h"
 #include "tests/lib/scratch.h"
@@ -257,11 +258,22 @@ static void check_all(struct admin_objects *objects)
     admin_objects_close(store);
 }
 
+/* A put that was repeated after a stall may reach S3 once more, even after the object's delete, and objects.h allows
+ * that. A new SeaweedFS can hold a put for 15 s, until it has made its volumes. The cases expect exact lists, so they
+ * wait for each answer. faults.py tests stalls. */
+static struct admin_objects *open_patiently(const char *location,
+                                            char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+{
+    struct admin_s3_times times = ADMIN_S3_TIMES;
+    times.stall_first_ms = times.stall_ms = times.patience_ms;
+    return admin_objects_is_remote(location) ? admin_objects_s3(location, times, failure)
+                                             : admin_objects_open(location, false, failure);
+}
+
 int main(int argc, char **argv)
 {
     char failure[ADMIN_OBJECTS_FAILURE_SIZE], dir[SCRATCH_PATH_SIZE];
-    struct admin_objects *objects =
-        admin_objects_open(argc > 1 ? argv[1] : scratch_make(dir), false, failure);
+    struct admin_objects *objects = open_patiently(argc > 1 ? argv[1] : scratch_make(dir), failure);
     if (objects == NULL) {
         fprintf(stderr, "%s\n", failure);
         return 1;

@@ -112,6 +112,10 @@ void resp_client_ask_job(struct sim *sim, struct sim_stream *stream, struct job 
 void resp_client_scan(struct sim *sim, struct sim_stream *stream)
 {
     TORC_ASSERT(stream->state == SIM_STREAM_OPEN);
+    /* An overload leaves thousands of keys. Through the narrowest socket, their names would take longer than
+     * the cluster has for coming to rest. */
+    if (sim->options.narrowing.overload)
+        stream->window = STREAM_WINDOW_MAX;
     note_asked(stream, (struct sim_asked){.task = NULL});
     check_scan_ask(sim, &stream->unsent);
     resp_client_flush(sim, stream);

@@ -46,7 +46,7 @@ void stream_open(struct sim *sim, struct sim_stream *stream, uint32_t router)
     stream->state = SIM_STREAM_OPEN;
     stream->router = router;
     stream->paused = false;
-    stream->window = sim_draw(sim, 64, 4096);
+    stream->window = sim_draw(sim, 64, STREAM_WINDOW_MAX);
     /* Half of the connections in one of twelve seeds. It is not drawn, so that other seeds stay the
      * same. */
     stream->writes_first = sim->options.seed % 12 == 11 && (stream->client + stream->life) % 2 == 0;

@@ -19,6 +19,7 @@ struct sim_router;
 enum {
     STREAM_COMMANDS_MAX = SIM_TASKS_MAX,        /* In flight. */
     STREAM_ASKED_MAX = 2 * STREAM_COMMANDS_MAX, /* With invalid commands between them. */
+    STREAM_WINDOW_MAX = 4096,
 };
 
 enum sim_piece_type {

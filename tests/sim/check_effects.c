@@ -155,7 +155,33 @@ static struct wire_client_id client_of(const struct txn_age *age)
     return (struct wire_client_id){age->client_high, age->client_low};
 }
 
-static void note_request(struct sim *sim, const struct wire_request *request,
+/* In three-phase commit, the coordinating group's DO_COMMIT leaves the record. That entry names only the attempt, so
+ * the checker remembers from the PRECOMMIT which request the attempt has. */
+static void note_three_phases(struct sim *sim, uint32_t group, const struct wire_op *op,
+                              struct ledger_proposal *proposal)
+{
+    const struct ledger_effects *effects = &sim->ledger->effects;
+    struct txn_entry_commit precommit;
+    struct txn_attempt attempt;
+    if (op->type == WIRE_OP_TXN_PRECOMMIT &&
+        txn_entry_precommit_read(op->value, group, &precommit) == TORC_OK &&
+        precommit.attempt.group == group) {
+        struct ledger_effect *effect =
+            effect_of(sim, client_of(&precommit.age), precommit.age.number);
+        effect->attempt = precommit.attempt;
+        effect->last_time = precommit.age.time;
+    }
+    if (op->type != WIRE_OP_TXN_DO_COMMIT ||
+        txn_entry_forget_read(op->value, &attempt) != TORC_OK || attempt.group != group)
+        return;
+    for (size_t i = 0; i < effects->count; i++) {
+        const struct ledger_effect effect = effects->list[i];
+        if (txn_attempt_compare(&effect.attempt, &attempt) == 0)
+            note_executor(sim, effect.client, effect.number, effect.last_time, proposal);
+    }
+}
+
+static void note_request(struct sim *sim, uint32_t group, const struct wire_request *request,
                          struct ledger_proposal *proposal)
 {
     struct txn_entry_prepare prepare;
@@ -178,6 +204,7 @@ static void note_request(struct sim *sim, const struct wire_request *request,
             txn_entry_commit_read(op.value, &commit) == TORC_OK)
             note_executor(sim, client_of(&commit.age), commit.age.number, commit.age.time,
                           proposal);
+        note_three_phases(sim, group, &op, proposal);
     }
 }
 
@@ -218,7 +245,7 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
             sim_fail(sim, "codec", "group %u: a request beyond the limits is proposed",
                      record->group);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
-        note_request(sim, &request, proposal);
+        note_request(sim, record->group, &request, proposal);
         if ((request.flags & WIRE_REQUEST_INTERNAL) != 0)
             note_internal(sim, record->group, &request, proposal);
         has_writes |= (request.flags & WIRE_REQUEST_INTERNAL) == 0;

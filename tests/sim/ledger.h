@@ -15,6 +15,7 @@
 #define TORC_TESTS_SIM_LEDGER_H
 
 #include "shard/group/codec.h"
+#include "shard/txn/attempt.h"
 #include "tests/sim/sim.h"
 
 /* A value that was proposed for a slot at a generation. */
@@ -130,6 +131,9 @@ struct ledger_effect {
     bool is_refused;   /* Its record says that it has changed nothing. */
     uint64_t counters; /* A bit for each counter that it adds to. */
     int64_t *deltas;   /* By the number of the key. NULL: it adds to no counter. */
+    /* With three-phase commit: its last attempt that was proposed for PRECOMMIT, and its last time. */
+    struct txn_attempt attempt;
+    uint64_t last_time;
 };
 
 struct ledger_effects {

@@ -139,7 +139,8 @@ def profiles():
 
 def settings():
     check("config set replace_after=10s", ENDS, script=REFUSAL)
-    check("config set clients_max=1", INTERRUPTS, script=REFUSAL)
+    # A value that the router's present clients reach gets another warning, and that number changes between the runs.
+    check("config set clients_max=50", INTERRUPTS, script=REFUSAL)
     check("config set timeout=1", DOUBTFUL, script=WARNING)
     admin("config set timeout=0 databases=32 request_timeout_ms=20s silence_timeout_ms=6s --yes")
     check("config unset databases", INTERRUPTS, script=REFUSAL)

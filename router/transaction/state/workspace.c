@@ -528,7 +528,8 @@ bool router_workspace_is_as_watched(const struct router_workspace *space, struct
 {
     struct wire_op check = check_of(watch);
     const struct router_row *row = router_workspace_find(space, check.key);
-    if (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH))
+    /* Deleting an absent key is no change. A run reads the watched keys first, so was_live is known. */
+    if (row->written && (row->was_live || row->was_put) && !TORC_MUTANT(WATCH_IGNORES_BATCH))
         return false;
     return check.condition == WIRE_IF_ABSENT ? !row->was_live : row->version == check.a;
 }

@@ -186,3 +186,38 @@ Test(slots, keys_with_one_tag_are_one_request)
     cr_assert_str_eq(replies_within(0, 20), "+OK\r\n+OK\r\n:1\r\n");
     cr_assert_eq(router_courier_counters(routed.router->courier)->requests, requests + 1);
 }
+
+/* A BITOP without sources deletes its destination, and the EXEC shares its batch. */
+static const char *exec_after_a_deletion(void)
+{
+    routed_send(0, "BITOP OR $1 $2" THEN "MULTI" THEN "SET $2 v" THEN "EXEC");
+    return replies_within(0, 50);
+}
+
+Test(pipeline, deleting_an_absent_key_keeps_a_watch)
+{
+    cr_assert_str_eq(routed_ask(0, "DEL $1 $2"), ":2\r\n");
+    cr_assert_str_eq(routed_ask(0, "WATCH $1"), "+OK\r\n");
+    cr_assert_str_eq(exec_after_a_deletion(), ":0\r\n+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n");
+}
+
+Test(pipeline, deleting_a_present_or_new_key_breaks_a_watch)
+{
+    static const char declined[] = ":0\r\n+OK\r\n+QUEUED\r\n*-1\r\n";
+    cr_assert_str_eq(routed_ask(0, "DEL $2"), ":1\r\n");
+    cr_assert_str_eq(routed_ask(0, "WATCH $1"), "+OK\r\n");
+    cr_assert_str_eq(exec_after_a_deletion(), declined);
+
+    cr_assert_str_eq(routed_ask(0, "WATCH $1"), "+OK\r\n");
+    cr_assert_str_eq(routed_ask(1, "SET $1 v"), "+OK\r\n");
+    cr_assert_str_eq(exec_after_a_deletion(), declined);
+
+    cr_assert_str_eq(routed_ask(0, "WATCH $1"), "+OK\r\n");
+    cr_assert_str_eq(routed_ask(1, "SET $1 v"), "+OK\r\n");
+    cr_assert_str_eq(routed_ask(1, "DEL $1"), ":1\r\n");
+    cr_assert_str_eq(exec_after_a_deletion(), declined);
+
+    cr_assert_str_eq(routed_ask(0, "WATCH $1"), "+OK\r\n");
+    routed_send(0, "SET $1 v" THEN "BITOP OR $1 $2" THEN "MULTI" THEN "SET $2 v" THEN "EXEC");
+    cr_assert_str_eq(replies_within(0, 50), "+OK\r\n:0\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+}

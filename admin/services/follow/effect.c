@@ -51,16 +51,22 @@ static bool databases_read(const struct base_bytes *words, size_t count, uint64_
 
 struct stream_options { /* The indexes of words. 0: the command has none. */
     size_t limit, producer, id;
+    size_t by_groups; /* ACKED or DELREF. */
 };
 
 static struct stream_options stream_options_of(const struct base_bytes *words, size_t count)
 {
     static const char *const trims[] = {"xadd", "xtrim", NULL};
     static const char *const strategies[] = {"maxlen", "minid", NULL};
-    static const char *const flags[] = {"nomkstream", "keepref", "delref", "acked", NULL};
+    static const char *const flags[] = {"nomkstream", "keepref", NULL};
+    static const char *const by_groups[] = {"delref", "acked", NULL};
     struct stream_options options = {0};
-    for (size_t i = 2; i + 1 < count && options.id == 0 && is_among(words[0], trims);) {
-        if (base_word_is(words[i], "limit")) {
+    for (size_t i = 2; i < count && options.id == 0 && is_among(words[0], trims);) {
+        if (is_among(words[i], by_groups)) {
+            options.by_groups = i++;
+        } else if (i + 1 == count) {
+            break; /* The other options need a word behind them. */
+        } else if (base_word_is(words[i], "limit")) {
             options.limit = i;
             i += 2;
         } else if (is_among(words[i], strategies)) {
@@ -75,6 +81,11 @@ static struct stream_options stream_options_of(const struct base_bytes *words, s
         }
     }
     return options;
+}
+
+bool admin_effect_trims_by_groups(const struct base_bytes *words, size_t count)
+{
+    return stream_options_of(words, count).by_groups != 0;
 }
 
 /* Redis also sends the XADD of a message that it had got before. That one added nothing, so it has got no id. */

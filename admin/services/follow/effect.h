@@ -30,6 +30,9 @@ struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count
 /* Appends a WRITE in RESP. */
 void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out);
 
+/* Whether the command is an XADD or XTRIM with ACKED or DELREF. */
+bool admin_effect_trims_by_groups(const struct base_bytes *words, size_t count);
+
 /* Appends a SELECT. */
 void admin_effect_write_select(uint32_t database, struct base_builder *out);
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/services/follow/effect.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
@@ -171,7 +172,9 @@ bool admin_scope_names_suspect(const struct admin_source_command *command, uint8
 void admin_scope_note_suspects(const struct admin_source_command *command, uint8_t database,
                                struct admin_suspects *suspects)
 {
-    if (suspects->size == 0 && !admin_scope_may_be_undefined(command->words[0]))
+    /* Redis and torc each may end such a trim early, at different entries. */
+    const bool may_end_early = admin_effect_trims_by_groups(command->words, command->count);
+    if (suspects->size == 0 && !may_end_early && !admin_scope_may_be_undefined(command->words[0]))
         return;
     const struct keys keys = keys_of(command, database);
     if (base_word_is(command->words[0], "del") || base_word_is(command->words[0], "unlink")) {
@@ -180,7 +183,7 @@ void admin_scope_note_suspects(const struct admin_source_command *command, uint8
         return;
     }
     /* A command with several keys may carry a difference from one key to the others. */
-    bool may_differ = is_undefined(command, &keys) ||
+    bool may_differ = may_end_early || is_undefined(command, &keys) ||
                       (keys.count > 1 && admin_scope_names_suspect(command, database, suspects));
     for (size_t i = 0; i < keys.count && may_differ; i++) {
         if (strncmp(router_command_key_access(keys.row, command->words, command->count, i), "RO",

@@ -106,6 +106,25 @@ def derived_results(cluster, program):
     assert told["fetched"] == 8, told
 
 
+def trims_by_groups(cluster, program):
+    """Redis ends these trims with its first node of 100 entries. The cluster trims on."""
+    source = source_start(cluster, program=program)
+    if source("COMMAND", "INFO", "XACKDEL") == [None]:
+        return
+    create(cluster)
+    for key in "trimmed", "added":
+        do(source, [*(["XADD", key, i, "f", i] for i in range(1, 130)), ["XGROUP", "CREATE", key, "g", 0],
+                    ["XREADGROUP", "GROUP", "g", "c", "COUNT", 65, "STREAMS", key, ">"],
+                    ["XGROUP", "SETID", key, "g", "$"]])
+    follower_start(cluster)
+    wait_caught_up(cluster)
+    do(source, [["XTRIM", "trimmed", "MAXLEN", 82, "ACKED"], ["XADD", "added", "ACKED", "MAXLEN", 82, 130, "f", 1]])
+    wait_caught_up(cluster)
+    told = finish(cluster)
+    assert_same(cluster, source, program, "8.8")
+    assert told["fetched"] == 2, told
+
+
 def emptied_in_source(key):
     """The cluster lacks the excluded weights, so it stores the element a, and keeps the key."""
     return [["SORT", "pair", "BY", "weight:*", "LIMIT", 0, 1, "STORE", key], ["LREM", key, 0, "b"]]
@@ -176,5 +195,5 @@ def suspects_that_expire(cluster, program):
     assert_same(cluster, source, program)
 
 
-run(*for_each_server(exclusions, undefined_results, derived_results, all_types_under_a_prefix, failures_on_suspects,
-                     suspects_that_expire))
+run(*for_each_server(exclusions, undefined_results, derived_results, trims_by_groups, all_types_under_a_prefix,
+                     failures_on_suspects, suspects_that_expire))

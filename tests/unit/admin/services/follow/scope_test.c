@@ -69,12 +69,16 @@ Test(scope, a_difference_travels_with_the_elements)
         "RENAME A H",
         "LMOVE D I LEFT LEFT",
         "ZDIFFSTORE J 2 a B",
+        "XTRIM K MAXLEN = 5 ACKED",
+        "XADD L NOMKSTREAM DELREF MINID 5 6-0 f v",
+        "XADD b MAXLEN 5 KEEPREF 7-0 acked delref",
+        "XTRIM c MAXLEN 5",
         "COPY B d",
         "DEL d e",
         "MOVE C 1"};
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
         admin_scope_note_suspects(command_of(commands[i]), 0, &suspects);
-    for (const char *name = "ABCDEFGHIJabcde"; *name != '\0'; name++)
+    for (const char *name = "ABCDEFGHIJKLabcde"; *name != '\0'; name++)
         cr_expect_eq(admin_suspects_have(&suspects, 0, base_bytes_of(name, 1)), *name < 'a', "%c",
                      *name);
     cr_assert(admin_suspects_have(&suspects, 1, base_bytes_text("C")));

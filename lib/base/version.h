@@ -13,7 +13,7 @@
 #include "lib/base/levels.h"
 
 /* 0.TORC_LEVEL_MAX.PATCH (docs/change/versions.md). Scripts read this line, so it stays one literal. */
-#define TORC_VERSION "0.23.1"
+#define TORC_VERSION "0.23.2"
 
 enum {
     TORC_LEVEL_MIN = CLUSTER_LEVEL_FIRST, /* Also of released versions that report none. */

@@ -50,7 +50,8 @@ def create(cluster, count=1):
     cluster.router_settings["databases"] = 20
     cluster.create(count=count)
     torc = Client(address(cluster))
-    assert torc("FLUSHALL") == "OK"
+    reply = torc("FLUSHALL")
+    assert reply == "OK", reply
     return torc
 
 

@@ -125,7 +125,10 @@ static void bulk_spell(const struct grammar_command *command, struct base_bytes 
 {
     enum { FOOTER_SIZE = 10 }; /* The version of RDB, and a checksum that covers it. */
     struct base_builder number = base_builder_empty(base_allocator_system());
-    if (has_name(command, command->theme.server == REDIS_8 ? "zscan" : "@(zscan|geo*)") &&
+    /* Redis 7.0 has 17 digits too, except that ZSCAN of a small key prints all digits of an integer. */
+    bool stays = command->theme.server == REDIS_7 && (memchr(text.data, '.', text.size) != NULL ||
+                                                      memchr(text.data, 'e', text.size) != NULL);
+    if (!stays && has_name(command, command->theme.server == REDIS_8 ? "zscan" : "@(zscan|geo*)") &&
         double_spell(text, has_name(command, "geo*"), &number))
         text = base_builder_bytes(&number);
     else if (has_name(command, "dump") && text.size > FOOTER_SIZE)
@@ -139,7 +142,7 @@ static void bulk_spell(const struct grammar_command *command, struct base_bytes 
 struct base_bytes known_later_spelled(const struct grammar_command *command,
                                       struct base_bytes reply, struct base_builder *out)
 {
-    if (command->theme.server == REDIS_7)
+    if (command->theme.server == REDIS_7 && !has_name(command, "zscan"))
         return reply;
     bool is_estimate = false;
     out->size = 0;

@@ -11,7 +11,7 @@
 extern const struct known_part known_later;
 
 /* Returns a reply of torc or of the server in a spelling that both have in common. `out` holds the result. Replies
- * beside Redis 7.0 stay as they are. */
+ * beside Redis 7.0 stay as they are, apart from the long integers of ZSCAN. */
 struct base_bytes known_later_spelled(const struct grammar_command *command,
                                       struct base_bytes reply, struct base_builder *out);
 

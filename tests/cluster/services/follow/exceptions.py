@@ -107,7 +107,7 @@ def derived_results(cluster, program):
 
 
 def trims_by_groups(cluster, program):
-    """Redis ends these trims with its first node of 100 entries. The cluster trims on."""
+    """Redis ends these trims with its first block of 100 entries, and the cluster removes more. Needs Redis 8."""
     source = source_start(cluster, program=program)
     if source("COMMAND", "INFO", "XACKDEL") == [None]:
         return

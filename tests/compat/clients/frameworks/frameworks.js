@@ -148,10 +148,32 @@ async function bullmq() {
     assert.equal(result, 42);
 }
 
+// docs/use/clients.md tells operators to run a failed job again, so that the jobs that depend on it are released.
+async function bullmqRetry() {
+    const { FlowProducer, Worker } = require("bullmq");
+    const flows = new FlowProducer({ connection: new Redis(url) }).on("error", () => {});
+    const { job: parent, children: [{ job: child }] } = await flows.add({
+        name: "parent",
+        queueName: "parents",
+        children: [{ name: "child", queueName: "children" }],
+    });
+    const work = (queue, processor) => new Worker(queue, processor, { connection: new Redis(url, { maxRetriesPerRequest: null }) });
+    const parents = work("parents", (job) => job.getChildrenValues());
+    let runs = 0;
+    const children = work("children", async () => {
+        if (++runs === 1) throw new Error("the first run fails");
+        return runs;
+    });
+    await once(children, "failed");
+    assert.equal(await parent.getState(), "waiting-children");
+    const [[, values]] = await Promise.all([once(parents, "completed"), child.retry()]);
+    assert.deepEqual(Object.values(values), [2]);
+}
+
 async function main() {
     const redis = new Redis(url);
     const limiters = [rateLimiterFlexible, rateLimitRedis];
-    for (const test of [...limiters, connectRedis, redlock, mutex, semaphore, keyv, socketIo, socketIoSharded, bullmq]) {
+    for (const test of [...limiters, connectRedis, redlock, mutex, semaphore, keyv, socketIo, socketIoSharded, bullmq, bullmqRetry]) {
         await redis.flushall();
         await test();
         console.log(`${test.name}: works`);

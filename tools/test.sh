@@ -376,6 +376,13 @@ print_commits() {
     sort "$work/commits" | uniq -c | sort -rn | awk '{ printf "%6d %s at %s\n", $1, $1 == 1 ? "target" : "targets", $2 }'
 }
 
+# Someone who names a target expects it to run, so the summary lists the targets that did not.
+print_long_targets() {
+    local labels
+    labels=$(tests_with "let all = tests(${targets[*]/%/ +} set()) in $(tagged long)")
+    [[ -z $labels ]] || printf '\nThese tests run only with --long:\n  %s\n' "${labels//$'\n'/$'\n'  }"
+}
+
 both=$(nproc)
 open_results
 ((!all || !whole_tree)) || start_checks
@@ -407,6 +414,8 @@ fi
 
 print_slowest
 ((long == 0)) || print_commits
+((long || whole_tree)) || print_long_targets
+((passed + failed > 0)) || fail_one test "no test of ${targets[*]} has run"
 if ((${#failures[@]} > 0)); then
     echo
     printf 'FAILED   %s\n' "${failures[@]}"
@@ -416,7 +425,6 @@ if ((${#skips[@]} > 0)); then
     echo
     printf 'SKIPPED  %s\n' "${skips[@]}"
 fi
-((passed + failed > 0)) || fail_one test "no test matches ${targets[*]}"
 echo
 known=$(grep -s '^[^#]' tests/sim/known_failures.txt | sed 's/^/  /' || true)
 echo "known failures of the simulator:${known:+$'\n'}${known:- none}"

@@ -291,6 +291,18 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0), "1 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "2 passed, 0 failed")
 
+    def test_the_summary_names_the_long_tests_among_the_targets(self):
+        tests = {"//a:x": {"tags": ["harness", "long"]}, "//a:y": {"tags": ["harness"]}}
+        hint = "These tests run only with --long:\n  //a:x\n"
+        self.assertIn(hint, self.run_in(["dev", "test", "//a:all"], {"tests": tests}).stdout)
+        for arguments in (["--long", "//a:all"], ["--all"]):
+            self.assertNotIn("only with --long", self.run_in(["dev", "test", *arguments], {"tests": tests}).stdout)
+
+    def test_a_run_without_tests_says_why_it_has_failed(self):
+        done = self.run_in(["dev", "test", "//a:x"], {"tests": {"//a:x": {"tags": ["harness", "long"]}}})
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("FAILED   test: no test of //a:x has run\n", done.stdout)
+
     def test_an_interrupted_long_run_loses_only_the_running_test(self):
         # The second round also shows that a new run drops the passes of the first.
         for how in (signal.SIGINT, signal.SIGKILL):

@@ -224,6 +224,12 @@ class MemoryLimits(Tree):
                 write(folder / f"memory.{swap}", 0)
             write(folder / f"memory.{limit}", size)
 
+    def kills(self) -> int:
+        """Returns how many processes the kernel has killed for lack of memory."""
+        name = "memory.oom_control" if self.version == 1 else "memory.events"
+        files = [words_in(folder / name) for folder in self.created[1:]]
+        return sum(int(words[words.index("oom_kill") + 1]) for words in files if "oom_kill" in words)
+
     def lift(self) -> None:
         """A limit of memory does not delay a stop."""
 

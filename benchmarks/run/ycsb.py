@@ -114,7 +114,8 @@ def run_ycsb(options: argparse.Namespace, folder: str, machine: Found) -> bool:
             try:
                 measure(name, Setup(options, f"{folder}/{name}", memory, stack), report)
             except Failure as failure:
-                report["failures"].append(f"{name} has FAILED: {failure}")
+                cause = "the kernel has killed a process at its limit of memory. " if memory.kills() else ""
+                report["failures"].append(f"{name} has FAILED: {cause}{failure}")
         if not options.keep:
             shutil.rmtree(f"{folder}/{name}", ignore_errors=True)
     say("\n\n".join([store_table(report["stores"]), rate_table(report["rows"]), *report["failures"]]))

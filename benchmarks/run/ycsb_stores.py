@@ -16,7 +16,8 @@ from servers import FILL, LOAD, Etcd, Kvrocks, Redis, Torc, redis_name
 
 MEMORY_MIB = 256  # The least `memory` that torc takes.
 # etcd keeps an index of all keys and revisions on its heap, which Go lets grow to twice its live size.
-ETCD_INDEX_BYTES_PER_KEY = 400
+# With half of this room, the kernel kills a member of etcd 3.4.
+ETCD_INDEX_BYTES_PER_KEY = 800
 # etcd keeps so many entries of its log in memory. The default of 100,000 would alone fill the limit.
 ETCD_SNAPSHOT_COUNT = 10000
 KVROCKS_CACHE_MIB, KVROCKS_WRITE_BUFFER_MIB = 48, 16

@@ -128,24 +128,28 @@ class ImitatedTest(unittest.TestCase):
         self.v2({"fs/cgroup.subtree_control": "cpu io", "fs/user/cgroup.subtree_control": "cpu"})
         self.check_write_limit("fs", "io.max", "8:0 wbps=1000", "8:0 wbps=max")
 
-    def check_memory_limit(self, below, files):
+    def check_memory_limit(self, below, files, events):
         before = self.files()
         with cgroups.memory_limits(cgroups.find_place(self.root / "proc", "memory")) as memory:
             memory.join(0, NO_PID + 1)
             memory.join(0, NO_PID)
             memory.limit(4096)
             self.assertEqual(self.files(f"{below}/{NAME}"), {"node0/cgroup.procs": str(NO_PID), **files})
+            self.assertEqual(memory.kills(), 0)
+            self.put({f"{below}/{NAME}/node0/{name}": text for name, text in events.items()})
+            self.assertEqual(memory.kills(), 2)
         self.assertEqual(self.files(), before)
 
     def test_v1_limits_memory_without_swap(self):
         self.put({"proc/cgroup": "1:memory:/job\n", "memory/job/tasks": "1",
                   "proc/mountinfo": f"1 0 0:1 / {self.root}/memory rw - cgroup cgroup rw,memory\n"})
-        self.check_memory_limit("memory/job", {"node0/memory.limit_in_bytes": "4096", "node0/memory.swappiness": "0"})
+        self.check_memory_limit("memory/job", {"node0/memory.limit_in_bytes": "4096", "node0/memory.swappiness": "0"},
+                                {"memory.oom_control": "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n"})
 
     def test_v2_limits_memory_without_swap(self):
         self.v2({"fs/cgroup.subtree_control": "memory"})
         self.check_memory_limit("fs", {"cgroup.subtree_control": "+memory", "node0/memory.max": "4096",
-                                       "node0/memory.swap.max": "0"})
+                                       "node0/memory.swap.max": "0"}, {"memory.events": "oom 3\noom_kill 2\n"})
 
     def test_a_failure_and_ctrl_c_leave_no_cgroup(self):
         self.v1()

@@ -72,11 +72,20 @@ class RunTest(unittest.TestCase):
         self.enterContext(mock.patch.dict(ycsb.STORES, torc=mock.Mock(side_effect=Failure("why")), etcd=lambda _: etcd))
         self.enterContext(mock.patch.object(cgroups, "find_place"))
         memory = self.enterContext(mock.patch.object(cgroups, "memory_limits"))().__enter__()
+        memory.kills.return_value = 0
         with mock.patch.object(ycsb, "run", return_value=json.dumps(said)):
             self.assertFalse(ycsb.run_ycsb(self.options, self.folder, {}))
         memory.limit.assert_called_once_with(256 << 20)
         for line in "torc has FAILED: why", "| etcd | 3 | 1,000 | 256 |", "| F, etcd | 50 | 1, 2, 3 | 0 | 0.0, 0.0 | 5":
             self.assertIn(line, self.output.getvalue())
+
+    def test_a_store_that_the_kernel_has_killed_is_reported_as_such(self):
+        failing = mock.Mock(side_effect=Failure("why"))
+        self.enterContext(mock.patch.dict(ycsb.STORES, torc=failing, etcd=failing))
+        self.enterContext(mock.patch.object(cgroups, "find_place"))
+        self.enterContext(mock.patch.object(cgroups, "memory_limits"))().__enter__().kills.side_effect = [0, 1]
+        self.assertFalse(ycsb.run_ycsb(self.options, self.folder, {}))
+        self.assertIn("etcd has FAILED: the kernel has killed a process at its limit", self.output.getvalue())
 
 
 if __name__ == "__main__":

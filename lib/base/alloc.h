@@ -35,5 +35,14 @@ void *base_array_reserve(const struct base_allocator *allocator, void *items, si
 /* Frees the array and sets *capacity to 0. */
 void base_array_free(const struct base_allocator *allocator, void *items, size_t *capacity,
                      size_t item_size);
+/* Frees an array whose items are no longer needed, if it has more than keep_max bytes. Returns the array, or NULL. */
+static inline void *base_array_trim(const struct base_allocator *allocator, void *items,
+                                    size_t *capacity, size_t item_size, size_t keep_max)
+{
+    if (*capacity * item_size <= keep_max)
+        return items;
+    base_array_free(allocator, items, capacity, item_size);
+    return NULL;
+}
 
 #endif /* TORC_LIB_BASE_ALLOC_H */

@@ -112,6 +112,7 @@ void shard_service_trim(struct shard_service *service, size_t keep_max)
     shard_pending_trim(service->pending, keep_max);
     shard_outcomes_trim(service->outcomes, keep_max);
     shard_outcomes_trim(service->answers, keep_max);
+    shard_transactions_trim(service->txns, keep_max);
     shard_machine_trim(service->machine, keep_max);
 }
 

@@ -98,6 +98,16 @@ void shard_transactions_free(struct shard_transactions *txns)
     base_free(txns->allocator, txns, sizeof(*txns));
 }
 
+void shard_transactions_trim(struct shard_transactions *txns, size_t keep_max)
+{
+    txns->scratch =
+        base_array_trim(txns->allocator, txns->scratch, &txns->scratch_capacity, 1, keep_max);
+    if (txns->coordinator == NULL)
+        return;
+    txn_coordinator_trim(txns->coordinator, keep_max);
+    txn_voter_trim(txns->voter, keep_max);
+}
+
 /* Continues an attempt of an earlier leader. `age` NULL: it is committed, else pre-committed. */
 static void recover(struct shard_transactions *txns, const struct txn_attempt *attempt,
                     const struct txn_age *age, struct base_bytes groups)

@@ -55,6 +55,8 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
                                                   const struct shard_leadership *leadership,
                                                   const struct base_allocator *allocator);
 void shard_transactions_free(struct shard_transactions *txns); /* NULL is a no-op. */
+/* Frees each idle buffer that has more than keep_max bytes. Call it between turns. */
+void shard_transactions_trim(struct shard_transactions *txns, size_t keep_max);
 
 /* This replica now leads, and has applied and written all decided entries of earlier leaders.
  * Creates the coordinator and the voter, and continues the committed transactions. */

@@ -120,6 +120,15 @@ void txn_coordinator_free(struct txn_coordinator *coordinator)
     base_free(coordinator->allocator, coordinator, sizeof(*coordinator));
 }
 
+void txn_coordinator_trim(struct txn_coordinator *coordinator, size_t keep_max)
+{
+    removed_free(coordinator);
+    coordinator->action_count = 0;
+    coordinator->actions =
+        base_array_trim(coordinator->allocator, coordinator->actions, &coordinator->action_capacity,
+                        sizeof(*coordinator->actions), keep_max);
+}
+
 void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              const uint32_t *groups, uint32_t group_count)
 {

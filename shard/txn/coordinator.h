@@ -110,6 +110,9 @@ struct txn_coordinator *txn_coordinator_new(const struct base_allocator *allocat
 /* Call it when the leadership ends. The next leader continues the committed attempts from the state
  * and aborts all others. NULL is a no-op. */
 void txn_coordinator_free(struct txn_coordinator *coordinator);
+/* Frees the transactions that have ended, and the list of actions if it has more than keep_max bytes. The actions of
+ * the last turn become invalid. */
+void txn_coordinator_trim(struct txn_coordinator *coordinator, size_t keep_max);
 
 /* Continues a committed attempt that some groups have not acknowledged. Call it after
  * txn_coordinator_new, for each such attempt in the state. */

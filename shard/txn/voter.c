@@ -163,6 +163,16 @@ void txn_voter_free(struct txn_voter *voter)
     base_free(voter->allocator, voter, sizeof(*voter));
 }
 
+void txn_voter_trim(struct txn_voter *voter, size_t keep_max)
+{
+    removed_free(voter);
+    voter->action_count = 0;
+    voter->actions = base_array_trim(voter->allocator, voter->actions, &voter->action_capacity,
+                                     sizeof(*voter->actions), keep_max);
+    voter->wants = base_array_trim(voter->allocator, voter->wants, &voter->wants_capacity,
+                                   sizeof(*voter->wants), keep_max);
+}
+
 /* ---- Messages ---- */
 
 static void wait_begin(struct txn_voter *voter, const struct txn_prepare *prepare)

@@ -1,7 +1,7 @@
 /*
  * The setting `memory`, with real processes. A node replays what it logged with a larger budget, and
- * stays within its budget with more data than that. A router stays within its budget when clients ask
- * for more than that at once.
+ * stays within its budget with more data than that, also with many shards. A router stays within its
+ * budget when clients ask for more than that at once.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -18,16 +18,19 @@ enum {
     KEYS_AT_ONCE = 30,
     REPLAYED_COMMANDS = 110, /* More than the pool of the small budget holds. */
     COMMANDS = 700,          /* 300 MiB. */
+    MANY_SHARDS = 64,
+    TRANSACTION_VALUE_SIZE = 120 << 10,
+    TRANSACTIONS = 150,
     LARGE_SIZE = 512 << 10,
     LARGE_KEYS = 8,
     READERS = 128, /* Each asks for all large keys, which makes 512 MiB. */
 };
 
 static struct cluster cluster;
-static uint8_t value[VALUE_SIZE];
+static uint8_t value[TRANSACTION_VALUE_SIZE];
 
 /* Sends commands with KEYS_AT_ONCE keys each. MSET also gets values. */
-static void call_all(const char *name, unsigned command_count)
+static void call_all(const char *name, unsigned command_count, size_t value_size)
 {
     struct client *client = client_open(cluster.port, TIMEOUT_MS);
     for (unsigned command = 0; command < command_count; command++) {
@@ -38,7 +41,7 @@ static void call_all(const char *name, unsigned command_count)
             snprintf(keys[i], sizeof(keys[i]), "%u:%u", command, i);
             words[count++] = base_bytes_text(keys[i]);
             if (strcmp(name, "MSET") == 0)
-                words[count++] = base_bytes_of(value, sizeof(value));
+                words[count++] = base_bytes_of(value, value_size);
         }
         struct client_answer answer = client_call(client, count, words);
         CLUSTER_CHECK(answer.outcome == CLIENT_OK);
@@ -78,15 +81,28 @@ static void check_a_node(void)
     cluster_start(&cluster,
                   &(struct cluster_options){
                       .nodes = 1, .shards = 1, .sets = {"memory=4GiB", "request_timeout_ms=50s"}});
-    call_all("MSET", REPLAYED_COMMANDS);
+    call_all("MSET", REPLAYED_COMMANDS, VALUE_SIZE);
     cluster_kill_all(&cluster);
     cluster.options.sets[0] = "memory=256MiB";
     cluster_up(&cluster);
     check_budget_is_shown();
-    call_all("EXISTS", REPLAYED_COMMANDS);
+    call_all("EXISTS", REPLAYED_COMMANDS, VALUE_SIZE);
 
-    call_all("MSET", COMMANDS);
-    call_all("MGET", COMMANDS);
+    call_all("MSET", COMMANDS, VALUE_SIZE);
+    call_all("MGET", COMMANDS, VALUE_SIZE);
+    check_peak("s1");
+    cluster_stop(&cluster);
+}
+
+/* Each MSET is a transaction, and most shards coordinate one. No shard may keep the buffers that it needed for that. */
+static void check_many_shards(void)
+{
+    cluster = (struct cluster){0};
+    cluster_start(&cluster,
+                  &(struct cluster_options){.nodes = 1,
+                                            .shards = MANY_SHARDS,
+                                            .sets = {"memory=256MiB", "request_timeout_ms=50s"}});
+    call_all("MSET", TRANSACTIONS, TRANSACTION_VALUE_SIZE);
     check_peak("s1");
     cluster_stop(&cluster);
 }
@@ -130,6 +146,7 @@ static void check_a_router(void)
 int main(void)
 {
     check_a_node();
+    check_many_shards();
     check_a_router();
     return 0;
 }

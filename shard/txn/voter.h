@@ -52,8 +52,8 @@ struct txn_voter *txn_voter_new(const struct base_allocator *allocator,
                                 const struct txn_voter_config *config, uint64_t now_ms);
 /* Call it when the leadership ends. NULL is a no-op. */
 void txn_voter_free(struct txn_voter *voter);
-/* Frees the attempts that have ended, and each temporary array that has more than keep_max bytes. The actions of the
- * last turn become invalid. */
+/* Frees the attempts that have ended. Also frees the list of actions and the list of wanted locks, each if it has more
+ * than keep_max bytes. The actions of the last turn become invalid. */
 void txn_voter_trim(struct txn_voter *voter, size_t keep_max);
 
 /* ---- Messages, which may be late or repeated ---- */

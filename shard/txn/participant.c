@@ -10,7 +10,9 @@ struct end {
     enum txn_state state; /* TXN_COMMITTED or TXN_ABORTED. */
 };
 
-/* How the attempts of one coordinating group ended. */
+/* How the attempts of one coordinating group ended. Only that group's next transaction raises the mark, so its last end
+ * may stay for ever. A node with N groups can have N * N sources. So `ends` begins with room for one end, and is freed
+ * when it becomes empty. */
 struct source {
     struct txn_attempt mark; /* Always has the group. counter 0: no mark yet. */
     struct end *ends;        /* In the order of attempts. Those before `first` were removed. */
@@ -87,10 +89,8 @@ static struct txn_prepared *prepared_find(const struct txn_participant *particip
 
 static size_t source_place(const struct txn_participant *participant, uint32_t group)
 {
-    size_t at = 0;
-    while (at < participant->source_count && participant->sources[at].mark.group < group)
-        at++;
-    return at;
+    return BASE_LOWER_BOUND(i, participant->source_count,
+                            participant->sources[i].mark.group < group);
 }
 
 static struct source *source_find(const struct txn_participant *participant, uint32_t group)
@@ -188,6 +188,10 @@ static void end_add(struct txn_participant *participant, const struct end *end)
 {
     struct source *source = source_of(participant, end->attempt.group);
     size_t at = end_place(source, &end->attempt), last = source->first + source->count;
+    if (source->capacity == 0) {
+        source->ends = base_alloc(participant->allocator, sizeof(struct end));
+        source->capacity = 1;
+    }
     source->ends = base_array_reserve(participant->allocator, source->ends, &source->capacity,
                                       last + 1, sizeof(struct end));
     memmove(&source->ends[at + 1], &source->ends[at], (last - at) * sizeof(struct end));
@@ -261,11 +265,22 @@ bool txn_participant_take_forgotten(struct txn_participant *participant, uint32_
     if (source == NULL || !has_forgotten(source))
         return false;
     *ret_attempt = source->ends[source->first++].attempt;
-    if (--source->count == 0 || source->first > source->capacity / 2) {
+    if (--source->count == 0) {
+        base_array_free(participant->allocator, source->ends, &source->capacity,
+                        sizeof(struct end));
+        *source = (struct source){.mark = source->mark};
+    } else if (source->first > source->capacity / 2) {
         memmove(source->ends, source->ends + source->first, source->count * sizeof(struct end));
         source->first = 0;
     }
     return true;
+}
+
+bool txn_participant_has_mark(const struct txn_participant *participant,
+                              const struct txn_attempt *mark)
+{
+    const struct source *source = source_find(participant, mark->group);
+    return source != NULL && txn_attempt_compare(mark, &source->mark) <= 0;
 }
 
 /* ---- Queries ---- */

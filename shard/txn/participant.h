@@ -89,6 +89,9 @@ bool txn_participant_raise_mark(struct txn_participant *participant,
                                 const struct txn_attempt *mark);
 bool txn_participant_take_forgotten(struct txn_participant *participant, uint32_t group,
                                     struct txn_attempt *ret_attempt);
+/* True if the mark of that group is `mark` or a later one. */
+bool txn_participant_has_mark(const struct txn_participant *participant,
+                              const struct txn_attempt *mark);
 
 /* The locks of an attempt, until the next change. NULL: it is not prepared. */
 const struct txn_hold *txn_participant_hold(const struct txn_participant *participant,

@@ -90,6 +90,31 @@ Test(participant, a_mark_forgets_ends)
     counting_fini(&counting);
 }
 
+/* A node may have a replica of each of 1,000 groups, and each replica hears from each other group. So every byte that
+ * a replica keeps for one coordinating group costs that node a megabyte, also after a burst of transactions. */
+Test(participant, a_quiet_coordinator_takes_little_memory)
+{
+    enum { GROUPS = 1000, BURST = 20, BYTES_FOR_A_GROUP_MAX = 128 };
+    struct counting counting;
+    struct txn_participant *participant = txn_participant_new(counting_init(&counting));
+    for (uint32_t group = 1; group <= GROUPS; group++) {
+        struct txn_attempt last = attempt_of(group, 1, BURST + 1), past;
+        for (uint64_t counter = 1; counter <= BURST; counter++) {
+            struct txn_attempt attempt = attempt_of(group, 1, counter);
+            txn_participant_finish(participant, &attempt, TXN_ABORTED);
+        }
+        cr_assert(txn_participant_raise_mark(participant, &last));
+        while (txn_participant_take_forgotten(participant, group, &past))
+            continue;
+        txn_participant_finish(participant, &last, TXN_ABORTED);
+    }
+    cr_assert_eq(txn_participant_ends_count(participant), GROUPS);
+    cr_assert_leq(counting.bytes, (size_t)GROUPS * BYTES_FOR_A_GROUP_MAX, "%zu bytes",
+                  counting.bytes);
+    txn_participant_free(participant);
+    counting_fini(&counting);
+}
+
 /* txn_participant_holds finds a transaction with locks by its age, whichever attempt has them. */
 Test(participant, holders_are_found_by_age)
 {

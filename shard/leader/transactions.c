@@ -191,6 +191,18 @@ bool shard_transactions_wants_room(const struct shard_transactions *txns)
 
 /* ---- Marks ---- */
 
+/* A mark is kept only to get it into the log. Without this, a node with N groups would keep N * N marks. */
+static void drop_applied_marks(struct shard_transactions *txns)
+{
+    const struct txn_participant *participant = shard_machine_participant(txns->machine);
+    size_t kept = 0;
+    for (size_t i = 0; i < txns->mark_count; i++) {
+        if (!txn_participant_has_mark(participant, &txns->marks[i]))
+            txns->marks[kept++] = txns->marks[i];
+    }
+    txns->mark_count = kept;
+}
+
 static void note_mark(struct shard_transactions *txns, const struct txn_attempt *mark)
 {
     for (size_t i = 0; i < txns->mark_count; i++) {
@@ -201,12 +213,14 @@ static void note_mark(struct shard_transactions *txns, const struct txn_attempt 
             *known = *mark;
         return;
     }
+    if (txns->mark_count == txns->mark_capacity)
+        drop_applied_marks(txns);
     txns->marks = base_array_reserve(txns->allocator, txns->marks, &txns->mark_capacity,
                                      txns->mark_count + 1, sizeof(*txns->marks));
     txns->marks[txns->mark_count++] = *mark;
 }
 
-/* Returns the highest known mark of a group. If none is known, returns one below all attempts. */
+/* Returns the mark of a group for an entry. If none is kept, returns one below all attempts, which changes nothing. */
 static struct txn_attempt mark_of(const struct shard_transactions *txns, uint32_t group)
 {
     for (size_t i = 0; i < txns->mark_count; i++) {

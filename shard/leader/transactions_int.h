@@ -23,7 +23,8 @@ struct shard_transactions {
     const struct shard_moves *moves;
     const struct shard_leadership *leadership;
     struct refusal *refusals;  /* At most one for each request that waits for its answer. */
-    struct txn_attempt *marks; /* The highest mark of each coordinating group. */
+    /* The highest mark of each coordinating group. A group may be missing if the state has its mark. */
+    struct txn_attempt *marks;
     size_t mark_count, mark_capacity;
     uint8_t *scratch;
     size_t scratch_capacity;

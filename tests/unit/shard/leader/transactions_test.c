@@ -626,6 +626,64 @@ Test(txns, large_requests_are_refused)
     world_end(&world);
 }
 
+/* Gives group B a message of attempt 2 of a coordinator outside the world, whose answers are lost. */
+static void hear(struct world *world, struct txn_message message, uint64_t mark)
+{
+    message.to = B;
+    message.attempt = (struct txn_attempt){message.from, {1, 1, 1}, 2};
+    message.mark = (struct txn_attempt){message.from, {1, 1, 1}, mark};
+    cr_assert_eq(shard_transactions_receive(group_of(world, B)->txns, &message), TORC_OK);
+}
+
+static void step_alone(struct world *world, struct group *group)
+{
+    struct at at = {world, group};
+    struct shard_leader_sink sink = {
+        .propose = propose, .send = send, .answer = answer, .context = &at};
+    shard_transactions_turn(group->txns, world->now_ms, &sink);
+    apply(group);
+    shard_transactions_turn(group->txns, world->now_ms, &sink);
+    world->message_count = 0;
+}
+
+/* The marks of many coordinators reach the state, also if several come in one turn. The leader then keeps no copy of
+ * them. */
+Test(txns, the_leader_forgets_marks_that_the_state_has)
+{
+    enum { FIRST = 10, COORDINATORS = 1000, AT_ONCE = 10 };
+    static struct world world;
+    world_begin(&world);
+    struct group *group = group_of(&world, B);
+    const struct wire_op op = check_absent(B, 0);
+    uint8_t part[256];
+    for (uint32_t first = FIRST; first < FIRST + COORDINATORS; first += AT_ONCE) {
+        for (uint32_t from = first; from < first + AT_ONCE; from++) {
+            size_t size = wire_request_begin(part, sizeof(part), fixture_client(), from,
+                                             group->fixture.stamp + base_hlc_from_ms(60000), 0);
+            size += wire_op_write(part + size, sizeof(part) - size, &op);
+            wire_request_end(part, size, 1);
+            hear(&world,
+                 (struct txn_message){
+                     .type = TXN_SAYS_PREPARE, .from = from, .payload = base_bytes_of(part, size)},
+                 1);
+        }
+        step_alone(&world, group);
+        for (uint32_t from = first; from < first + AT_ONCE; from++)
+            hear(&world, (struct txn_message){.type = TXN_SAYS_ABORT, .from = from}, 2);
+        step_alone(&world, group);
+    }
+    const struct txn_participant *participant = shard_machine_participant(group->fixture.machine);
+    for (uint32_t from = FIRST; from < FIRST + COORDINATORS; from++)
+        cr_assert_eq(txn_participant_state(participant, &(struct txn_attempt){from, {1, 1, 1}, 1}),
+                     TXN_FORGOTTEN);
+    size_t before = group->fixture.counting.bytes;
+    shard_transactions_free(group->txns);
+    group->txns = NULL;
+    cr_assert_lt(before - group->fixture.counting.bytes,
+                 COORDINATORS * sizeof(struct txn_attempt) / 2);
+    world_end(&world);
+}
+
 /* Malformed messages are refused and change nothing. A follower ignores messages. */
 Test(txns, malformed_messages_are_refused)
 {

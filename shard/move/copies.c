@@ -3,9 +3,14 @@
  */
 #include "shard/move/mover_int.h"
 
+static size_t copy_of_size(const struct move_mover *mover)
+{
+    return mover->config.vnode_count * sizeof(struct mover_copy *);
+}
+
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode)
 {
-    return mover->copy_of[vnode];
+    return mover->copies == NULL ? NULL : mover->copy_of[vnode];
 }
 
 struct mover_copy *mover_copies_at_work(const struct move_mover *mover)
@@ -29,6 +34,8 @@ struct mover_copy *mover_copy_add(struct move_mover *mover, uint32_t vnode, uint
     copy->name = *name;
     copy->since_ms = now_ms;
     copy->seal_deadline_ms = BASE_NEVER;
+    if (mover->copies == NULL)
+        mover->copy_of = base_alloc_zero(mover->allocator, copy_of_size(mover));
     struct mover_copy **at = mover_copies_at_work_link(mover);
     while (*at != NULL)
         at = &(*at)->next;
@@ -65,6 +72,10 @@ void mover_copy_end(struct move_mover *mover, struct mover_copy *copy)
     *at = copy->next;
     mover->postponed_last = NULL;
     mover->copy_of[copy->vnode] = NULL;
+    if (mover->copies == NULL) {
+        base_free(mover->allocator, mover->copy_of, copy_of_size(mover));
+        mover->copy_of = NULL;
+    }
     mover_copy_clear(mover, copy);
     mover_count_end(mover, mover_count_of(mover, copy->vnode, &copy->name));
     base_free(mover->allocator, copy, sizeof(*copy));

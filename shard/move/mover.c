@@ -57,7 +57,6 @@ struct move_mover *move_mover_new(const struct move_mover_config *config,
     mover->copied_until_ms = now_ms + MOVER_REST_MS;
     mover->look_at_all = true;
     mover->leaving = MOVER_NO_VNODE;
-    mover->copy_of = base_alloc_zero(allocator, config->vnode_count * sizeof(struct mover_copy *));
     return mover;
 }
 
@@ -91,7 +90,6 @@ void move_mover_free(struct move_mover *mover)
     base_array_free(allocator, mover->stalled, &mover->stalled_capacity, sizeof(*mover->stalled));
     proposed_forget(mover);
     base_array_free(allocator, mover->scratch, &mover->scratch_capacity, 1);
-    base_free(allocator, mover->copy_of, mover->config.vnode_count * sizeof(struct mover_copy *));
     base_free(allocator, mover, sizeof(*mover));
 }
 

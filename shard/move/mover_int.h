@@ -160,7 +160,7 @@ struct move_mover {
     uint32_t *proposed;
 
     /* The list of all copies, and the copy of each vnode or NULL. Those that have not arrived are in
-     * the order in which they began. */
+     * the order in which they began. `copy_of` exists only while there are copies, because a node may lead 1,000 idle groups. */
     struct mover_copy *copies, **copy_of;
     /* This copy and all before it wait for a postponed comparison; or NULL. They may be thousands, and
      * turns pass over them. */

@@ -430,3 +430,18 @@ Test(mover, a_copy_stops_when_the_room_runs_out)
     cr_assert(is_at_rest(world) && log->state == MOVE_OWNED);
     world_free(world);
 }
+
+/* A node may lead 1,000 groups, and few of them send copies at one time. */
+Test(mover, an_idle_mover_takes_no_memory_for_each_vnode)
+{
+    struct counting counting;
+    struct move_mover_history history = {0};
+    const struct move_mover_config config = {.group = 1, .vnode_count = 4096};
+    struct move_mover *mover =
+        move_mover_new(&config, &(struct move_group){0}, &history,
+                       (struct base_generation){1, 1, 1}, 0, counting_init(&counting));
+    cr_assert_lt(counting.bytes, config.vnode_count);
+    cr_assert_not(move_mover_keeps_locks_off(mover, config.vnode_count - 1));
+    move_mover_free(mover);
+    counting_fini(&counting);
+}

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 
 import outputs
-from filled import KEY_SIZE, Found, bar_table, judged, say
+from filled import KEY_SIZE, Found, bar_table, judged, say, verdicts
 from processes import Failure, cpu_seconds, resident_bytes, run, wait_until
 from servers import ADMIN, LOAD, wait_until_quiet
 
@@ -277,7 +277,7 @@ def run_sizes(options: argparse.Namespace, folder: str, machine: Found) -> bool:
             with started(options, f"{folder}/{part}", options.size, options.port, nodes) as cluster:
                 found[part] = measure(cluster)
     listed = bars(found)
-    say(bar_table(listed))
+    say(f"{bar_table(listed)}\n\n{verdicts('must', listed)}")
     settings = {"size_mib": options.size, "big_size_mib": big_size, "value": options.value, "memory_mib": MEMORY_MIB}
     report = {"machine": machine, "settings": settings, **found, "bars": listed}
     return outputs.write({options.json: json.dumps(report, indent=1)})

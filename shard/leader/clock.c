@@ -8,9 +8,6 @@
 #include "shard/leader/clock_int.h"
 
 enum {
-    /* Two clocks confirm each other if their difference and the age of the message are together at most
-     * this much. Their middle is then off by at most half of it, whichever clock is right. */
-    AGREE_MS = SHARD_CLOCK_ERROR_MS + 500,
     /* Messages that waited in a queue make all clocks look slow for a moment. So the time goes back
      * by much only when the clocks say so again after this long. */
     SET_BACK_AFTER_MS = 1000,
@@ -363,8 +360,10 @@ uint64_t shard_clocks_tell_ms(struct shard_clocks *clocks, uint32_t node, bool h
 {
     const struct shard_clock_peer *peer = clock_peers_find(clocks, node);
     /* A peer that starts takes any time. One that has a time compares, and needs ours if it was paused. */
-    if (peer == NULL || !has_echo || !peer->tells_time)
-        return shard_clocks_time_ms(clocks, now_ms);
+    if (peer == NULL || !has_echo || !peer->tells_time) {
+        uint64_t time_ms = shard_clocks_time_ms(clocks, now_ms);
+        return time_ms <= clock_peers_start_limit_ms(clocks) ? time_ms : 0;
+    }
     bool is_doubted = clock_peers_doubt_step(clocks, now_ms) || clocks->gap_ms != 0;
     return clocks->is_known && !is_doubted ? own_ms_of(clocks, now_ms) : 0;
 }

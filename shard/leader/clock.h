@@ -81,6 +81,8 @@ struct shard_clocks {
     uint64_t gap_ms;       /* When a gap came that no peer has cleared up since. 0: never. */
     uint64_t alone_at_ms;  /* From then on no other machine counts as heard. */
     struct shard_clock_lead lead;
+    /* Like confirmed_ms, but the other machine's wall clock has reached it too, unless that clock is wrong. */
+    uint64_t wall_confirmed_ms;
 
     uint64_t adjusted_ms;              /* When the time was last slowed down a little. */
     uint64_t updated_ms;               /* When the node last heard any clock, even its own. */

@@ -7,6 +7,12 @@
 #include "lib/base/hlc.h"
 #include "shard/leader/clock.h"
 
+enum {
+    /* Two clocks confirm each other if their difference and the age of the message are together at most
+     * this much. Their middle is then off by at most half of it, whichever clock is right. */
+    AGREE_MS = SHARD_CLOCK_ERROR_MS + 500,
+};
+
 /* The limit keeps the offset far from an overflow, whatever a clock shows. */
 static inline int64_t offset_of(uint64_t unix_ms, uint64_t now_ms)
 {
@@ -35,6 +41,13 @@ static inline bool is_checked(const struct shard_clocks *clocks)
 static inline uint64_t clock_peers_limit_ms(const struct shard_clocks *clocks)
 {
     return is_checked(clocks) ? clocks->confirmed_ms + SHARD_CLOCK_ERROR_MS : UINT64_MAX;
+}
+
+/* Returns the latest time that this node may give to a peer that starts. That peer will confirm this node with the time
+ * that it has taken. So with the limit above, each start could add SHARD_CLOCK_ERROR_MS to the error of a fast clock. */
+static inline uint64_t clock_peers_start_limit_ms(const struct shard_clocks *clocks)
+{
+    return is_checked(clocks) ? clocks->wall_confirmed_ms + SHARD_CLOCK_ERROR_MS : UINT64_MAX;
 }
 
 /* Returns NULL if the node is not in the cluster map, or a recovery has left it out. */

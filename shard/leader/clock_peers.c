@@ -98,6 +98,13 @@ static uint64_t reading_ms_of(const struct shard_clock_peer *peer)
     return time_of(peer->tells_time || peer->skew_ms > 0 ? peer->skew_ms : 0, peer->wall_ms);
 }
 
+/* The same without an error that the peer may have taken from a fast machine at its start. Such an error is less than
+ * AGREE_MS, so a larger skew means that the peer's wall clock is wrong. */
+static uint64_t wall_reading_ms_of(const struct shard_clock_peer *peer)
+{
+    return peer->skew_ms > 0 && peer->skew_ms <= AGREE_MS ? peer->wall_ms : reading_ms_of(peer);
+}
+
 void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_peer *peer,
                          uint64_t own_ms, uint64_t now_ms)
 {
@@ -107,6 +114,8 @@ void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_p
         clocks->alone_at_ms = now_ms + SILENCE_MS;
         if (reading_ms > clocks->confirmed_ms)
             clocks->confirmed_ms = reading_ms;
+        if (wall_reading_ms_of(peer) > clocks->wall_confirmed_ms)
+            clocks->wall_confirmed_ms = wall_reading_ms_of(peer);
         /* The first messages may have waited through a pause of this machine. */
         if (peer->machine != lead->machine && now_ms >= lead->since_ms + NOISE_MS &&
             now_ms < lead->until_ms && offset_of(reading_ms, now_ms) < lead->offset_ms - LEAP_MS)
@@ -118,6 +127,8 @@ void clock_peers_confirm(struct shard_clocks *clocks, const struct shard_clock_p
         clocks->gap_ms = 0;
     if (trusts_itself || clocks->confirmed_ms > own_ms)
         clocks->confirmed_ms = own_ms;
+    if (trusts_itself || clocks->wall_confirmed_ms > own_ms)
+        clocks->wall_confirmed_ms = own_ms;
     if (clocks->stepped_ms > own_ms - clocks->confirmed_ms)
         clocks->stepped_ms = own_ms - clocks->confirmed_ms;
 }

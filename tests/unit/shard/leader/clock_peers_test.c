@@ -155,6 +155,54 @@ Test(clock_peers, a_node_that_starts_takes_no_unconfirmed_time)
     }
 }
 
+/* A node that starts takes the time of the fast machine, and then confirms that time. The next start must not build on
+ * that confirmation, whether the same node starts again or another node does. */
+Test(clock_peers, many_starts_add_no_more_error_than_one)
+{
+    is_judged = false;
+    for (uint32_t i = 0; i < 4; i++) {
+        moves_wall = (i & 1) != 0;
+        start("abcde");
+        for (uint32_t at = 1; at < map.node_count; at++)
+            nodes[at].is_away = true;
+        for (uint32_t starts = 0; starts < 10; starts++) {
+            uint32_t at = (i & 2) != 0 ? 1 + starts % 2 : 1;
+            run(100, 120);
+            nodes[1].is_away = nodes[2].is_away = true;
+            restart(at);
+            run(300, 0);
+            for (uint32_t judged = 0; judged <= at; judged += at) {
+                uint64_t stamp_ms =
+                    shard_clocks_stamp_ms(&nodes[judged].clocks, nodes[judged].now_ms);
+                cr_assert_leq(stamp_ms,
+                              true_ms + (judged == 0 ? 2 : 1) * (uint64_t)SHARD_CLOCK_ERROR_MS,
+                              "case %u, start %u: node %u is %lld ms ahead", i, starts, judged + 1,
+                              (long long)(stamp_ms - true_ms));
+            }
+        }
+    }
+}
+
+/* The third machine is down, so only the node that starts can confirm its peer's time. */
+Test(clock_peers, a_node_with_a_slow_wall_clock_gets_the_time_after_each_start)
+{
+    for (uint64_t slow_ms = 100; slow_ms < HOUR_MS; slow_ms += slow_ms < 5000 ? 100 : slow_ms) {
+        start("abc");
+        nodes[1].wall_ms -= slow_ms;
+        run(1000, 0);
+        nodes[2].is_away = true;
+        for (int starts = 0; starts < 10; starts++) {
+            restart(1);
+            nodes[1].wall_ms -= slow_ms;
+            run(3000, 0);
+            for (uint32_t at = 0; at < 2; at++)
+                cr_assert_not(shard_clocks_lack_time(&nodes[at].clocks, nodes[at].now_ms),
+                              "%llu ms slow, start %d, node %u", (unsigned long long)slow_ms,
+                              starts, at + 1);
+        }
+    }
+}
+
 /* The only peer has a slow wall clock, but its time confirms the step. */
 Test(clock_peers, a_suspended_process_keeps_its_time)
 {

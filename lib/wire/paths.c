@@ -347,6 +347,12 @@ uint32_t wire_paths_proxy(const struct wire_paths *paths, uint32_t node)
     return path == NULL ? 0 : path->proxy;
 }
 
+uint32_t wire_paths_incarnation(const struct wire_paths *paths, uint32_t node)
+{
+    const struct wire_path *path = find(paths, node);
+    return path == NULL ? 0 : path->incarnation;
+}
+
 bool wire_paths_takes_forward(const struct wire_paths *paths, uint32_t node)
 {
     const struct wire_path *path = find(paths, node);

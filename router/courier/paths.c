@@ -24,6 +24,7 @@ static void probe_send(void *context, const struct wire_probe *probe)
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.sent_us = probe->round;
     hello.sends_reports = courier->config.sends_reports;
+    hello.seen_incarnation = wire_paths_incarnation(&courier->paths, probe->node);
     router_outbox_send_probe(courier, probe, &hello);
 }
 

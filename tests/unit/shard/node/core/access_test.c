@@ -183,6 +183,20 @@ Test(node_access, every_role_with_every_type)
         cr_assert_neq(give(1, 0, rows[i].type, rows[i].body), TORC_DENIED);
 }
 
+/* A node starts again if a HELLO names a later incarnation. */
+Test(node_access, a_reader_cannot_restart_a_node)
+{
+    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.seen_incarnation = 100;
+    trio_run(trio, 2000);
+    trio_call_as(trio, &callers[ACCESS_ROLE_READER]);
+    cr_assert_not_null(trio_hello(trio, 1, &hello));
+    cr_assert_not(trio_skip_incarnations(trio, 1));
+    trio_call_as(trio, &callers[ACCESS_ROLE_ROUTER]);
+    (void)trio_hello(trio, 1, &hello);
+    cr_assert(trio_skip_incarnations(trio, 1));
+}
+
 /* A known key learns why it is refused. An unknown key gets nothing. */
 Test(node_access, a_denial_is_answered_and_noted)
 {

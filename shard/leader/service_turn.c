@@ -381,6 +381,21 @@ static bool may_act_now(const struct shard_service *service)
     return may_act(service, &info);
 }
 
+/* Request records and keys expire by the stamp. The stamp stands still after the nodes' time was set back, and while no
+ * other machine confirms that time. An expiry just after the stamp would then wake the leader in every millisecond. */
+static uint64_t removal_wake_at(const struct shard_service *service,
+                                const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    enum { STANDSTILL_WAIT_MS = 10 };
+    uint64_t stamp = service_peek_stamp(service, clocks, now_ms);
+    uint64_t at_ms = base_earlier(shard_upkeep_records_at(&service->upkeep, now_ms, stamp),
+                                  shard_remover_wake_at(&service->upkeep.remover, now_ms, stamp));
+    bool is_soon = at_ms > now_ms && at_ms < now_ms + STANDSTILL_WAIT_MS;
+    return is_soon && service_peek_stamp(service, clocks, at_ms) <= stamp
+               ? now_ms + STANDSTILL_WAIT_MS
+               : at_ms;
+}
+
 uint64_t shard_service_wake_at(const struct shard_service *service,
                                const struct shard_clocks *clocks, uint64_t now_ms)
 {
@@ -422,9 +437,7 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         return base_earlier(wake_at, now_ms);
     uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
     wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
-    uint64_t stamp = service_peek_stamp(service, clocks, now_ms);
-    wake_at = base_earlier(wake_at, shard_upkeep_records_at(&service->upkeep, now_ms, stamp));
-    return base_earlier(wake_at, shard_remover_wake_at(&service->upkeep.remover, now_ms, stamp));
+    return base_earlier(wake_at, removal_wake_at(service, clocks, now_ms));
 }
 
 bool shard_service_is_held_up(const struct shard_service *service)

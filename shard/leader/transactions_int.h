@@ -22,7 +22,7 @@ struct shard_transactions {
     struct base_prng prng; /* Each coordinator borrows it. */
     const struct shard_moves *moves;
     const struct shard_leadership *leadership;
-    struct refusal *refusals;  /* At most one for each request that waits for its answer. */
+    struct refusal *refusals; /* At most one for each request that waits for its answer. */
     /* The highest mark of each coordinating group. A group may be missing if the state has its mark. */
     struct txn_attempt *marks;
     size_t mark_count, mark_capacity;

@@ -70,6 +70,13 @@ static uint64_t name_bit(struct base_bytes name)
     return UINT64_C(1) << base_hash(name) % 64;
 }
 
+static uint64_t filter_of(struct base_bytes name)
+{
+    uint64_t hash = base_hash(name);
+    return UINT64_C(1) << hash % 64 | UINT64_C(1) << (hash >> 6) % 64 |
+           UINT64_C(1) << (hash >> 12) % 64;
+}
+
 static bool is_told(const struct router *router, const struct router_connection *connection,
                     struct base_bytes name)
 {
@@ -170,13 +177,40 @@ static bool races_with_read(const struct router_connection *connection,
     return connection->tracked_call != NULL && (connection->tracked_bits & bits) != 0;
 }
 
-/* Returns true if the client has now forgotten the keys, or will. */
-static bool invalidate(struct router *router, struct router_connection *connection,
-                       const struct invalidation *what)
+/* Whether NOLOOP hides the change. */
+static bool skips(const struct router_connection *connection, const struct invalidation *what)
+{
+    return what->origin != NULL && what->origin->connection == connection &&
+           connection->tracker.skips_own && !what->origin->is_shared;
+}
+
+static bool receives_itself(const struct router_connection *connection)
+{
+    const struct router_tracker *tracker = &connection->tracker;
+    return tracker->redirect_id == 0 ||
+           (!tracker->is_remote && tracker->redirect_id == connection->id);
+}
+
+/* Repeats the invalidation of one key, or of all, behind the reads before tracked_call. That call may take seconds, and
+ * the client would keep their old values meanwhile. */
+static void follow_earlier_reads(struct router *router, struct router_connection *connection,
+                                 const struct invalidation *what)
+{
+    uint64_t filter = what->names == NULL ? 0 : filter_of(what->names[0]);
+    for (struct router_call *at = connection->first_call; at != connection->tracked_call;
+         at = at->next) {
+        if (at->tracked_filter != 0 && (at->tracked_filter & filter) == filter &&
+            message_make(router, connection, connection, what))
+            message_send(router, connection, at);
+    }
+}
+
+/* Tells the client at once, and again behind its last read if the reply to a read may have an old value. Returns true if
+ * the client has now forgotten the keys, or will. */
+static bool tell(struct router *router, struct router_connection *connection,
+                 const struct invalidation *what)
 {
     bool is_own = what->origin != NULL && what->origin->connection == connection;
-    if (is_own && connection->tracker.skips_own && !what->origin->is_shared)
-        return false;
     bool races = races_with_read(connection, what);
     if (connection->tracker.is_remote) {
         forward(router, connection, what);
@@ -194,6 +228,26 @@ static bool invalidate(struct router *router, struct router_connection *connecti
     return !races || receiver == connection;
 }
 
+/* The same, but also behind each earlier read of these keys. */
+static bool invalidate(struct router *router, struct router_connection *connection,
+                       const struct invalidation *what)
+{
+    if (skips(connection, what))
+        return false;
+    bool forgets = tell(router, connection, what);
+    if (connection->tracked_call == NULL || connection->tracked_call == connection->first_call ||
+        !receives_itself(connection) || TORC_MUTANT(INVALIDATION_OVERTAKES))
+        return forgets;
+    if (what->names == NULL)
+        follow_earlier_reads(router, connection, what);
+    for (size_t i = 0; i < what->count; i++) {
+        const struct invalidation one = {&what->names[i], 1, NULL};
+        if (races_with_read(connection, &one))
+            follow_earlier_reads(router, connection, &one);
+    }
+    return forgets;
+}
+
 /* ---- Reads ---- */
 
 void router_tracking_read(struct router *router, struct router_call *call, struct base_bytes name)
@@ -205,6 +259,7 @@ void router_tracking_read(struct router *router, struct router_call *call, struc
     connection->tracked_bits =
         (connection->tracked_call != NULL ? connection->tracked_bits : 0) | name_bit(name);
     connection->tracked_call = connection->last_call;
+    call->tracked_filter |= filter_of(name);
     if (!connection->tracker.is_broadcast)
         router_subscriptions_add(&router->tracked, &connection->tracker.keys, ROUTER_CHANNEL, name);
 }
@@ -340,7 +395,7 @@ static void reads_invalidate(struct router *router, struct router_connection *co
          at != NULL && connection->tracked_call != NULL; at = at->next) {
         const struct invalidation what = {&((const struct router_topic *)at->item)->name, 1, NULL};
         if (races_with_read(connection, &what))
-            (void)invalidate(router, connection, &what);
+            (void)tell(router, connection, &what);
     }
 }
 

@@ -4,6 +4,7 @@
 #include "tests/unit/router/with_shard.h"
 
 #define INVALID(key) ">2|$10|invalidate|*1|$1|" key "|"
+#define INVALID_ALL  ">2|$10|invalidate|_|"
 
 static void begin(void)
 {
@@ -63,6 +64,27 @@ TEST(a_read_in_flight_is_named_before_all_is_forgotten)
     with_shard_wait(900);
     router_tracking_forget(with_shard.router);
     with_shard_expect(1, "PING|", INVALID("k") ">2|$10|invalidate|_|");
+}
+
+/* The reply to a later command may take seconds, and the client must not keep the old value meanwhile. */
+TEST(an_invalidation_follows_each_reply_that_it_has_overtaken)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON|", "+OK|");
+    with_shard.holds_answers = with_shard.reports_overtake = true;
+    with_shard_expect(1, "GET i|GET k|GET j|", "");
+    with_shard_write(op_put("k", "1"));
+    with_shard.holds_answers = false;
+    with_shard_expect(1, "", INVALID("k") "_|_|" INVALID("k") "_|" INVALID("k"));
+}
+
+TEST(a_null_invalidation_follows_each_read_in_flight)
+{
+    with_shard_expect(1, "CLIENT TRACKING ON BCAST|", "+OK|");
+    with_shard.holds_answers = true;
+    with_shard_expect(1, "GET k|GET j|", "");
+    router_tracking_forget(with_shard.router);
+    with_shard.holds_answers = false;
+    with_shard_expect(1, "", INVALID_ALL "_|" INVALID_ALL "_|" INVALID_ALL);
 }
 
 TEST(clients_forget_when_the_router_stops)

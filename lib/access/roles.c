@@ -137,6 +137,11 @@ enum access_role access_caller_role(const struct access_caller *caller,
     return key == NULL ? ACCESS_ROLE_NONE : key->role;
 }
 
+bool access_role_routes(enum access_role role)
+{
+    return role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN || role == ACCESS_ROLE_ROUTER;
+}
+
 bool access_role_loads(enum access_role role)
 {
     return role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN;

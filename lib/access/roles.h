@@ -36,6 +36,8 @@ const char *access_denial(enum access_role role, const struct wire_envelope *env
                           const ProtobufCMessage *body);
 bool access_needs_body(enum wire_type type);
 bool access_role_writes(enum access_role role);
+/* Whether a router may have this role. Nodes believe what such a sender says about the cluster. */
+bool access_role_routes(enum access_role role);
 /* Whether the role may write while the cluster has the loading mark, as a restore does. */
 bool access_role_loads(enum access_role role);
 

@@ -172,6 +172,13 @@ void wire_paths_heard(struct wire_paths *paths, const struct wire_envelope *answ
     schedule(paths, path);
 }
 
+void wire_paths_note_incarnation(struct wire_paths *paths, const struct wire_envelope *message)
+{
+    struct wire_path *path = find(paths, message->node);
+    if (path != NULL)
+        follow_incarnation(path, message->incarnation);
+}
+
 void wire_paths_greeted(struct wire_paths *paths, const struct wire_envelope *greeting,
                         bool forwards)
 {

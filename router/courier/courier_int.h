@@ -726,7 +726,13 @@ static inline void router_paths_heard(struct router_courier *courier,
 {
     if (!is_unasked || envelope->payload.size >= WIRE_BULK_SIZE_MIN)
         wire_paths_heard(&courier->paths, envelope);
+    else
+        wire_paths_note_incarnation(&courier->paths, envelope);
 }
+
+/* Tells a node which of its incarnations this process has heard (docs/adr/0110-the-handshake-compares-lineage.md). */
+void router_paths_name_incarnation(const struct router_courier *courier, uint32_t node,
+                                   Torc__Wire__Hello *hello);
 
 void router_paths_follow_map(struct router_courier *courier);
 void router_paths_probe(struct router_courier *courier);

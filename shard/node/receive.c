@@ -102,9 +102,8 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
     struct node_peer *peer = envelope->node == 0 ? NULL : node_find_peer(core, envelope->node);
     if (envelope->node != 0)
         node_answer_hello(core, peer, envelope, hello, &welcome);
-    else if (access_role_writes(access_caller_role(sender->caller, &core->access.record)))
-        node_hear_incarnation(core,
-                              hello->seen_incarnation); /* A reader must not restart a node. */
+    else if (access_role_routes(access_caller_role(sender->caller, &core->access.record)))
+        node_hear_incarnation(core, hello);
     if (peer != NULL && welcome.status == TORC_OK)
         node_path_greeted(core, envelope, hello->forwards);
     if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))

@@ -468,8 +468,8 @@ void node_answer_hello(struct node_core *node, struct node_peer *peer,
                        Torc__Wire__Welcome *welcome);
 void node_handle_welcome(struct node_core *node, struct node_peer *peer, uint32_t incarnation,
                          const Torc__Wire__Welcome *welcome);
-/* Takes the highest incarnation of this node that a router or libtorc program has heard. */
-void node_hear_incarnation(struct node_core *node, uint32_t seen);
+/* Takes the highest incarnation of this node that a router has heard. The node may then start again. */
+void node_hear_incarnation(struct node_core *node, const Torc__Wire__Hello *hello);
 
 /* paths.c */
 /* Returns when it is due again. */

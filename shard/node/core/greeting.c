@@ -168,10 +168,12 @@ static void check_incarnation(struct node_core *node, const Torc__Wire__Welcome 
 
 /* A router may remember a start of a copy that all peers have missed or forgotten. But this directory could itself be
  * the copy, and only peers can tell. So the node waits for the end of its handshake. */
-void node_hear_incarnation(struct node_core *node, uint32_t seen)
+void node_hear_incarnation(struct node_core *node, const Torc__Wire__Hello *hello)
 {
-    if (node->works_with_peers && seen > node->config.incarnation)
-        note_taken(node, seen);
+    /* A router of an earlier cluster at the same addresses means another directory. */
+    if (node->works_with_peers && hello->seen_incarnation > node->config.incarnation &&
+        hello->seen_storage == base_get_le64(node->config.storage.bytes))
+        note_taken(node, hello->seen_incarnation);
 }
 
 void node_handle_welcome(struct node_core *node, struct node_peer *peer, uint32_t incarnation,

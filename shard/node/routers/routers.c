@@ -106,8 +106,7 @@ static struct node_router_origin origin_of(const struct node_core *node,
 /* Every role may ask for the map. But a reader or a viewer must not make the cluster look degraded. */
 static bool may_be_router(const struct node_core *node, const struct access_caller *caller)
 {
-    enum access_role role = access_caller_role(caller, &node->access.record);
-    return role == ACCESS_ROLE_ROUTER || role == ACCESS_ROLE_ADMIN || role == ACCESS_ROLE_CLUSTER;
+    return access_role_routes(access_caller_role(caller, &node->access.record));
 }
 
 static void calls_add(struct node_routers *routers, const struct access_caller *caller,

@@ -184,12 +184,13 @@ Test(node_access, every_role_with_every_type)
 }
 
 /* A node starts again if a HELLO names a later incarnation. */
-Test(node_access, a_reader_cannot_restart_a_node)
+Test(node_access, a_client_cannot_restart_a_node)
 {
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.seen_incarnation = 100;
+    hello.seen_storage = base_get_le64(trio_map(trio)->nodes[0].storage.bytes);
     trio_run(trio, 2000);
-    trio_call_as(trio, &callers[ACCESS_ROLE_READER]);
+    trio_call_as(trio, &callers[ACCESS_ROLE_CLIENT]);
     cr_assert_not_null(trio_hello(trio, 1, &hello));
     cr_assert_not(trio_skip_incarnations(trio, 1));
     trio_call_as(trio, &callers[ACCESS_ROLE_ROUTER]);

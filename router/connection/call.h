@@ -68,9 +68,9 @@ struct router_call {
     struct base_builder out;    /* Values that have come, and then the reply. */
     struct base_builder pushes; /* Invalidations that follow the reply. */
     size_t held_size;           /* The part of both that connection->held_size counts. */
-    uint64_t tracked_filter; /* A Bloom filter of the keys that it reads for a tracking client. */
-    struct base_builder words;  /* For SLOWLOG, while that is on. */
-    void *work;                 /* Data of its type. Freed with work_free. */
+    uint64_t tracked_filter;   /* A Bloom filter of the keys that it reads for a tracking client. */
+    struct base_builder words; /* For SLOWLOG, while that is on. */
+    void *work;                /* Data of its type. Freed with work_free. */
     /* Memory for a type whose calls must allocate nothing: a spare call keeps it. */
     struct base_builder state;
     struct router_call *next; /* The next command of the connection; or the next spare call. */

@@ -480,6 +480,9 @@ uint32_t router_courier_peer(struct router_courier *courier, const char *address
 /* Does the same for the address at which a node of the map is reached. */
 uint32_t router_courier_node_peer(struct router_courier *courier,
                                   const struct cluster_map_node *node);
+/* Tells a node which of its incarnations this process has heard (docs/adr/0110-the-handshake-compares-lineage.md). */
+void router_courier_name_incarnation(const struct router_courier *courier, uint32_t node,
+                                     Torc__Wire__Hello *hello);
 const char *router_courier_node_address(const struct router_courier *courier,
                                         const struct cluster_map_node *node);
 
@@ -729,10 +732,6 @@ static inline void router_paths_heard(struct router_courier *courier,
     else
         wire_paths_note_incarnation(&courier->paths, envelope);
 }
-
-/* Tells a node which of its incarnations this process has heard (docs/adr/0110-the-handshake-compares-lineage.md). */
-void router_paths_name_incarnation(const struct router_courier *courier, uint32_t node,
-                                   Torc__Wire__Hello *hello);
 
 void router_paths_follow_map(struct router_courier *courier);
 void router_paths_probe(struct router_courier *courier);

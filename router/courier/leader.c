@@ -241,7 +241,7 @@ void router_hello_send(struct router_courier *courier, struct router_group *grou
     hello.sends_reports = courier->config.sends_reports;
     hello.key = router_courier_public_key(&courier->config);
     hello.knows_access = router_courier_knows_access(courier);
-    router_paths_name_incarnation(courier, replica->node, &hello);
+    router_courier_name_incarnation(courier, replica->node, &hello);
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     if (group->asked_us == 0 && group->leader != ROUTER_NO_LEADER &&

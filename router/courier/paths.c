@@ -18,23 +18,13 @@ void router_paths_follow_map(struct router_courier *courier)
     wire_paths_set_nodes(&courier->paths, courier->allocator, nodes, has_choice ? count : 0);
 }
 
-void router_paths_name_incarnation(const struct router_courier *courier, uint32_t node,
-                                   Torc__Wire__Hello *hello)
-{
-    const struct cluster_map_node *listed = router_map_node_find(courier->map, node);
-    if (listed == NULL)
-        return;
-    hello->seen_incarnation = wire_paths_incarnation(&courier->paths, node);
-    hello->seen_storage = base_get_le64(listed->storage.bytes);
-}
-
 static void probe_send(void *context, const struct wire_probe *probe)
 {
     struct router_courier *courier = context;
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.sent_us = probe->round;
     hello.sends_reports = courier->config.sends_reports;
-    router_paths_name_incarnation(courier, probe->node, &hello);
+    router_courier_name_incarnation(courier, probe->node, &hello);
     router_outbox_send_probe(courier, probe, &hello);
 }
 

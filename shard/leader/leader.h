@@ -61,6 +61,8 @@ struct shard_leader_sink {
     /* Called before the PREPARE of a part is proposed. False: other requests come first, and the
      * transaction must try again. `is_own`: this leader coordinates the transaction. NULL: always true. */
     bool (*may_lock)(void *context, const struct wire_request *part, bool is_own);
+    /* Whether a CHECK of the part is known to fail in the applied state. NULL: always false. */
+    bool (*has_failing_check)(void *context, const struct wire_request *part);
     void *context;
 };
 

@@ -253,6 +253,8 @@ void service_refuse_waiter(struct shard_service *service, const struct wire_requ
 void service_unblock(struct shard_service *service, struct shard_turn *turn);
 /* Whether a request or a transaction waits for a lock. */
 bool service_locks_are_awaited(const struct shard_service *service);
+/* Whether one of the checks with which the part begins fails in the applied state. False also if that is not known at once. */
+bool service_has_failing_check(struct shard_service *service, const struct wire_request *part);
 /* See `may_lock` in struct shard_leader_sink. */
 bool service_may_lock(struct shard_service *service, const struct wire_request *part, bool is_own,
                       uint64_t now_ms);

@@ -308,8 +308,7 @@ static bool is_flush_in_the_way(struct shard_service *service, const struct wire
            part->ops.data[0] != WIRE_OP_STAGE_COMMIT;
 }
 
-/* Whether one of the checks with which the part begins fails in the applied state. False also if that is not known at once. */
-static bool has_failing_check(struct shard_service *service, const struct wire_request *part)
+bool service_has_failing_check(struct shard_service *service, const struct wire_request *part)
 {
     struct wire_request checks = *part;
     struct store_hold hold = {.is_optional = true};
@@ -341,7 +340,7 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
     if (shard_reservations_hold_back(service->reservations, part)) {
         shard_reservations_turned_away(service->reservations, part);
         /* Such a part will lock nothing. Its router reserves the keys itself only once it has heard of the conflict. */
-        return has_failing_check(service, part);
+        return service_has_failing_check(service, part);
     }
     if (is_flush_in_the_way(service, part, is_own, now_ms))
         return false;

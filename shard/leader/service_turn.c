@@ -236,6 +236,12 @@ static bool sink_may_lock(void *context, const struct wire_request *part, bool i
     return service_may_lock(at->service, part, is_own, at->turn->now_ms);
 }
 
+static bool sink_has_failing_check(void *context, const struct wire_request *part)
+{
+    struct lead_turn *at = context;
+    return service_has_failing_check(at->service, part);
+}
+
 /* Whether all proposed entries are applied. */
 static bool is_quiet(const struct shard_service *service)
 {
@@ -303,6 +309,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .send = sink_send,
                                      .answer = sink_answer,
                                      .may_lock = sink_may_lock,
+                                     .has_failing_check = sink_has_failing_check,
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
     service->upkeep.now_ms = turn->now_ms;

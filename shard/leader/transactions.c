@@ -514,6 +514,15 @@ void shard_transactions_applied(struct shard_transactions *txns,
 
 /* ---- The turn ---- */
 
+/* A transaction that must fail would otherwise wait for the locks of other groups, and then keep others from them. */
+static void check_own_part(struct shard_transactions *txns, const struct txn_action *action,
+                           const struct shard_leader_sink *sink)
+{
+    struct wire_request part = txns_read_kept(action->bytes);
+    if (sink->has_failing_check != NULL && sink->has_failing_check(sink->context, &part))
+        txn_coordinator_ask_own_first(txns->coordinator, &action->attempt);
+}
+
 static void coordinator_act(struct shard_transactions *txns, const struct txn_action *action,
                             const struct shard_leader_sink *sink)
 {
@@ -547,6 +556,9 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
     case TXN_PROPOSE_FORGET:
         if (txns_propose_attempt(txns, sink, WIRE_OP_TXN_FORGET, &action->attempt))
             txn_coordinator_proposed(txns->coordinator, &action->attempt);
+        break;
+    case TXN_CHECK_OWN_PART:
+        check_own_part(txns, action, sink);
         break;
     case TXN_GIVE_UP:
         txns->ends.aborted++;

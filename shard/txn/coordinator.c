@@ -379,6 +379,19 @@ void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct t
     own->answer_size = answer.size;
 }
 
+void txn_coordinator_ask_own_first(struct txn_coordinator *coordinator,
+                                   const struct txn_attempt *attempt)
+{
+    /* find_txn passes over paused transactions. */
+    for (size_t i = 0; i < coordinator->txn_count; i++) {
+        struct txn *txn = coordinator->txns[i];
+        if (txn->state == TXN_PAUSED && txn_attempt_compare(&txn->attempt, attempt) == 0) {
+            txn->own_part_last = false;
+            txn->own_part_first = true;
+        }
+    }
+}
+
 void txn_coordinator_abort_voting(struct txn_coordinator *coordinator)
 {
     for (size_t i = 0; i < coordinator->txn_count; i++) {
@@ -500,8 +513,10 @@ static void watch_votes(struct txn_coordinator *coordinator, struct txn *txn, ui
 
 static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
-    bool any_silent = false;
-    for (uint32_t i = 0; i < txn->part_count; i++)
+    const struct part *first =
+        txn->own_part_first ? find_part(txn, coordinator->config.group) : NULL;
+    bool awaits_first = first != NULL && !first->settled, any_silent = false;
+    for (uint32_t i = 0; i < txn->part_count && !awaits_first; i++)
         any_silent |= is_silent(coordinator, &txn->parts[i]);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         struct part *part = &txn->parts[i];
@@ -509,7 +524,7 @@ static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, u
             part->send_at_ms = wait_start(coordinator, part->asked_ms, part->request_size) +
                                coordinator->config.resend_ms;
         bool is_last = txn->own_part_last && part->group == coordinator->config.group;
-        if (part->settled || now_ms < part->send_at_ms ||
+        if (part->settled || now_ms < part->send_at_ms || (awaits_first && part != first) ||
             (is_last && !others_settled(coordinator, txn)) ||
             (any_silent && !part->asked && !is_silent(coordinator, part)))
             continue;
@@ -575,6 +590,11 @@ static bool attempt_abort(struct txn_coordinator *coordinator, struct txn *txn, 
         send_abort(coordinator, txn);
     if (!refused && !late) {
         pause(coordinator, txn, now_ms);
+        if (txn->own_part_last && !txn->locks_all) {
+            const struct part *own = find_part(txn, coordinator->config.group);
+            add_action(coordinator, txn, TXN_CHECK_OWN_PART, own->group,
+                       base_bytes_of(own->request, own->request_size));
+        }
         return false;
     }
     struct base_bytes answer = {NULL, 0};

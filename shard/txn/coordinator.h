@@ -156,6 +156,9 @@ void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
  * NO with this answer. */
 void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              struct base_bytes answer);
+/* After TXN_CHECK_OWN_PART: this group will probably vote NO. So further attempts ask the others only after its YES. */
+void txn_coordinator_ask_own_first(struct txn_coordinator *coordinator,
+                                   const struct txn_attempt *attempt);
 /* Aborts all attempts that still wait for a vote. Their transactions try again. */
 void txn_coordinator_abort_voting(struct txn_coordinator *coordinator);
 /* A participant asks how an attempt ended. The next turn answers if this leader knows. */
@@ -171,6 +174,9 @@ enum txn_action_type {
     TXN_SEND_PREPARE = 1, /* Sends `bytes`, the request of its part, to `group`. */
     TXN_SEND_COMMIT,      /* Sends COMMIT to `group`. */
     TXN_SEND_ABORT,       /* Sends ABORT to `group`: once, and again to participants that ask. */
+    /* The transaction pauses, and this group would vote last again. `bytes` is its part. The caller may answer with
+     * txn_coordinator_ask_own_first. */
+    TXN_CHECK_OWN_PART,
     /* Requested in every turn until it is proposed or the deadline is reached. */
     TXN_PROPOSE_COMMIT,
     TXN_PROPOSE_FORGET, /* Requested in every turn until it is proposed. */

@@ -40,8 +40,8 @@ struct txn {
     uint32_t tries;
     bool locks_all;    /* False again once its locks have gone. */
     uint64_t began_ms; /* With locks_all: when its first attempt began, or BASE_NEVER. */
-    bool own_part_last;
-    bool may_decide; /* See txn_coordinator_may_decide. */
+    bool own_part_last, own_part_first; /* At most one of them. */
+    bool may_decide;                    /* See txn_coordinator_may_decide. */
     uint64_t vote_ms;
     uint64_t voted_ms;   /* When the first group voted YES in this attempt, or BASE_NEVER. */
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */

@@ -23,6 +23,7 @@ struct group {
     uint8_t answer[2048]; /* The last answer. */
     size_t answer_size;
     bool log_full; /* The log refuses requests. */
+    bool turns_parts_away, sees_failing_check;
 };
 
 struct message {
@@ -119,6 +120,19 @@ static void answer(void *context, struct wire_client_id client, uint64_t number,
     (void)client;
     (void)number;
     note_answer(at->group, bytes);
+}
+
+static bool may_lock(void *context, const struct wire_request *part, bool is_own)
+{
+    (void)part;
+    (void)is_own;
+    return !((struct at *)context)->group->turns_parts_away;
+}
+
+static bool has_failing_check(void *context, const struct wire_request *part)
+{
+    (void)part;
+    return ((struct at *)context)->group->sees_failing_check;
 }
 
 static void lead(struct world *world, struct group *group)
@@ -241,8 +255,12 @@ static void step(struct world *world)
     for (uint32_t id = A; id <= C; id++) {
         struct group *group = group_of(world, id);
         struct at at = {world, group};
-        struct shard_leader_sink sink = {
-            .propose = propose, .send = send, .answer = answer, .context = &at};
+        struct shard_leader_sink sink = {.propose = propose,
+                                         .send = send,
+                                         .answer = answer,
+                                         .may_lock = may_lock,
+                                         .has_failing_check = has_failing_check,
+                                         .context = &at};
         shard_transactions_turn(group->txns, world->now_ms, &sink);
         shard_transactions_check(group->txns);
     }
@@ -439,6 +457,33 @@ Test(txns, a_check_fails_elsewhere)
     run(&world, 20);
     cr_assert_eq(home->answered, 3);
     cr_assert_eq(home->status, WIRE_CHECK_FAILED);
+    world_end(&world);
+}
+
+/* The coordinator's part comes last. If its CHECK fails anyway, the client must not wait until the other group has locked
+ * its keys. But only the log refuses a transaction, so one whose CHECK holds after all still commits. */
+Test(txns, a_check_that_fails_at_the_coordinator_waits_for_no_other_group)
+{
+    static struct world world;
+    world_begin(&world);
+    struct group *home = group_of(&world, A);
+    shard_transactions_allow_decide(home->txns);
+    ask(&world, (struct wire_op[]){put(A, 1, "1"), put(B, 1, "1")}, 2);
+    run(&world, 20);
+    group_of(&world, B)->turns_parts_away = home->sees_failing_check = true;
+    ask(&world, (struct wire_op[]){check_absent(A, 1), put(A, 1, "2"), put(B, 1, "2")}, 3);
+    run(&world, 30);
+    cr_assert_eq(home->answered, 2);
+    cr_assert_eq(home->status, WIRE_CHECK_FAILED);
+
+    ask(&world, (struct wire_op[]){check_absent(A, 2), put(A, 2, "3"), put(B, 2, "3")}, 3);
+    run(&world, 100);
+    group_of(&world, B)->turns_parts_away = false;
+    run(&world, 100);
+    cr_assert_eq(home->answered, 3);
+    cr_assert_eq(home->status, WIRE_DONE);
+    expect(&world, A, 2, "3");
+    expect(&world, B, 2, "3");
     world_end(&world);
 }
 

@@ -567,6 +567,9 @@ static void coordinator_act(struct world *world, struct group *group, struct lea
         propose(group, leader, entry);
         txn_coordinator_proposed(leader->coordinator, &action->attempt);
         break;
+    case TXN_CHECK_OWN_PART:
+        cr_assert_fail("no transaction here asks its own group last");
+        break;
     case TXN_GIVE_UP:
         leader->under_way[message.txn] = false;
         entry.kind = ENTRY_REFUSE;

@@ -554,14 +554,18 @@ static void send_abort(struct txn_coordinator *coordinator, const struct txn *tx
 }
 
 /* Each attempt sends the parts again. On a slow link large ones would hold up the move or the transaction that
- * they have to wait for. So the pause grows by two round trips for each try, but leaves time for further ones. */
+ * they have to wait for. So the pause grows by two round trips for each try, but leaves time for further ones.
+ * Only a delay from about the time of the attempt counts, since one stall of a node looks like a delay too. */
 static uint64_t queue_pause_ms(const struct txn_coordinator *coordinator, const struct txn *txn,
                                uint64_t now_ms)
 {
+    if (txn->locks_all) /* Its attempts hold the moves back, so a long pause would let them go on. */
+        return 0;
     uint64_t trip_ms = (uint64_t)coordinator->delay.ms * BASE_DELAY_ROUND_TRIP;
+    uint64_t lasts_until_ms = coordinator->delay.at_ms + coordinator->config.pause_max_ms;
     for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
         if (part->asked && part->group != coordinator->config.group &&
-            part->request_size >= LARGE_SIZE && coordinator->delay.at_ms + trip_ms > part->asked_ms)
+            part->request_size >= LARGE_SIZE && lasts_until_ms > part->asked_ms)
             return base_earlier(2 * trip_ms * txn->tries, (txn->deadline_ms - now_ms) / 4);
     }
     return 0;

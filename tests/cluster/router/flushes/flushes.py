@@ -79,7 +79,10 @@ def takes_hashes_whose_fields_expire(cluster):
 
 
 def takes_turns_with_moves(cluster):
-    """Small vnodes move so fast that one of them is always between two owners. A flush and a swap need all vnodes."""
+    """One of many small vnodes is always between two owners, and a flush and a swap need all vnodes.
+    With a fast disk all moves end within a second, so slow syncs make them outlast any stall of this test."""
+    cluster.preload("slow_disk")
+    cluster.env.update(TORC_TEST_DIR=str(cluster.dir / "disks"), TORC_TEST_SYNC_US="10000")
     cluster.create()
     client = client_of(cluster, 0)
     fill(client, "old", 2000)
@@ -87,12 +90,14 @@ def takes_turns_with_moves(cluster):
     def vnodes_left():
         return json.loads(tool("move", "list", "--json", "--nodes", cluster.addresses()[0]))["left"]
 
+    (cluster.dir / "disks.slow").touch()
     cluster.admin("rebalance", "--weight", "1=0", "--weight", "2=0", "--throttle", "off", "--detach", "--yes", expect=0)
     ordered = vnodes_left()
     wait_until(lambda: vnodes_left() < ordered, "the first vnodes have moved")
-    assert client.flushall() and client.dbsize() == 0
-    client.set("swapped", 1)
-    assert client.swapdb(0, 1) and client.get("swapped") is None
+    for _ in range(5):  # Any single try may be lucky, and find all vnodes at rest.
+        assert client.flushall() and client.dbsize() == 0
+        client.set("swapped", 1)
+        assert client.swapdb(0, 1) and client.get("swapped") is None
     left = vnodes_left()
     assert left > 0, "the flush or the swap has waited until the moves had ended"
     wait_until(lambda: client.flushdb() and vnodes_left() < left, "the moves go on between further flushes", pause_s=0)

@@ -486,12 +486,15 @@ Test(coordinator, timeouts_leave_out_the_time_in_a_queue)
     bench_end(&bench);
 }
 
-static void begin_large(struct bench *bench)
+static void begin_large(struct bench *bench, bool locks_all)
 {
     static const uint8_t large[16 << 10];
     const struct txn_part parts[] = {{HOME, {large, 4}}, {7, {large, sizeof(large)}}};
-    const struct txn_begin begin = {
-        .age = age, .deadline_ms = DEADLINE_MS, .parts = parts, .part_count = 2};
+    const struct txn_begin begin = {.age = age,
+                                    .deadline_ms = DEADLINE_MS,
+                                    .parts = parts,
+                                    .part_count = 2,
+                                    .locks_all = locks_all};
     bench_begin(bench);
     cr_assert_eq(txn_coordinator_begin(bench->coordinator, &begin), TORC_OK);
 }
@@ -501,7 +504,7 @@ Test(coordinator, a_large_part_waits_for_two_round_trips)
 {
     enum { DELAY_MS = 300, REPEAT_MS = 50 + 2 * BASE_DELAY_ROUND_TRIP * DELAY_MS + RESEND_MS };
     struct bench bench;
-    begin_large(&bench);
+    begin_large(&bench, false /* locks_all */);
     for (uint32_t now_ms = 50; now_ms <= REPEAT_MS; now_ms += 50) {
         txn_coordinator_delayed(bench.coordinator, (struct base_delay){now_ms, DELAY_MS});
         turn(&bench, now_ms);
@@ -516,7 +519,7 @@ Test(coordinator, a_large_part_leaves_a_slow_link_free_between_attempts)
     static const uint32_t delays_ms[] = {0, 100, 900}, pauses_ms[] = {0, 600, 1000};
     for (size_t i = 0; i < 3; i++) {
         struct bench bench;
-        begin_large(&bench);
+        begin_large(&bench, false /* locks_all */);
         turn(&bench, 1);
         txn_coordinator_delayed(bench.coordinator, (struct base_delay){1000, delays_ms[i]});
         vote(&bench, 1, 7, TXN_VOTE_AGAIN);
@@ -527,4 +530,34 @@ Test(coordinator, a_large_part_leaves_a_slow_link_free_between_attempts)
         cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
         bench_end(&bench);
     }
+}
+
+/* A node that stalls once makes the pulses of its peers look late. No queue remains afterwards. */
+Test(coordinator, a_delay_that_has_passed_does_not_lengthen_the_pause)
+{
+    struct bench bench;
+    begin_large(&bench, false /* locks_all */);
+    txn_coordinator_delayed(bench.coordinator, (struct base_delay){.at_ms = 1, .ms = 700});
+    turn(&bench, 1000);
+    vote(&bench, 1, 7, TXN_VOTE_AGAIN);
+    turn(&bench, 1001);
+    turn(&bench, 1001 + PAUSE_MS);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    bench_end(&bench);
+}
+
+/* Leaders hand vnodes over again if no attempt comes for a while, and the next attempt would then fail too. */
+Test(coordinator, a_flush_keeps_its_pauses_short_on_a_slow_link)
+{
+    struct bench bench;
+    begin_large(&bench, true /* locks_all */);
+    turn(&bench, 1);
+    txn_coordinator_delayed(bench.coordinator, (struct base_delay){.at_ms = 1000, .ms = 900});
+    struct txn_attempt attempt = bench.ready.actions[0].attempt;
+    txn_coordinator_vote(bench.coordinator, &attempt, 7, TXN_VOTE_AGAIN, base_bytes_of(NULL, 0));
+    turn(&bench, 1000);
+    cr_assert_eq(count(&bench, TXN_SEND_ABORT, 7), 1);
+    turn(&bench, 1000 + PAUSE_MS);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    bench_end(&bench);
 }

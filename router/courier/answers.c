@@ -57,6 +57,7 @@ static void request_answered(struct router_courier *courier, struct router_group
                         router_settled_covers(request->settled, reply->unversioned_at, answer),
         .group = group->id,
         .no_time = group->lacks_time ? group->no_time : NULL,
+        .refuses_expiries = router_group_refuses_expiries(courier, group),
     };
     courier->counters.answered++;
     router_waits_answered(courier, request, answer);

@@ -91,6 +91,8 @@ struct router_outcome {
     /* ANSWERED: the node did not know the time, so `clock` may be far behind, and no expiry may be
      * computed from it. The text of the error for a write that would. NULL: the node knew the time. */
     const char *no_time;
+    bool
+        refuses_expiries; /* With `no_time`: that has lasted too long, so a further try is of no use. */
 };
 
 /* REFUSED, for a write that sink.is_unwanted has kept back. No other outcome has this `reason`. */

@@ -260,6 +260,7 @@ struct router_group {
     /* By the newest reply, the node does not know the time. Replies have given that reason since
      * `no_time_since_us`. The text of the error stays afterwards, too. */
     bool lacks_time;
+    bool may_be_cut_off; /* As in that reply. */
     uint64_t no_time_since_us;
     char no_time[ROUTER_NO_TIME_SIZE];
     uint64_t questioned_for; /* The last request for which the group was asked about its disks. */
@@ -687,6 +688,9 @@ void router_request_locked(struct router_courier *courier, struct router_request
 /* Learns from a reply whether its node knows the time. */
 void router_group_note_no_time(const struct router_courier *courier, struct router_group *group,
                                const Torc__Wire__Reply *reply);
+/* Whether the group's leader has lacked the time for so long that clients are refused. */
+bool router_group_refuses_expiries(const struct router_courier *courier,
+                                   const struct router_group *group);
 void router_request_lacks_time(struct router_courier *courier, struct router_request *request);
 
 /* ---- refusal.c ---- */

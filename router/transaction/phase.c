@@ -130,6 +130,7 @@ void router_phase_take(struct router_batch *batch, uint32_t part,
     }
     if (outcome->no_time != NULL)
         batch->no_time = outcome->no_time;
+    batch->meets_refusal_of_expiries |= outcome->refuses_expiries;
     if (batch->phase == ROUTER_PHASE_DIRECT)
         router_direct_answered(batch, outcome->answer);
     else if (batch->phase == ROUTER_PHASE_RUNNING)

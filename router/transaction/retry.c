@@ -25,6 +25,12 @@ static bool has_waited_for_locks(const struct router_batch *batch)
            batch->phase != ROUTER_PHASE_DIRECT && !batch->eval.killed;
 }
 
+static bool may_get_time(const struct router_batch *batch)
+{
+    return batch->no_time != NULL && batch->failure.reason == batch->no_time &&
+           !batch->meets_refusal_of_expiries;
+}
+
 static bool has_lacked_room(const struct router_batch *batch)
 {
     return batch->lacked_room > 0;
@@ -127,6 +133,9 @@ static const struct reason {
     /* A long transaction has timed out at a shard that has a leader. The end of its batch releases its locks. */
     [ROUTER_RETRY_LOCK_WAIT] =
         {"lock_wait", FAILURE, has_waited_for_locks, NULL},
+    /* An expiry counts from the clock of a node that has lacked the time for a moment, as after a jump of its clock. */
+    [ROUTER_RETRY_NO_TIME] =
+        {"no_time", FAILURE, may_get_time, NULL},
 
     /* All workspaces together are too large. */
     [ROUTER_RETRY_POOL_FULL] =

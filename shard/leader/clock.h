@@ -136,6 +136,8 @@ bool shard_clocks_in_doubt(const struct shard_clocks *clocks);
 bool shard_clocks_lack_time(const struct shard_clocks *clocks, uint64_t now_ms);
 /* Whether the node has had the time, and hears no other machine. Its clocks are then not what an operator must fix. */
 bool shard_clocks_is_cut_off(const struct shard_clocks *clocks, uint64_t now_ms);
+/* The same, as soon as the pulses of all other machines are overdue. */
+bool shard_clocks_may_be_cut_off(const struct shard_clocks *clocks, uint64_t now_ms);
 /* Writes why the node lacks the time and what helps, for clients and operators. Empty: it does not. */
 void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
                           char ret_text[WIRE_NO_TIME_TEXT_SIZE]);

@@ -91,6 +91,12 @@ bool shard_clocks_is_cut_off(const struct shard_clocks *clocks, uint64_t now_ms)
     return clocks->is_known && now_ms >= clocks->alone_at_ms;
 }
 
+bool shard_clocks_may_be_cut_off(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return clocks->is_known &&
+           now_ms + SILENCE_MS >= clocks->alone_at_ms + clocks->turn_interval_ms + NOISE_MS;
+}
+
 /* Returns the peer's time when it sent its newest message. A peer that tells no time may have restarted with a corrected
  * wall clock, so the reading is then at least that clock. */
 static uint64_t reading_ms_of(const struct shard_clock_peer *peer)

@@ -141,7 +141,8 @@ struct router_batch {
     size_t scouted_count;   /* Later statements that were tried (collections.h). */
     struct router_prediction prediction;
     struct router_call *walk;
-    const char *no_time; /* Not NULL: a read had this in its outcome. */
+    const char *no_time;            /* Not NULL: a read had this in its outcome. */
+    bool meets_refusal_of_expiries; /* A read had `refuses_expiries`. */
     bool has_walked;
     size_t listed_count;   /* Keys that its walks have seen. */
     uint64_t walked_swaps; /* How often databases were swapped before its walks. */

@@ -78,6 +78,8 @@ static void describe(struct node_core *node, struct shard_reply *reply, struct r
     body->clock_ahead_ms =
         shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
     body->no_time = node->no_time;
+    body->may_be_cut_off =
+        node->no_time[0] != '\0' && shard_clocks_may_be_cut_off(&node->clocks, node->now_ms);
     body->credit = shard_service_credit(replica->service, reply->route);
     body->map_version = node->map.version;
     body->leader_node = shard_service_leader_node(replica->service);

@@ -14,7 +14,7 @@
  *   time MS                      lets time pass; "time wake": until the router wants a turn
  *   welcome NODE[.LIFE] GROUP leader=N credit=N clock=MS stamp=MS
  *   reply NODE[.LIFE] GROUP [leader=N] [credit=N] [clock=MS] [more=N]
- *         [no_time=1]
+ *         [no_time=1] [cut_off=1]
  *         [disk=NODE free=BYTES needed=BYTES] [owners=VNODE:GROUP:EPOCH;...] : NUMBER ANSWER, ...
  *                                more: it announces more answers than it has; owners: the new
  *                                owners of moved vnodes
@@ -592,6 +592,7 @@ static void play_reply(struct player *player, char *line)
     reply.disk_needed_bytes = number_option(rest, "needed", 0);
     if (option(rest, "no_time") != NULL)
         reply.no_time = (char *)(uintptr_t) "(the node says why)";
+    reply.may_be_cut_off = option(rest, "cut_off") != NULL;
     reply.n_moved = read_owners(option(rest, "owners"), owners);
     for (size_t i = 0; i < reply.n_moved; i++)
         owner_list[i] = &owners[i];

@@ -37,12 +37,13 @@ static void set_clock(uint32_t node, int64_t error_s)
     set_clocks(node, &error_s, 1);
 }
 
-/* Starts a cluster whose nodes run with the library. A script finds each node's file. */
-static void start(const char *library, int64_t error_s)
+/* Starts a cluster whose nodes run with the library. A script finds each node's file. `setting` may be NULL. */
+static void start(const char *library, int64_t error_s, const char *setting)
 {
     static char wrapper[SCRATCH_PATH_SIZE + 32];
     char found[SCRATCH_PATH_SIZE * 8], shard[SCRATCH_PATH_SIZE * 8];
-    cluster_prepare(&cluster, &(struct cluster_options){.shards = 2, .shard_binary = wrapper});
+    cluster_prepare(&cluster, &(struct cluster_options){
+                                  .shards = 2, .sets = {setting}, .shard_binary = wrapper});
     snprintf(wrapper, sizeof(wrapper), "%s/torc-shard", cluster.scratch);
     CLUSTER_CHECK(realpath(library, found) != NULL);
     CLUSTER_CHECK(realpath(cluster_shard_binary(), shard) != NULL);
@@ -351,14 +352,54 @@ static void all_clocks_of_one_machine_jump(void)
     expect_ttl("{j1}", 600);
 }
 
+static void await_writes_at_node_1(void)
+{
+    cluster_wait(node_1_leads, "1", WAIT_MS, "node 1 leads shard 1");
+    cluster_wait(node_1_leads, "2", WAIT_MS, "node 1 leads shard 2");
+    cluster_wait(sets_lock, "lock", WAIT_MS, "the router knows the leader");
+}
+
+/* No peer can tell the leader that its wall clock has jumped. The leader soon steps down, so clients may try again. */
+static void a_leader_that_is_cut_off_refuses_nothing(void)
+{
+    char text[512];
+    await_writes_at_node_1();
+    cluster_signal(&cluster, "s2", SIGSTOP);
+    cluster_signal(&cluster, "s3", SIGSTOP);
+    set_clock(1, HOUR_S);
+    cluster_wait_logged(&cluster, "s1", "event=clock_wrong", WAIT_MS);
+    struct client_answer answer = client_command(client, "SETEX", "lock", "600", "1", NULL);
+    snprintf(text, sizeof(text), "%.*s", (int)answer.bytes.size, (const char *)answer.bytes.data);
+    if (strstr(text, "TIMEOUT ") != text && strstr(text, "UNKNOWN ") != text)
+        cluster_fail("a write to a leader that is cut off should time out, and got: %s", text);
+    cluster_signal(&cluster, "s2", SIGCONT);
+    cluster_signal(&cluster, "s3", SIGCONT);
+}
+
+/* After a jump of its wall clock, a node lacks the time for a few pulses. */
+static void scripts_outlast_a_jump(void)
+{
+    await_writes_at_node_1();
+    set_clock(1, 2 * HOUR_S);
+    for (int i = 0; i < 10; i++)
+        DO("EVAL", "redis.call('GET', 'lock') return redis.call('SETEX', 'lock', 600, 1)", "0");
+    expect_ttl("lock", 600);
+}
+
 int main(int argc, char **argv)
 {
     CLUSTER_CHECK(argc == 2);
-    start(argv[1], -4 * HOUR_S);
+    start(argv[1], -4 * HOUR_S, NULL /* setting */);
     two_nodes_cannot_tell_the_time();
     client_close(client);
     cluster_stop(&cluster);
-    start(argv[1], 0 /* error_s */);
+    /* A leader that is cut off then stays for longer than the router waits for the time. */
+    start(argv[1], 0 /* error_s */, "election_timeout_ms=2000");
+    a_leader_that_is_cut_off_refuses_nothing();
+    scripts_outlast_a_jump();
+    client_close(client);
+    cluster_stop(&cluster);
+    start(argv[1], 0 /* error_s */, NULL /* setting */);
     all_clocks_of_one_machine_jump();
     one_wrong_clock();
     all_clocks_were_ahead();

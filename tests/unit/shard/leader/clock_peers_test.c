@@ -141,6 +141,24 @@ Test(clock_peers, a_fast_clock_moves_no_stamp_far_ahead)
     }
 }
 
+/* Routers wait a second for the time, so the node must say much earlier that its peers are silent. */
+Test(clock_peers, overdue_pulses_show_that_a_node_may_be_cut_off)
+{
+    const struct node *node = &nodes[0];
+    start("aabc");
+    nodes[2].is_away = true;
+    for (int turn = 0; turn < 100; turn++) {
+        run(TURN_MS, 0);
+        cr_assert_not(shard_clocks_may_be_cut_off(&node->clocks, node->now_ms));
+    }
+    nodes[3].is_away = true;
+    run(400, 0);
+    cr_assert(shard_clocks_may_be_cut_off(&node->clocks, node->now_ms));
+    restart(0); /* A node that has never had the time needs an operator. */
+    run(400, 0);
+    cr_assert_not(shard_clocks_may_be_cut_off(&node->clocks, node->now_ms));
+}
+
 Test(clock_peers, a_node_that_starts_takes_no_unconfirmed_time)
 {
     for (int64_t gain_ms = 10; gain_ms <= 1000; gain_ms *= 10) {

@@ -30,6 +30,9 @@ struct sim_put {
     bool failed;    /* Certainly not executed. */
     /* Its router may run it in a batch with reads. Its time to live then counts from the batch's read of the key. */
     bool may_count_earlier;
+    /* Not NULL: such a write may still be under way. The lead_lost_ms of its group, and that value when it was asked for. */
+    const uint64_t *lead_lost_ms;
+    uint64_t lead_lost_before_ms;
     uint64_t version, ttl_ms;
     uint64_t end_min_ms, end_max_ms; /* When the key expires, at the earliest and at the latest. */
 };
@@ -51,6 +54,27 @@ static uint64_t clock_ms(const struct sim *sim, const struct sim_key *key)
             clock = max_of(clock, info.clock);
     }
     return base_hlc_to_ms(clock);
+}
+
+void check_expiry_lead(struct sim *sim, uint32_t group, uint64_t lead_ms)
+{
+    if (lead_ms < sim->lead_ms[group])
+        sim->lead_lost_ms[group] += sim->lead_ms[group] - lead_ms;
+    sim->lead_ms[group] = lead_ms;
+}
+
+/* A batch sends the expiry in Unix time. If the group's clock is ahead, the router subtracts the lead of its read, and the
+ * leader adds that of the commit. So by the group's clock the key ends earlier by what the lead has lost in between. */
+static uint64_t end_min_ms_of(const struct sim_put *put)
+{
+    return put->end_min_ms -
+           (put->lead_lost_ms == NULL ? 0 : *put->lead_lost_ms - put->lead_lost_before_ms);
+}
+
+static void end_min_set(struct sim_put *put, uint64_t end_ms)
+{
+    put->end_min_ms = end_ms;
+    put->lead_lost_ms = NULL;
 }
 
 void check_expiry_free(struct sim *sim, struct sim_key *key)
@@ -108,15 +132,19 @@ void check_expiry_asked(struct sim *sim, struct sim_key *key, struct sim_task *t
     drop_old_puts(sim, key);
     expiry->puts = base_array_reserve(sim->allocator, expiry->puts, &expiry->capacity,
                                       expiry->count + 1, sizeof(*expiry->puts));
-    expiry->puts[expiry->count++] = (struct sim_put){
-        .value = base_hash(task->op.value),
-        .asked = task->expiry.tick,
-        .asked_us = sim->now_us,
-        .may_count_earlier =
-            sim_keeps_strict_order(sim) && sim->routers[sim->clients[task->client].router].is_whole,
-        .ttl_ms = task->op.b,
-        .end_min_ms = task->expiry.clock_ms + task->op.b,
-        .end_max_ms = UINT64_MAX};
+    bool is_batched =
+        sim_keeps_strict_order(sim) && sim->routers[sim->clients[task->client].router].is_whole;
+    const uint64_t *lead_lost_ms = &sim->lead_lost_ms[check_moves_owner(sim, name)];
+    expiry->puts[expiry->count++] =
+        (struct sim_put){.value = base_hash(task->op.value),
+                         .asked = task->expiry.tick,
+                         .asked_us = sim->now_us,
+                         .may_count_earlier = is_batched,
+                         .lead_lost_ms = is_batched ? lead_lost_ms : NULL,
+                         .lead_lost_before_ms = *lead_lost_ms,
+                         .ttl_ms = task->op.b,
+                         .end_min_ms = task->expiry.clock_ms + task->op.b,
+                         .end_max_ms = UINT64_MAX};
 }
 
 /* The write was executed. */
@@ -183,9 +211,11 @@ static void check_value(struct sim *sim, struct sim_key *key, const struct sim_t
     check_order(sim, key, put, task);
     narrow_expiry(sim, key, put, result->version);
     note_executed(&key->expiry, put);
-    if (result->version != 0 && result->number >= put->end_min_ms &&
-        result->number <= put->end_max_ms)
-        put->end_min_ms = put->end_max_ms = result->number;
+    if (result->version != 0 && result->number >= end_min_ms_of(put) &&
+        result->number <= put->end_max_ms) {
+        end_min_set(put, result->number);
+        put->end_max_ms = result->number;
+    }
     if (result->version != 0 && result->number != put->end_max_ms)
         sim_fail(sim, "expiry", "key %s of version %llu expires at %llu, and should at %llu",
                  key->name, (unsigned long long)result->version, (unsigned long long)result->number,
@@ -227,8 +257,8 @@ static uint64_t earliest_expiry_ms(const struct sim_expiry *expiry, const struct
     uint64_t first_ms = UINT64_MAX;
     for (size_t i = 0; i < expiry->count; i++) {
         const struct sim_put *put = &expiry->puts[i];
-        if (may_be_seen(put, task) && put->end_min_ms < first_ms)
-            first_ms = put->end_min_ms;
+        if (may_be_seen(put, task) && end_min_ms_of(put) < first_ms)
+            first_ms = end_min_ms_of(put);
     }
     return first_ms;
 }
@@ -283,6 +313,7 @@ static void end_put(struct sim *sim, struct sim_key *key, const struct sim_task 
     if (outcome->type != ROUTER_ANSWERED)
         return;
     put->ended = ++sim->tick;
+    end_min_set(put, end_min_ms_of(put));
     narrow_expiry(sim, key, put, outcome->result->version);
     note_executed(&key->expiry, put);
 }

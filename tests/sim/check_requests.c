@@ -114,6 +114,8 @@ static void check_reply(struct sim *sim, const struct sim_host *host, struct sim
 {
     struct wire_claim claim;
     bool has_claim = check_confirm_claim(sim, host, reply, &claim);
+    if (reply->stamp != 0)
+        check_expiry_lead(sim, reply->group, reply->clock_ahead_ms);
     while (rest.size > 0) {
         struct wire_answer answer;
         if (wire_answer_read(rest, &answer) != TORC_OK)

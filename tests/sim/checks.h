@@ -165,6 +165,8 @@ void check_keys(struct sim *sim);
 void check_expiry_asked(struct sim *sim, struct sim_key *key, struct sim_task *task);
 void check_expiry(struct sim *sim, const struct sim_task *task,
                   const struct router_outcome *outcome);
+/* The leader of a group tells a router how far the group's clock is ahead. */
+void check_expiry_lead(struct sim *sim, uint32_t group, uint64_t lead_ms);
 void check_expiry_free(struct sim *sim, struct sim_key *key);
 /* Returns the highest clock of any state of a group. UINT64_MAX: a node that may have a higher one
  * is down. */

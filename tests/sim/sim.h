@@ -162,7 +162,9 @@ struct sim {
     uint64_t states_base[SIM_GROUPS_MAX]; /* See sim_base_of. */
     uint32_t leaders[SIM_GROUPS_MAX];     /* Node ids. 0: none yet. */
     uint64_t clocks[SIM_GROUPS_MAX];      /* The highest clock of each group's states. */
-    uint64_t held_us_max;                 /* See check_clock_held. */
+    /* How far each group's clock is ahead by its leader's last reply, and the sum of all decreases of that lead. */
+    uint64_t lead_ms[SIM_GROUPS_MAX], lead_lost_ms[SIM_GROUPS_MAX];
+    uint64_t held_us_max; /* See check_clock_held. */
     bool leader_changed;
 
     /* Reports. */

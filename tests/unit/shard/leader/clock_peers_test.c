@@ -154,6 +154,7 @@ Test(clock_peers, overdue_pulses_show_that_a_node_may_be_cut_off)
     nodes[3].is_away = true;
     run(400, 0);
     cr_assert(shard_clocks_may_be_cut_off(&node->clocks, node->now_ms));
+    nodes[1].is_away = true;
     restart(0); /* A node that has never had the time needs an operator. */
     run(400, 0);
     cr_assert_not(shard_clocks_may_be_cut_off(&node->clocks, node->now_ms));

@@ -526,9 +526,9 @@ const char *cluster_map_flaw(const struct cluster_map *map)
                                       !cluster_map_limits_fit(&map->settings.first_limits)))
         return CLUSTER_LEVEL_TEXT("the settings have changed below feature level ", GUARDS,
                                   ", or the first limits fit nothing");
-    if (map->access_version > 0 && (map->feature_level < CLUSTER_LEVEL_ACCESS || map->version == 1))
-        return CLUSTER_LEVEL_TEXT(
-            "there is an access record, in a first map or below feature level ", ACCESS, "");
+    /* Version 1 may name a record: a recovery stores the newest record with the newest map, however old that is. */
+    if (map->access_version > 0 && map->feature_level < CLUSTER_LEVEL_ACCESS)
+        return CLUSTER_LEVEL_TEXT("there is an access record below feature level ", ACCESS, "");
     if (map->keyspace_events != 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
         return CLUSTER_LEVEL_TEXT("keyspace notifications are on below feature level ", CACHES, "");
     if (map->config.version > 0 && (map->feature_level < CLUSTER_LEVEL_CONFIG || map->version == 1))

@@ -59,6 +59,8 @@ static const char *init_flaw(const struct node_core *node, const struct cluster_
         return "the map is of another cluster than this node was formatted for";
     if (map->version != 1)
         return "a first map has version 1";
+    if (map->access_version > 0)
+        return "a first map names no access record";
     if (self == NULL)
         return "the map does not name this node";
     if (memcmp(&self->storage, &node->config.storage, sizeof(self->storage)) != 0)

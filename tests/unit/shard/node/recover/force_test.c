@@ -244,6 +244,20 @@ Test(force, usable_replica_is_never_emptied)
     trio_free(trio);
 }
 
+static Torc__Wire__AccessRecord *record_with_key(uint8_t *bytes)
+{
+    static char name[] = "viewer";
+    static Torc__Wire__AccessKey key = TORC__WIRE__ACCESS_KEY__INIT, *keys = &key;
+    static Torc__Wire__AccessRecord record = TORC__WIRE__ACCESS_RECORD__INIT;
+    key.key = (ProtobufCBinaryData){ACCESS_KEY_SIZE, bytes};
+    key.role = ACCESS_ROLE_VIEWER;
+    key.name = name;
+    record.version = 3;
+    record.keys = &keys;
+    record.n_keys = 1;
+    return &record;
+}
+
 /* Shard 0 takes the map and the access record that the tool brings, if they are newer than its own. */
 Test(force, placement_takes_the_newest_map_and_record)
 {
@@ -261,17 +275,9 @@ Test(force, placement_takes_the_newest_map_and_record)
     trio_kill(trio, 2);
     trio_kill(trio, 3);
     uint8_t bytes[ACCESS_KEY_SIZE] = {1};
-    Torc__Wire__AccessKey key = TORC__WIRE__ACCESS_KEY__INIT, *keys = &key;
-    Torc__Wire__AccessRecord record = TORC__WIRE__ACCESS_RECORD__INIT;
-    key.key = (ProtobufCBinaryData){sizeof(bytes), bytes};
-    key.role = ACCESS_ROLE_VIEWER;
-    key.name = (char[]){"viewer"};
-    record.version = 3;
-    record.keys = &keys;
-    record.n_keys = 1;
     Torc__Wire__Recover force = trio_step(FORCE, 1);
     force.map = torc__wire__map__unpack(NULL, encoded.size, encoded.data);
-    force.access = &record;
+    force.access = record_with_key(bytes);
     must(1, trio_fence(trio, 1, ONE));
     must(1, force);
     restart(1);
@@ -280,5 +286,42 @@ Test(force, placement_takes_the_newest_map_and_record)
     cr_assert_not_null(access_record_find_key(shard_node_access(trio_node(trio, 1)), bytes));
     torc__wire__map__free_unpacked(force.map, NULL);
     base_free(base_allocator_system(), (void *)(uintptr_t)encoded.data, encoded.size);
+    trio_free(trio);
+}
+
+/* The access record travels apart from the map, so a survivor can have a record, and only the first map. */
+Test(force, placement_takes_a_record_with_the_first_map)
+{
+    trio = trio_new(1);
+    trio_kill(trio, 2);
+    trio_kill(trio, 3);
+    struct cluster_map map;
+    cluster_map_init(&map, base_allocator_system());
+    cluster_map_copy(&map, trio_map(trio));
+    map.feature_level = CLUSTER_LEVEL_PLACES;
+    map.next_group = SHARD + 1;
+    for (uint32_t vnode = 0; vnode < 1u << map.vnode_bits; vnode++)
+        map.targets[vnode] = SHARD;
+    map.access_version = 1;
+    trio_init_with(trio, &map);
+    trio_run(trio, 50);
+    cr_assert_eq(trio_result(trio)->status, TORC_INVALID, "init may name no record");
+    map.access_version = 0;
+    for (int i = 0; i < 2; i++) { /* The node first stores the level. */
+        trio_init_with(trio, &map);
+        trio_run(trio, 600);
+    }
+    cluster_map_fini(&map);
+    cr_assert_eq(trio_look(trio, 1)->map_version, 1);
+    uint8_t bytes[ACCESS_KEY_SIZE] = {1};
+    Torc__Wire__Recover force = force_empty(SHARD, CLUSTER_CONSENSUS_PAXOS);
+    force.access = record_with_key(bytes);
+    must(1, trio_fence(trio, 1, ONE));
+    must(1, force);
+    restart(1);
+    trio_open(trio, 1, 1, ONE);
+    cr_assert(trio_run_until_serving(trio, 5000));
+    cr_assert_eq(shard_node_access(trio_node(trio, 1))->version, cluster_recovery_base(1));
+    cr_assert_not_null(access_record_find_key(shard_node_access(trio_node(trio, 1)), bytes));
     trio_free(trio);
 }

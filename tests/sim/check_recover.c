@@ -46,6 +46,14 @@ void check_recover_map(struct sim *sim, const struct cluster_map *map)
 
 /* ---- The cluster opens ---- */
 
+static bool is_bound_above(const struct sim_host *host, uint32_t group, uint64_t round)
+{
+    struct consensus_info info;
+    return host->node != NULL && shard_node_replica_info(host->node, group, &info) &&
+           info.generation.round > round;
+}
+
+/* A deposed leader that is cut off still says that it serves, and may not know that the voters have changed. */
 static bool has_majority(struct sim *sim, uint32_t group)
 {
     const struct sim_host *leader = host_leader(sim, group);
@@ -54,7 +62,12 @@ static bool has_majority(struct sim *sim, uint32_t group)
     if (leader == NULL || !shard_node_replica_info(leader->node, group, &info) || info.changing)
         return false;
     for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++)
-        whole |= (uint32_t)(!host->lost && (host->damaged_groups >> group & 1) == 0) << host->index;
+        whole |= (uint32_t)(!host->lost && (host->damaged_groups >> group & 1) == 0 &&
+                            !is_bound_above(host, group, info.generation.round))
+                 << host->index;
+    if (ledger_follows(sim, group) &&
+        !ledger_quorum(ledger_decided_members(sim->ledger, group, UINT64_MAX), whole))
+        return false;
     return ledger_quorum(shard_node_members(leader->node, group), whole);
 }
 

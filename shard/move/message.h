@@ -22,8 +22,8 @@ enum move_obstacle {
 
 /* How far a destination has counted the rows that it took over. */
 enum move_counting {
-    /* The destination does not count them: the leader that did was lost, or this one runs a version
-     * that does not compare. */
+    /* The destination does not count them: the leader that did was lost, a row changed before the
+     * count could begin, or this leader runs a version that does not compare. */
     MOVE_COUNTING_NONE = 0,
     MOVE_COUNTING_ON,
     MOVE_COUNTING_DONE,

@@ -208,7 +208,8 @@ enum torc_status move_mover_receive(struct move_mover *mover,
                                     const struct move_message *message) TORC_MUST_CHECK;
 /* Call this once for each applied entry about a vnode, even if the entry had no effect. */
 void move_mover_applied(struct move_mover *mover, uint32_t vnode);
-/* Call this when an entry that is being applied writes or deletes a key of a watched vnode. */
+/* Call this when an entry that is being applied writes or deletes a key of a watched vnode. Of
+ * struct move_group it calls only `vnode`, which must already show the earlier entries of the batch. */
 void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_bytes key);
 /* Call this when a transaction has released its locks. */
 void move_mover_unlocked(struct move_mover *mover);

@@ -116,7 +116,8 @@ struct mover_take {
     uint64_t chunks, finals; /* Chunks that were proposed or applied. */
     struct base_generation sender;
     bool activates;
-    uint64_t deleted; /* From ACTIVATE: the version of the vnode's absent keys. */
+    bool is_watched;  /* From the proposal of ACTIVATE until its batch is applied. */
+    bool has_changed; /* An entry after ACTIVATE has written or deleted a row. */
     bool owned;       /* ACTIVATE was applied. */
     bool answer_due;
     enum move_obstacle obstacle;
@@ -292,6 +293,8 @@ void mover_sink_look(struct move_mover *mover, uint32_t vnode, const struct move
                      const struct move_turn *turn);
 void mover_sink_take(struct move_mover *mover, const struct move_message *message,
                      const struct move_turn *turn);
+/* An entry that is being applied writes or deletes a row of a watched vnode. */
+void mover_sink_written(struct move_mover *mover, uint32_t vnode);
 /* An entry about the vnode was applied. */
 void mover_sink_applied(struct move_mover *mover, struct mover_take *take);
 /* Tells the source of a copy the state of the vnode in the log. */

@@ -13,8 +13,18 @@ struct mover_take *mover_take_of(const struct move_mover *mover, uint32_t vnode)
     return take;
 }
 
+static void unwatch(struct move_mover *mover, struct mover_take *take)
+{
+    const struct mover_copy *onward = mover_copy_of(mover, take->vnode);
+    /* A copy that sends the vnode on must still hear of every write. */
+    if (take->is_watched && (onward == NULL || onward->changes == NULL))
+        mover->group.watch(mover->group.context, take->vnode, false);
+    take->is_watched = false;
+}
+
 static void take_end(struct move_mover *mover, struct mover_take *take)
 {
+    unwatch(mover, take);
     struct mover_take **at = &mover->takes;
     while (*at != take)
         at = &(*at)->next;
@@ -83,10 +93,18 @@ void mover_sink_turn(struct move_mover *mover, const struct move_turn *turn)
     }
 }
 
-/* After ACTIVATE, begins to count the rows that arrived. The count must not include later changes.
- * Entries that were applied in the same batch after ACTIVATE have no client's write to the vnode,
- * because those are proposed only after ACTIVATE is applied. The exception is CLEAR, which deletes
- * keys of all vnodes. It changes the vnode's deletion clock, and then nothing is counted. */
+void mover_sink_written(struct move_mover *mover, uint32_t vnode)
+{
+    struct mover_take *take = mover_take_of(mover, vnode);
+    /* Before ACTIVATE, only the copy itself writes rows. */
+    if (take != NULL && log_of(mover, vnode)->state == MOVE_OWNED)
+        take->has_changed = true;
+}
+
+/* After ACTIVATE, begins to count the rows that arrived. The count must not include later changes, but
+ * its snapshot is taken only after the whole batch of entries. Most writes to the vnode wait until then.
+ * A flush does not, nor does a write that was admitted before the final chunks came. So the vnode is
+ * watched, and nothing is counted if a row has changed since ACTIVATE. */
 void mover_sink_applied(struct move_mover *mover, struct mover_take *take)
 {
     const struct move_vnode *log = log_of(mover, take->vnode);
@@ -94,8 +112,9 @@ void mover_sink_applied(struct move_mover *mover, struct mover_take *take)
     if (take->owned || log->state != MOVE_OWNED || log->epoch != take->name.order)
         return;
     take->owned = true;
-    if (mover->group.deleted(mover->group.context, take->vnode) == take->deleted)
+    if (take->is_watched && !take->has_changed)
         mover_count_begin(mover, take->vnode, &take->name, take->from);
+    unwatch(mover, take);
 }
 
 /* ---- Messages of a source ---- */
@@ -175,7 +194,8 @@ static bool is_next(const struct move_mover *mover, struct mover_take *take,
     }
 }
 
-static void note_proposed(struct mover_take *take, const struct move_entry *entry)
+static void note_proposed(struct move_mover *mover, struct mover_take *take,
+                          const struct move_entry *entry)
 {
     if (entry->kind == MOVE_ENTRY_CHUNK)
         take->chunks = entry->number + 1;
@@ -185,8 +205,9 @@ static void note_proposed(struct mover_take *take, const struct move_entry *entr
         take->finals = entry->number + 1;
     }
     if (entry->kind == MOVE_ENTRY_ACTIVATE) {
-        take->activates = true;
-        take->deleted = entry->deleted;
+        take->activates = take->is_watched = true;
+        take->has_changed = false;
+        mover->group.watch(mover->group.context, take->vnode, true);
     }
 }
 
@@ -221,7 +242,7 @@ void mover_sink_take(struct move_mover *mover, const struct move_message *messag
     }
     if (!mover_propose(mover, turn, take->vnode, message->entry))
         return; /* The source sends the entry again. */
-    note_proposed(take, &entry);
+    note_proposed(mover, take, &entry);
     mover->copied_bytes += message->entry.size;
     mover->history->counters.taken += entry.kind == MOVE_ENTRY_CHUNK && entry.number == 0;
 }

@@ -411,6 +411,7 @@ void move_mover_unlocked(struct move_mover *mover)
 void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_bytes key)
 {
     struct mover_copy *copy = mover_copy_of(mover, vnode);
+    mover_sink_written(mover, vnode);
     if (copy == NULL || copy->changes == NULL)
         return;
     copy->overflowed |= !move_changes_written(copy->changes, key);

@@ -229,7 +229,7 @@ uint8_t *shard_row_value(struct shard_run *run, size_t size)
            SHARD_DATA_HEAD_SIZE;
 }
 
-/* Reports the key to the leader if it copies the vnode to another group. */
+/* Reports the key to the leader if it moves the vnode to or from another group. */
 static void report_written(const struct shard_run *run, uint64_t token, struct base_bytes key)
 {
     if (run->machine->watch.count > 0)

@@ -137,7 +137,7 @@ struct shard_loss {
 };
 
 /* `written` is called for each row of a watched vnode that an applied entry writes or deletes,
- * before the batch is written. It borrows the key, and must not call the machine. */
+ * before the batch is written. It borrows the key, and may call the machine only with shard_vnode_at. */
 struct shard_vnode_watcher {
     void (*written)(void *context, uint32_t vnode, struct base_bytes key);
     void *context;

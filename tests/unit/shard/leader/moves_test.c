@@ -290,6 +290,37 @@ Test(moves, the_last_write_before_the_seal_arrives)
     world_end(&world);
 }
 
+/* B applies the final chunk and ACTIVATE in one batch, and in the second run also a write after them. Only
+ * that write prevents the comparison. */
+Test(moves, a_write_in_the_batch_of_activate_pauses_no_moves)
+{
+    static struct world world;
+    for (unsigned writes = 0; writes <= 1; writes++) {
+        world_begin(&world);
+        struct group *from = group_of(&world, A), *to = group_of(&world, B);
+        uint32_t vnode = vnode_of("k");
+        order(&world, vnode, B, 2);
+        for (int i = 0; log_of(&world, A, vnode)->state == MOVE_OWNED; i++) {
+            cr_assert_lt(i, 5000);
+            fixture_do_op(&from->fixture, op_put("k", "old"));
+            run(&world, 1);
+        }
+        to->slow = true;
+        world.now_ms += 6 - world.now_ms % 5;
+        run(&world, 3);
+        cr_assert_eq(to->fixture.request_count, 2);
+        struct wire_op put = op_put("k", "new");
+        to->fixture.number = from->fixture.number; /* B gets the records of the lower numbers. */
+        if (writes > 0)
+            (void)fixture_request(&to->fixture, &put, 1);
+        run(&world, 500);
+        cr_assert_not(shard_moves_want_pause(from->moves));
+        cr_assert_eq(log_of(&world, A, vnode)->state, MOVE_AWAY);
+        cr_assert_eq(shard_moves_counters(from->moves)->uncompared, writes);
+        world_end(&world);
+    }
+}
+
 /* B has activated the copy of A's second leader when its refusal of the first leader's copy arrives. */
 Test(moves, a_late_refusal_of_an_earlier_copy_makes_no_second_owner)
 {

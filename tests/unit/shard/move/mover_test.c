@@ -126,6 +126,46 @@ Test(mover, moved_rows_are_compared)
     world_free(world);
 }
 
+static bool ends_with_activate(const struct group *group)
+{
+    struct move_entry entry;
+    if (group->queued == 0)
+        return false;
+    const struct item *last = &group->queue[group->queued - 1];
+    return last->type == ITEM_MOVE &&
+           move_entry_read(base_bytes_of(last->entry, last->size), &entry) == TORC_OK &&
+           entry.kind == MOVE_ENTRY_ACTIVATE;
+}
+
+/* The destination applies a write in the same batch as ACTIVATE, so it never has a snapshot of the rows
+ * that arrived. A write to another vnode does not prevent the comparison. */
+Test(mover, a_write_right_after_activate_is_no_difference)
+{
+    for (uint32_t i = 0; i < 16; i++) {
+        struct world *world = calm_world();
+        struct group *from = &world->groups[0], *to = &world->groups[1];
+        uint32_t written = i % 2;
+        fill(world, from, 0);
+        order(world, 0, 2);
+        for (int steps = 0; !ends_with_activate(to); steps++) {
+            cr_assert_lt(steps, 1000);
+            step(world);
+        }
+        world->prng = base_prng_seeded(i); /* It decides whether the write deletes its key. */
+        struct item *write = append(to, ITEM_WRITE, written);
+        write->key = 0;
+        write->request = REQUESTS;
+        apply(to, to->queued);
+        run(world, 500);
+        cr_assert_eq(from->history.counters.differing, 0);
+        cr_assert_eq(from->history.counters.uncompared, written == 0);
+        cr_assert_eq(from->history.counters.compared, written != 0);
+        cr_assert_not(to->vnodes[0].watched);
+        cr_assert(is_at_rest(world));
+        world_free(world);
+    }
+}
+
 /* Keeps group 1 deleting vnode 0 for 500 steps. Returns how many of them ended with an empty log. */
 static unsigned pauses_of_a_long_deletion(struct world *world)
 {

@@ -641,7 +641,8 @@ static void client(struct world *world, struct group *group)
         append(group, ITEM_CLEAR, 0);
         return;
     }
-    if (move_mover_awaits(group->mover, vnode))
+    /* Some writes were admitted before the final chunks came, and reach the log only now. */
+    if (move_mover_awaits(group->mover, vnode) && !chance(world, 4))
         return;
     struct item *item = append(group, ITEM_WRITE, vnode);
     item->key = (uint32_t)draw(world, KEYS - 1);

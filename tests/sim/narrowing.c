@@ -4,6 +4,8 @@
 
 #include "tests/sim/sim.h"
 
+enum { NARROWING_REPLACE_AFTER_MS = 5000 };
+
 const char *sim_consensus_name(enum sim_consensus consensus)
 {
     return consensus == SIM_PAXOS ? "paxos" : consensus == SIM_RAFT ? "raft" : "mixed";
@@ -77,6 +79,9 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         options->operations_max = narrowing->operations;
     if (narrowing->faults_given)
         options->faults = narrowing->faults;
+    /* The checkers of repairs expect successors for lost replicas, also if the seed itself has drawn no repairs. */
+    if ((options->faults >> SIM_FAULT_repairs & 1) != 0 && options->node.replace_after_ms == 0)
+        options->node.replace_after_ms = NARROWING_REPLACE_AFTER_MS;
 }
 
 static void print_count(const char *name, uint64_t value, FILE *out)

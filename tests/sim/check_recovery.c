@@ -203,3 +203,24 @@ void check_recovered(struct sim *sim, const struct sim_host *host)
          sim->ledger->found_count--, at++)
         ledger_slot(sim->ledger, at->group, at->slot)->found = 0;
 }
+
+/* A node deletes a replica's rows once the disk has called the DROP record durable. If the log loses that record all the
+ * same, the replica is back without its rows. The node cannot tell that from a state that has lost data, and must not
+ * start (docs/reference/disks.md, "Which files a node can lose"). No other lost tail excuses a refusal. */
+bool check_may_refuse_state(struct sim *sim, const struct sim_host *host)
+{
+    if (host->identity != SIM_TAIL_LOST)
+        return false;
+    for (size_t i = 0; i < shard_recovery_count(host->recovery); i++) {
+        const struct shard_recovered *found = shard_recovery_at(host->recovery, i);
+        const struct ledger_replica *newest =
+            ledger_replica(sim->ledger, found->group, host->index);
+        if (newest == NULL || !ledger_follows(sim, found->group))
+            continue;
+        bool was_dropped =
+            newest->id == found->replica ? newest->drop_synced : newest->id > found->replica;
+        if (was_dropped && found->flushed < found->decided)
+            return true;
+    }
+    return false;
+}

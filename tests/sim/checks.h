@@ -70,6 +70,8 @@ void check_durable_message(struct sim *sim, const struct sim_host *host, uint32_
 /* check_recovery.c: a recovery finds a record, and ends. */
 void check_found(struct sim *sim, const struct sim_host *host, const struct store_record *record);
 void check_recovered(struct sim *sim, const struct sim_host *host);
+/* Returns true if the node is right to call its state damaged at a start. */
+bool check_may_refuse_state(struct sim *sim, const struct sim_host *host);
 
 /* check_lease.c: after each turn of a node. */
 void check_lease(struct sim *sim, const struct sim_host *host, uint32_t group,

@@ -87,6 +87,7 @@ enum sim_need {
     X(damaged_states, SIM_BATCH)   /* States that refuse to open. */                               \
     X(lost_tails_noticed, false)   /* The log lost its newest batches; peers noticed. */           \
     X(lost_tails_unknown, false)   /* ... no peer could know: the node stays away. */              \
+    X(lost_drops_noticed, false)   /* ... a deleted replica is back without its rows. */           \
     X(state_batches_lost, true)    /* Unflushed batches of the state that a crash dropped. */      \
     X(stalls, true)                /* Decided entries had to wait for a busy state. */             \
     X(dropped_deletes, true)       /* A new row was deleted before it reached the store. */        \

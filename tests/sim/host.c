@@ -258,21 +258,29 @@ static bool has_met_damage(const struct sim_host *host, const struct store_sim_k
     return store_sim_kv_counters(host->kv).corrupt > before->corrupt;
 }
 
+/* Ends a start for good, because the state is damaged. */
+static void refuse_state(struct sim *sim, struct sim_host *host)
+{
+    host->lost = true;
+    sim_trace(sim, "refuses", host->index, host->life, 0, 0);
+    disk_crash(sim, host, false);
+    close_state(host);
+}
+
 /* Ends a node for good that has reached an unreadable row, as shard/driver/refusal.h does. The real
  * process ends inside the read, so no message may leave that the core has made since. */
 static void retire(struct sim *sim, struct sim_host *host)
 {
-    host->lost = true;
     sim_happened(sim, SIM_FAULT_state_rot);
-    sim_trace(sim, "refuses", host->index, host->life, 0, 0);
-    if (host->node != NULL) {
-        sim->coverage->ended_by_damaged_rows++;
-        host_crash(sim, host, false);
+    if (host->node == NULL) {
+        sim->coverage->damaged_states++;
+        refuse_state(sim, host);
         return;
     }
-    sim->coverage->damaged_states++;
-    disk_crash(sim, host, false);
-    close_state(host);
+    host->lost = true;
+    sim_trace(sim, "refuses", host->index, host->life, 0, 0);
+    sim->coverage->ended_by_damaged_rows++;
+    host_crash(sim, host, false);
 }
 
 /* Counts the faults of the state and the pool that the core has met. */
@@ -376,12 +384,18 @@ void host_start(struct sim *sim, struct sim_host *host)
     enum torc_status status = shard_node_new(&config, host->recovery, host->gather, &host->pool,
                                              check_work_allocator(sim), host_now_ms(sim, host),
                                              host_wall_ms(sim, host), &text, &host->node);
+    bool lacks_rows = status == TORC_DAMAGED && check_may_refuse_state(sim, host);
     shard_recovery_free(host->recovery);
     host->recovery = NULL;
     memset(host->applied, 0, sizeof(host->applied));
     count_store_faults(sim, host, &before);
     if (has_met_damage(host, &before)) {
         retire(sim, host);
+        return;
+    }
+    if (lacks_rows) {
+        sim->coverage->lost_drops_noticed++;
+        refuse_state(sim, host);
         return;
     }
     if (status != TORC_OK)

@@ -14,6 +14,8 @@ enum { RANGES_SHOWN_MAX = 48, RANGES_IN_A_LINE = 8 };
     "* A later write may be missing although it was acknowledged, or be there although it "        \
     "failed.\n"                                                                                    \
     "* A later transaction over several shards may be half applied, in any of its shards.\n"       \
+    "* Routers commit transactions and pipelined commands together. So after the earliest time,\n" \
+    "  such a write may be missing in any shard, also in one that has kept its majority.\n"        \
     "* `torc-admin explain KEY` names the vnode and the shard of a key. If vnodes were moving\n"   \
     "  between shards, go by the earliest time.\n"
 

@@ -25,6 +25,7 @@ struct journal_write {
     uint64_t ended_us, ended_ms;
     enum history_outcome outcome;
     uint32_t groups; /* Bits of the shards that may have taken part. */
+    bool is_pipelined; /* Its connection had other commands under way. */
     uint64_t epoch;  /* The epoch of the key's vnode when the client asked. */
 };
 
@@ -51,17 +52,20 @@ static uint32_t vnode_of(const struct sim *sim, uint32_t number)
 
 /* ---- Writes ---- */
 
-static void write_begin(struct sim *sim, struct journal_write *write, uint32_t number)
+static void write_begin(struct job *job, struct journal_write *write, uint32_t number)
 {
+    struct sim *sim = job->sim;
     uint32_t vnode = vnode_of(sim, number);
     *write = (struct journal_write){.asked_us = sim->now_us,
                                     .outcome = HISTORY_UNKNOWN,
                                     .groups = 1u << sim->moves.owners[vnode],
+                                    .is_pipelined = job->client->in_flight > 0,
                                     .epoch = sim->moves.epochs[vnode]};
 }
 
-/* A router may commit a transaction together with others, so any shard may take part in it. The same is
- * assumed if the vnode has moved meanwhile, or a recovery has made its owner unclear. */
+/* A router may commit a transaction together with others, so any shard may take part in it. In the strict order, each
+ * command of a pipeline is a transaction. The same is assumed if the vnode has moved meanwhile, or a recovery has
+ * made its owner unclear. */
 static void write_end(struct job *job, struct journal_write *write, uint32_t number)
 {
     struct sim *sim = job->sim;
@@ -70,8 +74,9 @@ static void write_end(struct job *job, struct journal_write *write, uint32_t num
     write->ended_us = sim->now_us;
     write->ended_ms = host_true_ms(sim);
     write->groups |= 1u << sim->moves.owners[vnode];
-    if (job->is_transaction || write->epoch != sim->moves.epochs[vnode] ||
-        recover_is_under_way(sim))
+    write->is_pipelined |= job->client->in_flight > 0;
+    if (job->is_transaction || (write->is_pipelined && sim_keeps_strict_order(sim)) ||
+        write->epoch != sim->moves.epochs[vnode] || recover_is_under_way(sim))
         write->groups = UINT32_MAX;
 }
 
@@ -91,7 +96,7 @@ static void put(struct job *job, uint32_t count)
     for (uint32_t i = first; i < first + count; i++) {
         uint32_t kind = job_draw(job, 8);
         journal->keys[i] = (struct journal_key){.first = first, .expires = kind == 0};
-        write_begin(job->sim, &journal->keys[i].put, i);
+        write_begin(job, &journal->keys[i].put, i);
         if (kind < 2)
             job_add(job, "SET " JOURNAL_KEY " %u PX %u", i, i,
                     kind == 0 ? 1 + job_draw(job, JOURNAL_SHORT_MS) : UINT32_MAX);
@@ -135,7 +140,7 @@ static bool revisit(struct job *job, bool deletes)
         return false;
     job->journal.asked_us = job->sim->now_us;
     if (deletes)
-        write_begin(job->sim, &key->deletion, number);
+        write_begin(job, &key->deletion, number);
     job_add(job, "%s " JOURNAL_KEY, deletes ? "DEL" : "GET", number);
     job_send(job, JOB_PLAIN, deletes ? deletion_ended : read_ended);
     return true;

@@ -199,7 +199,11 @@ static bool row_is_skipped(struct shard_machine *machine, enum shard_removal_kin
     enum shard_blocker blocker;
     if (kind == SHARD_REMOVAL_GARBAGE && !base_key_is_page(row->key))
         return true; /* A client has chosen an expiry in the range of the garbage. */
-    if (!shard_removal_is_blocked(machine, token, row->key, &blocker))
+    /* In a vnode that leaves, the entry would delete the index row and keep the key. */
+    if (shard_vnode_state(machine, ring_vnode(token, machine->config.vnode_bits))->move.state ==
+        MOVE_LEAVING)
+        blocker = SHARD_BLOCKER_LEAVING;
+    else if (!shard_removal_is_blocked(machine, token, row->key, &blocker))
         return false;
     blocked_ms[blocker] = shard_earlier_ms(blocked_ms[blocker], row->expiry_ms);
     return true;

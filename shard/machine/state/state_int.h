@@ -119,6 +119,8 @@ struct shard_deletion_count {
 enum shard_blocker {
     SHARD_BLOCKER_LOCK, /* A transaction has locked the key. */
     SHARD_BLOCKER_MOVE, /* The key's vnode is RECEIVING or SEALED, so this group does not own it. */
+    /* The vnode is LEAVING, and a recovery may still make the group its owner. Only the leader's search heeds this. */
+    SHARD_BLOCKER_LEAVING,
     SHARD_BLOCKER_COUNT,
 };
 

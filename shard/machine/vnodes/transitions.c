@@ -9,6 +9,15 @@
 
 enum { GENESIS_ITEM_SIZE = 12 };
 
+static bool has_leaving_vnode(const struct shard_machine *machine)
+{
+    for (uint32_t vnode = 0; vnode < shard_vnode_count(machine); vnode++) {
+        if (shard_vnode_state(machine, vnode)->move.state == MOVE_LEAVING)
+            return true;
+    }
+    return false;
+}
+
 void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state before)
 {
     struct shard_machine *machine = run->machine;
@@ -26,6 +35,10 @@ void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state 
         machine->deletion = (struct shard_deletion){0};
     if (state != before && (before == MOVE_RECEIVING || before == MOVE_SEALED))
         shard_index_unblock(machine, SHARD_BLOCKER_MOVE);
+    /* A deleted vnode takes the index rows of its keys along. A search after each one would pass again and again over the
+     * rows of all vnodes that wait for their deletion. */
+    if (before == MOVE_LEAVING && (state == MOVE_OWNED || !has_leaving_vnode(machine)))
+        shard_index_unblock(machine, SHARD_BLOCKER_LEAVING);
     shard_vnode_store(run, vnode);
 }
 

@@ -1,5 +1,6 @@
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <criterion/criterion.h>
 
@@ -8,6 +9,7 @@
 #include "shard/machine/format/keys.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/first_count.h"
+#include "shard/machine/vnodes/recover.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -720,6 +722,41 @@ Test(machine_move, expiry_passes_over_a_sealed_vnode)
         continue;
     cr_assert_eq(fixture_space_count(&fixture, 'd'), 2);
     cr_assert_eq(fixture_space_count(&fixture, 'e'), 1);
+    fixture_fini(&fixture);
+}
+
+/* A recovery may give the group a vnode whose rows it had begun to delete. Keys that have expired meanwhile must still
+ * be in the index, or nothing would ever remove them. */
+Test(machine_move, expired_keys_of_a_leaving_vnode_keep_their_index_rows)
+{
+    struct fixture fixture;
+    uint8_t shares[1 << FIXTURE_VNODE_BITS];
+    uint32_t vnode = vnode_of("{v}");
+    fixture_init(&fixture);
+    fixture_do_op(&fixture, op_put_for("{v}due", "1", 100));
+    fixture_do_op(&fixture, op_put_for("{w}due", "1", 200));
+    seal(&fixture, vnode, copy_of(2, 1));
+    struct move_entry activated = entry_of(MOVE_ENTRY_ACTIVATED, vnode, copy_of(2, 1));
+    apply(&fixture, &activated);
+    fixture_sleep(&fixture, 1000);
+    fixture_do_op(&fixture, op_put("{w}x", "1")); /* Moves the group's clock. */
+    while (remove_due(&fixture))
+        continue;
+    cr_assert_eq(fixture_space_count(&fixture, 'd'), 2);
+    cr_assert_eq(fixture_info(&fixture).next_expiry_ms, 0);
+
+    struct base_builder request = base_builder_empty(fixture.allocator);
+    memset(shares, SHARD_WINS, sizeof(shares));
+    shard_recover_write(
+        &(struct shard_settlement){.number = 1, .shares = base_bytes_of(shares, sizeof(shares))},
+        &request);
+    fixture_request_encoded(&fixture, base_builder_bytes(&request));
+    base_builder_fini(&request);
+    write(&fixture);
+    cr_assert_eq(state_of(&fixture, vnode), MOVE_OWNED);
+    while (remove_due(&fixture))
+        continue;
+    cr_assert_eq(fixture_space_count(&fixture, 'd'), 1);
     fixture_fini(&fixture);
 }
 

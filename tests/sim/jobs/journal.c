@@ -24,9 +24,9 @@ struct journal_write {
     uint64_t asked_us; /* 0: there was no such write. */
     uint64_t ended_us, ended_ms;
     enum history_outcome outcome;
-    uint32_t groups; /* Bits of the shards that may have taken part. */
+    uint32_t groups;   /* Bits of the shards that may have taken part. */
     bool is_pipelined; /* Its connection had other commands under way. */
-    uint64_t epoch;  /* The epoch of the key's vnode when the client asked. */
+    uint64_t epoch;    /* The epoch of the key's vnode when the client asked. */
 };
 
 struct journal_key {

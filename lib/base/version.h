@@ -13,11 +13,11 @@
 #include "lib/base/levels.h"
 
 /* 0.TORC_LEVEL_MAX.PATCH (docs/change/versions.md). Scripts read this line, so it stays one literal. */
-#define TORC_VERSION "0.23.2"
+#define TORC_VERSION "0.24.0"
 
 enum {
     TORC_LEVEL_MIN = CLUSTER_LEVEL_FIRST, /* Also of released versions that report none. */
-    TORC_LEVEL_MAX = CLUSTER_LEVEL_COSTS,
+    TORC_LEVEL_MAX = CLUSTER_LEVEL_SAFE,
 };
 
 #endif /* TORC_LIB_BASE_VERSION_H */

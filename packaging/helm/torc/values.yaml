@@ -1,6 +1,6 @@
 # docs/run/kubernetes.md is the guide to this chart.
 
-# Required: an image that was built from packaging/Containerfile, such as registry.example.org/torc:0.23.2.
+# Required: an image that was built from packaging/Containerfile, such as registry.example.org/torc:0.24.0.
 image: ""
 # Empty: Kubernetes chooses by the image's tag.
 imagePullPolicy: ""

@@ -24,13 +24,14 @@ static const struct kind {
     {ADMIN_ENDS_PROTECTION, "ends_protection", "end a protection"},
     {ADMIN_INTERRUPTS_CLIENTS, "interrupts_clients", "interrupt clients"},
     {ADMIN_IS_DOUBTFUL, "doubtful", "take a doubtful argument"},
+    {ADMIN_MOVES_DATA, "moves_data", "move data"},
 };
 enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
 
 bool admin_is_dry_run, admin_has_yes, admin_is_json;
 
-static unsigned declared = ADMIN_HARMS | ADMIN_PLANS | ADMIN_NEEDS_YES;
-static bool has_harm; /* The command has named one since its last gate. */
+static unsigned declared = ADMIN_HARMS | ADMIN_PLANS;
+static bool has_harm; /* The command has named one that nobody has agreed to yet. */
 static bool has_stopped;
 static char cluster_where[PATH_MAX], cluster_id[2 * ADMIN_AGREE_ID_SIZE + 1];
 
@@ -50,25 +51,22 @@ void admin_frame_help_print(void)
 {
     char text[HELP_SIZE] = "";
     unsigned left = declared & ADMIN_HARMS;
-    if (!admin_frame_has(ADMIN_PLANS) || !admin_frame_has(ADMIN_HARMS | ADMIN_NEEDS_YES))
+    if (!admin_frame_has(ADMIN_PLANS) || !admin_frame_has(ADMIN_HARMS))
         return;
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
         if ((left & kind->trait) == 0)
             continue;
         left &= ~(unsigned)kind->trait;
-        admin_text_add(text, sizeof(text), "%s%s%s",
+        admin_text_add(text, sizeof(text), "%s%s",
                        text[0] == '\0' ? "This command can "
                        : left == 0     ? " or "
                                        : ", ",
-                       kind->help, left == 0 ? ". It then warns first, and asks" : "");
+                       kind->help);
     }
-    admin_text_add(text, sizeof(text), "%s on a terminal. %s",
-                   text[0] == '\0' ? "This command shows its plan, and asks" : "",
-                   admin_frame_has(ADMIN_NEEDS_YES) ? "A script may need --yes."
-                                                    : "A script needs no --yes.");
-    if (admin_frame_has(ADMIN_HARMS))
-        admin_text_add(text, sizeof(text),
-                       " With --dry-run, --json has the warnings in harms[] (kind, text).");
+    admin_text_add(text, sizeof(text),
+                   ". It then warns first, and needs a yes: it asks on a terminal, and a script "
+                   "must give --yes. With --dry-run, --json has the warnings in harms[] (kind, "
+                   "text).");
     putchar('\n');
     base_program_print_text(stdout, text, 0 /* column */, 0 /* indent */);
 }
@@ -107,13 +105,16 @@ void admin_harm(enum admin_trait kind, const char *format, ...)
     has_harm = true;
     if (admin_is_dry_run) /* The result of a real run keeps the fields that scripts know. */
         admin_json_harm(kinds[at].name, text);
-    bool is_routine = kind == ADMIN_DELETES_DATA && admin_frame_has(ADMIN_IS_SCHEDULED) &&
-                      !admin_is_dry_run && !admin_can_ask();
     fflush(stdout);
-    if (!is_routine)
-        admin_print(stderr, "%swarning: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
-                    text);
+    admin_print(stderr, "%swarning: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
+                text);
     free(text);
+}
+
+void admin_harm_of_moves(void)
+{
+    if (admin_frame_has(ADMIN_MOVES_DATA))
+        admin_harm(ADMIN_MOVES_DATA, "Clients may get slower replies while data moves.");
 }
 
 /* ---- Questions ---- */
@@ -139,6 +140,11 @@ bool admin_can_ask(void)
     return !admin_has_yes && !admin_is_dry_run && admin_has_terminal();
 }
 
+bool admin_refuses_harm(void)
+{
+    return !admin_has_yes && !admin_is_dry_run && !admin_has_terminal();
+}
+
 bool admin_ask(const char *question)
 {
     char line[ANSWER_SIZE];
@@ -153,7 +159,7 @@ bool admin_ask(const char *question)
            (strcasecmp(line, "yes\n") == 0 || strcasecmp(line, "y\n") == 0);
 }
 
-/* ---- The gates ---- */
+/* ---- The gate ---- */
 
 bool admin_dry_run_stops(void)
 {
@@ -166,30 +172,19 @@ bool admin_dry_run_has_stopped(void)
     return has_stopped;
 }
 
-/* `question` NULL: there is nothing to ask. */
-static bool pass(const char *question)
-{
-    has_harm = false;
-    if (admin_dry_run_stops())
-        return false;
-    if (question == NULL || !admin_can_ask() || admin_ask(question))
-        return true;
-    admin_fail("nothing was changed");
-    return false;
-}
-
 bool admin_agree(const char *question)
 {
-    /* `dev grow` and `dev replace` run other commands with --yes. */
-    TORC_ASSERT(admin_has_yes || admin_frame_has(ADMIN_NEEDS_YES));
-    if (admin_has_yes || admin_is_dry_run || admin_has_terminal())
-        return pass(question);
-    admin_fail("nothing was changed: there is no terminal to ask at; the same command with --yes "
-               "continues");
-    return false;
-}
-
-bool admin_agree_to_harm(const char *question)
-{
-    return pass(has_harm ? question : NULL);
+    if (admin_dry_run_stops())
+        return false;
+    if (has_harm && admin_refuses_harm()) {
+        admin_fail("nothing was changed: there is no terminal to ask at; the same command with "
+                   "--yes continues");
+        return false;
+    }
+    if (has_harm && admin_can_ask() && !admin_ask(question)) {
+        admin_fail("nothing was changed");
+        return false;
+    }
+    has_harm = false;
+    return true;
 }

@@ -3,16 +3,16 @@
  *
  * The table in admin/main/commands.c declares the traits of each command. From them the frame gives the command
  * --dry-run, --yes and --json, and a paragraph of its help. The command itself only plans, names each harm, and
- * passes one of the two gates:
+ * passes the gate:
  *
  *     if (has_history)
  *         admin_harm(ADMIN_ENDS_PROTECTION, "The history in %s ends.", archive);
- *     if (!admin_agree_to_harm("Stop the history?"))
+ *     if (!admin_agree("Stop the history?"))
  *         return 1;
  *
- *                            --dry-run   --yes       a terminal              a script
- *     admin_agree            stops       continues   asks                    refuses
- *     admin_agree_to_harm    stops       continues   asks if there is harm   continues
+ *                       --dry-run   --yes       a terminal   a script
+ *     after a harm      stops       continues   asks         refuses
+ *     without a harm    stops       continues   continues    continues
  *
  * A dry run is thus the real run up to its gate, with the same plan, checks and warnings. Only the main thread
  * may call these functions.
@@ -26,20 +26,17 @@
 
 enum admin_trait {
     /* The kinds of harm that a command may name. */
-    ADMIN_DELETES_DATA = 1 << 0, /* Keys, writes, backups, points or files. */
+    ADMIN_DELETES_DATA = 1 << 0, /* Keys, writes, deletions, backups, points or files. */
     /* A history, a standby, a replica, a password, an alarm, or the way back to an older version. */
     ADMIN_ENDS_PROTECTION = 1 << 1,
     ADMIN_INTERRUPTS_CLIENTS = 1 << 2, /* They are locked out, must wait, or get errors. */
     ADMIN_IS_DOUBTFUL = 1 << 3,        /* An argument is valid, but probably a mistake. */
-    ADMIN_HARMS = (1 << 4) - 1,
+    ADMIN_MOVES_DATA = 1 << 4,         /* That takes disks and network from clients. */
+    ADMIN_HARMS = (1 << 5) - 1,
 
-    ADMIN_PLANS = 1 << 4, /* The frame gives the command --dry-run, --yes and --json. */
-    /* The command may call admin_agree. Never add this to a released command: its scripts give no --yes. */
-    ADMIN_NEEDS_YES = 1 << 5,
-    /* Timers run the command, and an option tells it what to delete. A warning of that would be mailed each time. */
-    ADMIN_IS_SCHEDULED = 1 << 6,
+    ADMIN_PLANS = 1 << 5, /* The frame gives the command --dry-run, --yes and --json. */
     /* The command prints no JSON. With --json, the frame sends its text to standard error, and prints a result. */
-    ADMIN_PRINTS_ONLY_TEXT = 1 << 7,
+    ADMIN_PRINTS_ONLY_TEXT = 1 << 6,
 };
 
 /* The values of the three options. admin_options_read sets them. */
@@ -47,7 +44,7 @@ extern bool admin_is_dry_run, admin_has_yes, admin_is_json;
 
 /* ---- For a program's main function, and admin/cli/options ---- */
 
-/* Declares the traits of the command that is about to run. Until then, a command may plan, harm and need --yes. */
+/* Declares the traits of the command that is about to run. Until then, a command may plan, and name any harm. */
 void admin_frame_begin(unsigned traits);
 bool admin_frame_has(enum admin_trait trait);
 /* Prints the paragraph of --help that tells of the traits, if there is anything to tell. */
@@ -66,16 +63,20 @@ FILE *admin_out(void);
  */
 void admin_harm(enum admin_trait kind, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Names the harm of a plan that moves replicas or vnodes. The `dev` commands do not declare it, and so skip it: a
+ * trial on one machine has no clients to protect from load. */
+void admin_harm_of_moves(void);
 
-/* The gates. False: the command must change nothing, and return 1. They have printed the reason. */
+/* The gate. False: the command must change nothing, and return 1. It has printed the reason. */
 bool admin_agree(const char *question);
-bool admin_agree_to_harm(const char *question);
 /* The gate of a change that does no harm. True: this is a dry run, and the command must return 1. */
 bool admin_dry_run_stops(void);
 bool admin_dry_run_has_stopped(void);
 
-/* Whether a gate would ask: standard input and error are a terminal, and neither --yes nor --dry-run is given. */
+/* Whether a gate would ask about a harm: standard input and error are a terminal, and neither --yes nor --dry-run is given. */
 bool admin_can_ask(void);
+/* Whether a gate would refuse any harm: this is a script without --yes or --dry-run. */
+bool admin_refuses_harm(void);
 /* For an offer that the command continues without. Returns true if the operator types "yes" or "y", in any case. */
 bool admin_ask(const char *question);
 bool admin_has_terminal(void);

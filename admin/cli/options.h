@@ -51,7 +51,8 @@ struct admin_option {
 /* For torc-setup, which takes only this option of the frame (admin/cli/frame.h). */
 #define ADMIN_YES_OPTION                                                                           \
     {                                                                                              \
-        "--yes", ADMIN_OPTION_FLAG, NULL, "do not ask", &admin_has_yes, 0, 0                       \
+        "--yes", ADMIN_OPTION_FLAG, NULL, "agree to any harm, and do not ask", &admin_has_yes, 0,  \
+            0                                                                                      \
     }
 
 struct admin_usage {

@@ -147,7 +147,7 @@ static int ask(struct replacement *job)
                job->name, job->new_id);
     admin_json_plan(
         json_pack("{s:s, s:I}", "process", job->name, "node_then", (json_int_t)job->new_id));
-    return !admin_agree_to_harm("Replace the node?");
+    return !admin_agree("Replace the node?");
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)

@@ -40,7 +40,7 @@ static const char common_options[] =
     "  --profile DIR    the cluster: the directory that `cluster new` made\n"
     "  --nodes HOSTS    or some of its nodes, such as db1,db2\n"
     "  --dry-run        show what would move or be deleted, and change nothing\n"
-    "  -y, --yes        do not ask\n"
+    "  -y, --yes        agree to any harm, and do not ask\n"
     "  --json           output for programs\n";
 
 static const char *program_as_typed(void)

@@ -183,11 +183,12 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     settings_print(&view->map, &wanted, out);
     if (wish->by != NULL)
         admin_print(out, "From now on `torc-admin rebalance` goes by %s too.\n", wish->by);
+    bool is_on = wanted.automatic.mode == CLUSTER_AUTO_ON;
+    if (is_on && (before != CLUSTER_AUTO_ON || wish->by != NULL))
+        admin_harm_of_moves();
     if (admin_is_dry_run)
         return 0;
-    bool is_on = wanted.automatic.mode == CLUSTER_AUTO_ON;
-    if (differs && is_on &&
-        !admin_agree("Let the cluster move data by itself, with these settings?"))
+    if (!admin_agree("Let the cluster move data by itself, with these settings?"))
         return 1;
     /* Even without a difference: the nodes that have answered may have an old map. */
     int code = can_change ? wish_send(view, wish) : 0;

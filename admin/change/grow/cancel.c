@@ -78,21 +78,23 @@ int admin_resize_cancel(struct admin_resize *run)
         return code;
     Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
     if (run->force) {
-        fprintf(admin_out(),
-                "The order \"%s\" ends as it stands. Moves that are under way continue, and "
-                "nothing is taken back.\n",
-                title);
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "The order \"%s\" ends as it stands. Moves that are under way continue, and "
+                   "nothing is taken back.",
+                   title);
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_STOP;
         change.stop = run->order.number;
         run->order.state = CLUSTER_ORDER_STOPPED;
     } else {
         code = describe_cancel(run, title);
+        if (code == 0 && !is_repeated)
+            admin_harm_of_moves();
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
         change.cancel = run->order.number;
     }
     if (code != 0 || admin_is_dry_run)
         return code;
-    if (!is_repeated && !admin_agree("Continue?"))
+    if (!admin_agree("Continue?"))
         return 1;
     if (admin_resize_send(run, &change) != 0 || admin_resize_set_throttle(run) != 0)
         return 1;

@@ -198,6 +198,9 @@ static int propose(struct admin_resize *run)
         fprintf(out,
                 "Below feature level %d this command takes the steps itself, so keep it running.\n",
                 CLUSTER_LEVEL_ORDERS);
+    if (run->leavers.kind != CLUSTER_ORDER_GROW)
+        admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
+    admin_harm_of_moves();
     if (admin_is_dry_run)
         return 0;
     return admin_agree("Continue?") ? give_order(run) : 1;

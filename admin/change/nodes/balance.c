@@ -189,6 +189,8 @@ static int carry_out(struct admin_order *order, enum cluster_measure by,
     const struct admin_goal goal = {.steps = plan->steps, .step_count = plan->figures.count};
     bool orders = !admin_is_dry_run && goal.step_count > 0,
          waits = !admin_is_dry_run && !order->detach;
+    if (goal.step_count > 0)
+        admin_harm_of_moves();
     if (orders && (!admin_agree("Move them?") || order_steps(order, by, plan, &goal) != 0))
         return 1;
     int code = waits ? admin_order_wait(order, &goal) : 0;

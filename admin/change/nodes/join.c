@@ -93,6 +93,8 @@ static int add_found(struct admin_order *order, struct admin_joiners *joiners)
     describe_additions(order, discovery);
     admin_preview(&order->view,
                   (struct admin_preview){.joiners = discovery, .gives_shares = !order->flag});
+    if (!order->flag)
+        admin_harm_of_moves();
     if (!admin_agree("Continue?"))
         return 1;
     int code = admin_joiners_take_in(joiners, order);
@@ -183,6 +185,9 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
             admin_out(),
             "WARNING: %u of these shards have no majority, and nothing is rebuilt without one\n",
             leaderless);
+    admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
+    if (count > 0)
+        admin_harm_of_moves();
 }
 
 /* Returns a silent node that has the successor of one of the old node's replicas, or 0. */
@@ -350,7 +355,7 @@ static int set_address(struct admin_order *order)
     admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node.id, "address",
                               admin_json_label(named->address), "address_then",
                               admin_json_label(node.address)));
-    return admin_agree("Continue?") ? admin_address_change(order, &node) : 1;
+    return admin_dry_run_stops() ? 1 : admin_address_change(order, &node);
 }
 
 int admin_node_address_main(int argc, char **argv)

@@ -39,8 +39,12 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
     admin_rule_warn(out, &order->view.map, node->id, NULL);
     warn_of_room(out, &order->view, node->id);
-    if (replicas > 0)
-        admin_facts_advise(out, &order->view.map);
+    if (state == CLUSTER_NODE_REMOVED)
+        admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
+    if (replicas == 0)
+        return;
+    admin_facts_advise(out, &order->view.map);
+    admin_harm_of_moves();
 }
 
 static int empty(struct admin_order *order, const struct cluster_map_node *node,

@@ -35,6 +35,8 @@ enum {
     "  done        false with --detach\n"                                                          \
     "  elapsed_ms  time since the order\n"
 
+#define ADMIN_LEAVER_HARM "A node that has left can join again only with an empty data directory."
+
 struct admin_order {
     struct admin_view view;
     char **arguments;

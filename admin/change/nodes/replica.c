@@ -94,6 +94,7 @@ static int replace(struct admin_order *order)
     else
         fprintf(admin_out(), "The replica of shard %u moves from node %u to node %u.\n", group->id,
                 from->id, to->id);
+    admin_harm_of_moves();
     const struct cluster_replacement step = {old->id, to->id};
     goal.steps = &step;
     goal.step_count = 1;

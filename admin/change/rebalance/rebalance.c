@@ -406,7 +406,7 @@ static int cancel(struct rebalance *run)
     }
     fprintf(run->out, "%s vnodes are to move, and would stay where they are now\n",
             admin_count(run->plan.changes, changes));
-    code = admin_agree("Cancel their moves?") ? order(run) : 1;
+    code = admin_dry_run_stops() ? 1 : order(run);
     if (code == 0)
         admin_print(run->out, "cancelled; `torc-admin rebalance` plans anew\n");
     return code;
@@ -420,6 +420,7 @@ static int propose(struct rebalance *run)
         admin_throttle_remark(run->status.map, run->out);
     admin_choice_remark(&run->plan, &run->options.wish, run->out);
     effects_print(run);
+    admin_harm_of_moves();
     if (admin_is_dry_run)
         return 0;
     int code = level_check(run);
@@ -460,6 +461,7 @@ static int automatic_take_over(const struct rebalance *run)
     if (!admin_moves_are_restrained(&run->status))
         return 0;
     fprintf(run->out, "automatic balancing has ordered them, with its own throttle and window\n");
+    admin_harm_of_moves();
     if (!admin_agree("Move them now, without these?"))
         return 1;
     return admin_order_take_over(run->status.map, &run->usage);

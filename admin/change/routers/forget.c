@@ -107,7 +107,7 @@ static int forget(const struct admin_status *status, const char *name)
         admin_harm(
             ADMIN_ENDS_PROTECTION,
             "No router serves. That is then no longer a problem, until a router has run again.");
-    if (code == 0 && !admin_is_dry_run && !admin_agree_to_harm("Forget the routers?"))
+    if (code == 0 && !admin_is_dry_run && !admin_agree("Forget the routers?"))
         code = 1;
     if (code == 0 && !admin_is_dry_run && (plan.count > 0 || plan.expects_none))
         code = nodes_tell(status, &plan);

@@ -113,11 +113,11 @@ static const char *obstacle(const struct admin_target *target,
     return text;
 }
 
-/* Orders the removal if the operator agrees. Returns 0, or 1 after it has printed what is wrong. */
+/* Orders the removal. Returns 0, or 1 after it has printed what is wrong. */
 static int order_removal(const struct admin_target *target, const struct admin_status *status,
                          const struct admin_shard_removal *removal)
 {
-    char text[ADMIN_SHARD_TEXT_SIZE], question[64];
+    char text[ADMIN_SHARD_TEXT_SIZE];
     const Torc__Wire__Map *map = status->map;
     Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -125,10 +125,9 @@ static int order_removal(const struct admin_target *target, const struct admin_s
         return 1;
     if (admin_shard_needed(status, removal->shard, text, sizeof(text)) != NULL)
         return admin_fail("shard %u is not removed: %s", removal->shard, text);
-    snprintf(question, sizeof(question), "Shard %u owns nothing. Remove it?", removal->shard);
     if (admin_is_dry_run)
         fprintf(stderr, "Shard %u owns nothing, and can be removed.\n", removal->shard);
-    if (!admin_agree(question))
+    if (admin_dry_run_stops())
         return 1;
     if (obstacle(target, removal, map, text, sizeof(text)) != NULL)
         return admin_fail("shard %u is not removed: %s", removal->shard, text);
@@ -221,7 +220,7 @@ int admin_shard_remove_main(int argc, char **argv)
          "how long to wait for that (60s)", &removal.timeout_ms, 1, BASE_HOUR_MS},
     };
     static const struct admin_usage usage = {
-        "torc-admin shard remove ID [--yes] [OPTIONS]",
+        "torc-admin shard remove ID [OPTIONS]",
         "Removes a shard that owns nothing from a running cluster. `torc-admin rebalance --weight\n"
         "ID=0` empties it before. The shard itself is asked whether it owns anything, and goes\n"
         "when it does not; then its nodes delete what they have of it. Its id is never used\n"
@@ -235,7 +234,7 @@ int admin_shard_remove_main(int argc, char **argv)
         "Field of --json: removed, the shard's id. With --dry-run: plan, whose removed[] has the\n"
         "id unless the removal is ordered already.\n",
         "  torc-admin shard remove 4\n"
-        "  torc-admin shard remove 4 --yes --nodes tcp://10.0.0.1:7380\n",
+        "  torc-admin shard remove 4 --nodes tcp://10.0.0.1:7380\n",
         1, 1};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

@@ -234,7 +234,7 @@ static bool is_agreed(const struct job *job)
     admin_status_free(&status);
     admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%.*s", (int)harm.size, (const char *)harm.data);
     base_builder_fini(&harm);
-    return admin_agree_to_harm("Revoke the key?");
+    return admin_agree("Revoke the key?");
 }
 
 /* An unknown name is an error: after a mistyped name, the operator must not believe that the key is gone. */

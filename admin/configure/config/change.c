@@ -66,10 +66,8 @@ static enum admin_trait kind_of(const struct admin_config_edit *edit, enum admin
     return harm == ADMIN_CONFIG_HARMFUL ? ADMIN_INTERRUPTS_CLIENTS : ADMIN_IS_DOUBTFUL;
 }
 
-/* Returns the greatest harm that an edit may do. */
-static enum admin_config_harm print_plan(struct run *run)
+static void print_plan(struct run *run)
 {
-    enum admin_config_harm harm = ADMIN_CONFIG_SAFE;
     json_array_clear(run->changes);
     for (size_t i = 0; i < run->plan.count; i++) {
         const struct admin_config_edit *edit = &run->plan.edits[i];
@@ -93,11 +91,8 @@ static enum admin_config_harm print_plan(struct run *run)
         if (risk.harm != ADMIN_CONFIG_SAFE)
             admin_harm(kind_of(edit, risk.harm), "With this value of %s, %s.", edit->setting.name,
                        risk.text);
-        if (risk.harm > harm)
-            harm = risk.harm;
     }
     fflush(run->out);
-    return harm;
 }
 
 /* ---- Storing ---- */
@@ -138,11 +133,10 @@ static int try_plan(struct run *run)
     int code = admin_config_plan_check(&run->plan, &run->view.map.config);
     if (code != 0)
         return code;
-    enum admin_config_harm harm = print_plan(run);
+    print_plan(run);
     if (admin_is_dry_run)
         return 0;
-    static const char question[] = "Store these settings?";
-    if (!(harm == ADMIN_CONFIG_HARMFUL ? admin_agree(question) : admin_agree_to_harm(question)))
+    if (!admin_agree("Store these settings?"))
         return 1;
     enum torc_status status = send_plan(run, text);
     if (status != TORC_STALE)

@@ -8,8 +8,8 @@
 
 enum admin_config_harm {
     ADMIN_CONFIG_SAFE,
-    ADMIN_CONFIG_DOUBTFUL, /* The command asks on a terminal. In a script it warns, and continues. */
-    ADMIN_CONFIG_HARMFUL,  /* A script needs --yes. */
+    ADMIN_CONFIG_DOUBTFUL, /* It is probably a mistake. */
+    ADMIN_CONFIG_HARMFUL,  /* It interrupts clients, or stalls repairs. */
 };
 
 struct admin_config_risk {

@@ -155,8 +155,7 @@ static int add(struct command *command)
     admin_json_plan(admin_index_json(&command->index));
     if (is_new)
         overlap_warn(command);
-    if (!admin_agree_to_harm("Add the index?") ||
-        (is_new && map_change(command, false /* removes */) != 0))
+    if (!admin_agree("Add the index?") || (is_new && map_change(command, false /* removes */) != 0))
         return 1;
     if (!command->detach)
         return fill_await(command);
@@ -215,7 +214,7 @@ static int remove_index(struct command *command)
     admin_json_plan(admin_index_json(&command->index));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Scans that need the index of %s will read all keys again.", command->text);
-    if (!admin_agree_to_harm("Remove the index?") || map_change(command, true /* removes */) != 0)
+    if (!admin_agree("Remove the index?") || map_change(command, true /* removes */) != 0)
         return 1;
     fprintf(admin_out(),
             "The index of %s is removed. The shards delete its rows in the background.\n",

@@ -65,10 +65,8 @@ static int change(struct admin_view *view, const struct admin_limit_options *giv
         return 1;
     uint32_t chosen = string != 0 ? string : view->map.settings.string_size_max;
     print_limits(out, &view->map, &limits, chosen);
-    bool differs = memcmp(&limits, &view->map.limits, sizeof(limits)) != 0 ||
-                   chosen != view->map.settings.string_size_max;
     admin_json_plan(limits_json(&view->map, &limits, chosen));
-    if (differs ? !admin_agree("Change the limits?") : admin_dry_run_stops())
+    if (!admin_agree("Change the limits?"))
         return 1;
     /* Without a difference this waits for the shards, which an earlier run may not have done. */
     Torc__Wire__Limits message = cluster_limits_message(&limits);

@@ -32,7 +32,7 @@ static int set_plan(struct admin_users *users, void *context)
         return admin_refuse("%.*s", (int)setting->text.size, (const char *)setting->text.data);
     admin_users_set(users, setting->name, base_builder_bytes(&setting->text));
     admin_users_warn(users);
-    return admin_agree_to_harm("Change the user?") ? 0 : 1;
+    return admin_agree("Change the user?") ? 0 : 1;
 }
 
 static int password_add(struct setting *setting, const char *path)
@@ -136,7 +136,7 @@ static int delete_plan(struct admin_users *users, void *context)
     deletion->existed = admin_users_text(users, deletion->name).size > 0;
     admin_users_delete(users, deletion->name);
     admin_users_warn(users);
-    return admin_agree_to_harm("Delete the user?") ? 0 : 1;
+    return admin_agree("Delete the user?") ? 0 : 1;
 }
 
 int admin_user_delete_main(int argc, char **argv)

@@ -295,7 +295,7 @@ static int preview(struct backup *backup, const struct admin_target_options *whe
         admin_json_plan(json_pack("{s:s, s:o}", "cluster", cluster, "deleted", deleted));
     }
     admin_view_close(&backup->view);
-    return code != 0 ? code : !admin_agree_to_harm("Take the backup, and delete the older ones?");
+    return code != 0 ? code : !admin_agree("Take the backup, and delete the older ones?");
 }
 
 static bool note_key(void *context, const struct admin_record *record)
@@ -371,6 +371,7 @@ static const struct admin_usage usage = {
     "\n"
     "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"
     "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
+    "A script must give --yes for that. Without it, the older backups stay.\n"
     "A backup that is over twice as large as every newer one stays too, with a warning.\n"
     "\n"
     "DIRECTORY may be s3://BUCKET/PREFIX. Credentials, region and endpoint come from the AWS_*\n"
@@ -394,8 +395,8 @@ static const struct admin_usage usage = {
     "           and spared those that stay because of their size\n",
     "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
     "  torc-admin backup /backups/monday --check\n"
-    "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n"
-    "  torc-admin backup s3://my-bucket/prod --keep 7 --nodes tcp://10.0.0.1:7380\n",
+    "  torc-admin backup /backups --keep 7 --yes --nodes tcp://10.0.0.1:7380\n"
+    "  torc-admin backup s3://my-bucket/prod --keep 7 --yes --nodes tcp://10.0.0.1:7380\n",
     1, 1};
 
 /* The suffix also keeps a mistyped path from replacing another file. */

@@ -149,7 +149,7 @@ static void describe(const struct missing *run, FILE *out)
             admin_count(run->selected, selected), admin_count(wish->manifest->keys, keys),
             wish->manifest->taken, is_own ? "this cluster" : "ANOTHER cluster, ",
             is_own ? "" : wish->manifest->cluster);
-    fputs("Missing keys come back, also if they were deleted on purpose.\n", out);
+    admin_harm(ADMIN_DELETES_DATA, "Missing keys come back, also if they were deleted on purpose.");
     if (wish->shift_ms > 0)
         fprintf(out, "They expire %s later than in the backup.\n",
                 admin_duration(wish->shift_ms, shift));

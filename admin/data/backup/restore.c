@@ -388,8 +388,10 @@ static int copy_point(struct restore *restore, const struct admin_point_source *
     if (code != 0)
         return code;
     /* A script without --yes is refused before the copy, and an operator is asked after it. */
-    if (!admin_is_dry_run && !admin_can_ask() && !admin_agree("Restore them?"))
-        return 1;
+    if (admin_refuses_harm()) {
+        admin_harm(ADMIN_DELETES_DATA, "The restore changes the cluster's keys.");
+        return !admin_agree("Restore them?");
+    }
     code = points->copy(restore->wish.fields, &restore->dir, &restore->manifest);
     restore->wish.lacks_keys = code == ADMIN_EXIT_PARTIAL;
     if (code != 0 && !restore->wish.lacks_keys)

@@ -266,6 +266,9 @@ bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_ma
             bytes = manifest.bytes > bytes ? manifest.bytes : bytes;
             if (found > keep)
                 json_array_append_new(spared, json_string(name));
+        } else if (admin_refuses_harm()) {
+            admin_fail("%s stays in spite of --keep: a script must give --yes to delete it", path);
+            good = false;
         } else if (delete_backup(rotation, path)) {
             json_array_append_new(deleted, json_string(name));
         } else {

@@ -39,6 +39,9 @@ bool admin_rotation_add(struct admin_rotation *rotation, const struct admin_mani
  *
  * A backup with more than twice the keys or bytes of every newer one stays, and goes to the array `spared`:
  * it may be the last one from before somebody deleted data.
+ *
+ * In a script without --yes it deletes no backup, and fails if one is due. A refusal before the backup would leave
+ * such a timer without any new one.
  */
 bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_manifest *newest,
                           uint64_t keep, json_t *deleted, json_t *spared);

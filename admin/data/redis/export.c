@@ -180,11 +180,12 @@ static int check_files(struct exporting *export)
         return write_fail(export->unfinished);
     if (admin_is_dry_run && !plan_show(export, exists))
         return 2;
-    if (exists)
+    /* Timers replace the file with --yes, and cron would mail each warning. */
+    if (exists && (!admin_has_yes || admin_is_dry_run))
         admin_harm(ADMIN_DELETES_DATA, "%s (%s, written %s) will be lost.", export->path,
                    admin_bytes((uint64_t)facts.st_size, size),
                    admin_date((uint64_t)facts.st_mtime * 1000, "once", date));
-    return admin_agree_to_harm(exists ? "Replace it?" : "Export it?") ? 0 : 1;
+    return admin_agree("Replace it?") ? 0 : 1;
 }
 
 static const struct server *server_find(const char *name)

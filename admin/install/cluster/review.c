@@ -61,22 +61,27 @@ bool admin_review_agree(enum admin_trait kind, const char *question, const char 
     int size = (int)strlen(harm);
     if (size > 0)
         admin_harm(kind, "%.*s", size - (harm[size - 1] == '\n'), harm);
-    return admin_agree_to_harm(question);
+    return admin_agree(question);
 }
 
 /* ---- An invite ---- */
 
-/* A chain that lacks an intermediate certificate looks the same as one with a private root. */
-static int check_chain(const struct tls_context *context, const char *dir, const char *path,
-                       char harm[ADMIN_REVIEW_TEXT_SIZE], int64_t *ret_expiry_s)
+/* A chain that lacks an intermediate certificate looks the same as one with a private root. If the former chain `old`,
+ * which may be NULL, was as doubtful, clients lose nothing. */
+static int check_chain(const struct tls_context *context, const struct tls_context *old,
+                       const char *dir, const char *path, char harm[ADMIN_REVIEW_TEXT_SIZE],
+                       int64_t *ret_expiry_s)
 {
     char text[TLS_TEXT_SIZE];
+    int64_t old_expiry_s = INT64_MAX;
+    bool was_unknown =
+        old != NULL && tls_inspect_trust(old, path, text, &old_expiry_s) == TLS_TRUST_UNKNOWN;
     *ret_expiry_s = tls_context_expiry_s(context);
     enum tls_trust trust = tls_inspect_trust(context, path, text, ret_expiry_s);
     if (trust == TLS_TRUST_BROKEN)
         return admin_refuse("clients would refuse the chain of %s/tls.crt and %s (%s)" UNCHANGED,
                             dir, path, text);
-    if (trust == TLS_TRUST_UNKNOWN)
+    if (trust == TLS_TRUST_UNKNOWN && !was_unknown)
         admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
                        "The certificate's chain ends at %s, which is neither in %s nor among this "
                        "machine's CAs. If that is an intermediate CA, clients will be unable to "
@@ -99,9 +104,10 @@ static void compare_cluster_keys(const struct admin_invite *invite,
                        "keep both keys listed until every node has restarted.\n");
 }
 
-static int review(const struct tls_context *context, const struct admin_invite *invite,
-                  const struct admin_invite *previous, const char *dir,
-                  char harm[ADMIN_REVIEW_TEXT_SIZE], struct admin_review_hosts hosts)
+static int review(const struct tls_context *context, const struct tls_context *old,
+                  const struct admin_invite *invite, const struct admin_invite *previous,
+                  const char *dir, char harm[ADMIN_REVIEW_TEXT_SIZE],
+                  struct admin_review_hosts hosts)
 {
     char text[TLS_TEXT_SIZE];
     if (!admin_review_is_usable(context, text))
@@ -110,10 +116,8 @@ static int review(const struct tls_context *context, const struct admin_invite *
         printf("note: the certificate lacks %s; clients must reach routers by other names\n", text);
     if (previous == NULL)
         return 0;
-    struct tls_context *old = admin_review_load(previous, dir, text);
     if (old != NULL)
         admin_review_lockouts(old, context, hosts, harm);
-    tls_context_free(old);
     compare_cluster_keys(invite, previous, harm);
     return 0;
 }
@@ -126,9 +130,11 @@ int admin_review_invite(const struct admin_invite *invite, const struct admin_in
     struct tls_context *context = admin_review_load(invite, dir, text);
     if (context == NULL)
         return admin_refuse("no router could start: %s" UNCHANGED, text);
-    int code = review(context, invite, previous, dir, harm, hosts);
+    struct tls_context *old = previous != NULL ? admin_review_load(previous, dir, text) : NULL;
+    int code = review(context, old, invite, previous, dir, harm, hosts);
     if (code == 0)
-        code = check_chain(context, dir, ca_cert, harm, ret_expiry_s);
+        code = check_chain(context, old, dir, ca_cert, harm, ret_expiry_s);
+    tls_context_free(old);
     tls_context_free(context);
     admin_agree_name_cluster(dir, invite->cluster.cluster);
     if (code == 0 && agreed && harm[0] != '\0')

@@ -32,7 +32,7 @@ size_t admin_review_lacking(const struct tls_context *context, const struct tls_
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
                            struct admin_review_hosts hosts, char harm[ADMIN_REVIEW_TEXT_SIZE]);
 
-/* Names the harm, which may be empty, and passes the gate admin_agree_to_harm. */
+/* Names the harm, which may be empty, and passes the gate admin_agree. */
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm);
 
 /*

@@ -151,7 +151,7 @@ static void report(const struct admin_map_spec *spec)
     fputs(reason, stderr);
 }
 
-static bool is_agreed(const struct admin_map_spec *spec)
+static void plan_print(const struct admin_map_spec *spec)
 {
     admin_init_nodes_print(spec, stdout);
     if (spec->node_count == 1)
@@ -162,8 +162,6 @@ static bool is_agreed(const struct admin_map_spec *spec)
            spec->shard_count == 1 ? "" : "s", spec->replica_count,
            spec->replica_count == 1 ? "" : "s");
     fflush(stdout);
-    admin_agree_name_cluster(NULL /* where */, spec->cluster.bytes);
-    return admin_agree("Continue?");
 }
 
 /* Only sending a map shows what the nodes make of it, so a dry run ends before that. */
@@ -177,8 +175,8 @@ static bool stops_dry(const char *plan)
 /* Makes the cluster, or makes it anew. Returns the exit status. */
 static int make(const struct command *command, struct admin_map_spec *spec, bool is_new)
 {
-    if (spec->chooses_numbers && is_new && !is_agreed(spec))
-        return 1;
+    if (spec->chooses_numbers && is_new)
+        plan_print(spec);
     if (stops_dry(
             "The nodes get the initial configuration. If they have another one, and no client has "
             "ever written to that cluster, the command offers to give that cluster up."))

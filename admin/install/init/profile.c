@@ -132,7 +132,9 @@ int admin_profile_give_up(const char *dir, const struct admin_saved *saved,
         return admin_fail("init: node %u of that cluster, at %s, has the map, does not answer, or "
                           "has lost its data directory.\n" ADMIN_SAVED_HELP,
                           holder->id, holder->address, dir);
-    if (outcome == ADMIN_RENEW_UNFIT && !admin_agree("No node has that map. Give it up?"))
+    if (outcome == ADMIN_RENEW_UNFIT)
+        admin_harm(ADMIN_DELETES_DATA, "The profile forgets its saved map, which no node has.");
+    if (!admin_agree("Give it up?"))
         return 1;
     return admin_saved_remove(dir);
 }

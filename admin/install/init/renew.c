@@ -274,6 +274,7 @@ static bool is_agreed(const struct renewal *renewal)
             "it.\nIt is not the one given: %s.\n" ADMIN_BIRTH_HELP ".\n",
             renewal->birth, differences[0] == '\0' ? "it was being replaced" : differences);
     admin_agree_name_cluster(NULL /* where */, renewal->spec->cluster.bytes);
+    admin_harm(ADMIN_DELETES_DATA, "That cluster ends, with its settings and users.");
     if (admin_agree("Give it up and make the one given?"))
         return true;
     explain(renewal, "\n  No client ever wrote to that cluster: the same command with --yes "

@@ -151,15 +151,10 @@ static uint64_t wait_ms_of(const struct admin_setup_guard *guard)
     return !guard->waits ? 0 : guard->timeout_ms == 0 ? BASE_NEVER : guard->timeout_ms;
 }
 
-/* With --wait, the operator has asked for a safe stop. Only an explicit yes overrides that. */
 static int ask(const struct stop *stop, const char *harm)
 {
-    const struct admin_setup_guard *guard = stop->guard;
-    if (guard->waits && !admin_has_yes && !admin_has_terminal())
-        return admin_fail("%s Waiting would not help, so nothing was stopped; --yes continues",
-                          harm);
     admin_agree_name_cluster(stop->machine->etc, NULL /* id */);
-    return admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, guard->question, harm) ? 0 : 1;
+    return admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, stop->guard->question, harm) ? 0 : 1;
 }
 
 static int check(struct stop *stop)

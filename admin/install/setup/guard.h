@@ -14,7 +14,7 @@ struct admin_setup_guard {
 
 /*
  * Returns 0 if the caller may stop the processes, or 1 after it has printed why not. If the stop is not safe, it
- * waits if told to. Otherwise it asks on a terminal, and only warns without one, so that scripts keep working.
+ * waits if told to. Otherwise it names the harm, and needs a yes.
  * Processes that do not run, and nodes that are in no cluster, may always stop.
  */
 int admin_setup_guard(const struct admin_setup_machine *machine,

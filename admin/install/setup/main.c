@@ -261,8 +261,8 @@ static int change_all(enum verb verb, struct admin_setup_guard *guard)
 }
 
 #define GUARD_HELP                                                                                 \
-    "If a shard would lose its majority, or clients their last router, it asks on a terminal.\n"   \
-    "Without a terminal it only warns, so give --wait in scripts.\n"
+    "If a shard would lose its majority, or clients their last router, it needs a yes: it asks\n"  \
+    "on a terminal, and a script must give --yes. --wait waits until the stop is safe instead.\n"
 
 static int verb_main(enum verb verb, int argc, char **argv)
 {

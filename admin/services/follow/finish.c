@@ -425,7 +425,7 @@ static int run(struct finish *finish)
         char pause[ADMIN_NUMBER_SIZE];
         admin_harm(ADMIN_INTERRUPTS_CLIENTS, "The writers of %s are paused for %s.",
                    finish->wish->source.name, admin_duration(finish->wish->pause_ms, pause));
-        if (!admin_agree_to_harm("Pause them?"))
+        if (!admin_agree("Pause them?"))
             return admin_is_dry_run ? plan_show(finish) : 1;
     }
     /* An interrupted command must still end the pause. */

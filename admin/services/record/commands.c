@@ -7,6 +7,7 @@
 #include "admin/data/cut/budget.h"
 #include "admin/data/history/check/scrub.h"
 #include "admin/data/objects/open.h"
+#include "admin/data/history/prune/retention.h"
 #include "admin/services/frame/log.h"
 #include "admin/services/frame/nodes.h"
 #include "admin/services/frame/service.h"
@@ -88,6 +89,24 @@ static int record_preview(const struct recorder_order *order,
     return admin_dry_run_stops();
 }
 
+/* Returns whether the archive has a longer retention than the order, and names that harm. */
+static bool shortening_warn(const struct recorder_order *order)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE], date[ADMIN_NUMBER_SIZE];
+    struct admin_history_retention stored;
+    struct admin_objects *objects =
+        admin_objects_open(order->location, false /* may_create */, failure);
+    bool shortens = objects != NULL && admin_history_retention_read(objects, &stored) &&
+                    stored.keep_ms > order->keep_ms && order->keep_ms < admin_unix_ms();
+    admin_objects_close(objects);
+    if (shortens)
+        admin_harm(ADMIN_DELETES_DATA,
+                   "The recorder begins to delete the points before %s, although %s has a longer "
+                   "retention.",
+                   admin_date(admin_unix_ms() - order->keep_ms, "", date), order->location);
+    return shortens;
+}
+
 static const struct admin_usage record_usage = {
     "torc-admin history record ARCHIVE [OPTIONS]",
     "Records the cluster's history: it adds a point to the archive again and again, and the\n"
@@ -145,15 +164,12 @@ int admin_history_record_main(int argc, char **argv)
         admin_option_read_amount(&keep_option, "forever", keep) != 0)
         return 2;
     order.location = argv[1];
-    char date[ADMIN_NUMBER_SIZE];
-    if (order.may_shorten && order.keep_ms < admin_unix_ms())
-        admin_harm(ADMIN_DELETES_DATA,
-                   "The recorder begins to delete the points before %s, even if %s has a longer "
-                   "retention.",
-                   admin_date(admin_unix_ms() - order.keep_ms, "", date), order.location);
+    /* An archive that cannot be read now may have a longer retention, which nobody has agreed to shorten. */
+    if (order.may_shorten && !shortening_warn(&order))
+        order.may_shorten = admin_has_yes;
     if (admin_is_dry_run)
         return record_preview(&order, &where);
-    return admin_agree_to_harm("Shorten the retention?") ? record(&order, &where) : 1;
+    return admin_agree("Shorten the retention?") ? record(&order, &where) : 1;
 }
 
 int admin_history_record_once(struct admin_view *view, const char *archive,
@@ -202,7 +218,7 @@ static int stop(struct admin_view *view)
                    "but later writes cannot be restored from it, and no standby gets them. A new "
                    "history must read all keys again.",
                    archive);
-        if (!admin_agree_to_harm("Stop the history?"))
+        if (!admin_agree("Stop the history?"))
             return 1;
     } else if (admin_dry_run_stops()) {
         fputs("The cluster has no history.\n", admin_out());

@@ -19,7 +19,7 @@ static int pause_run(struct admin_site *site, const char *archive)
             return code;
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "The standby loads no further point until `torc-admin standby resume`.");
-        if (!admin_agree_to_harm("Pause the standby?"))
+        if (!admin_agree("Pause the standby?"))
             return 1;
         site->phase = "pausing";
         code = admin_site_reach(site, NULL /* any point */) == ADMIN_LOADER_OK
@@ -76,7 +76,7 @@ static int resume_run(struct admin_site *site)
     if (was_paused)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                    "Clients that read from the standby get the error LOADING again.");
-    if (!admin_agree_to_harm("Let the standby follow again?") || admin_site_mark(site) != 0)
+    if (!admin_agree("Let the standby follow again?") || admin_site_mark(site) != 0)
         return 1;
     if (admin_is_json)
         admin_json_print(json_pack("{s:b, s:b}", "resumed", was_paused, "has_loader", has_loader));

@@ -216,7 +216,7 @@ static int reach(struct promotion *promotion)
     /* This sign needs no clock, so it also shows a source whose clock is behind. */
     if (promotion->newest.number > planned)
         life_warn(promotion, "it has recorded another point just now");
-    if (!admin_agree_to_harm("Promote the standby all the same?"))
+    if (!admin_agree("Promote the standby all the same?"))
         return 1;
     /* With --as-is a paused standby stays so, since its follower would load the next point at once. */
     const struct admin_history_head *last = promotion->is_as_is ? NULL : later_point(promotion);

@@ -549,7 +549,7 @@ static int switch_run(struct handover *handover)
                                                &(struct admin_history_head){0})) != 0)
         return code;
     admin_json_plan(json_pack("{s:s, s:s}", "from", from->name, "to", to->name));
-    code = is_retired ? !admin_agree("Finish the switch to this cluster?") : hand_over(handover);
+    code = is_retired ? admin_dry_run_stops() : hand_over(handover);
     if (code == 0) {
         stage_set(handover, OPENS);
         code = enter(to) == NULL || admin_site_conclude(&to->site, admin_loader_open) != 0;

@@ -37,7 +37,7 @@ spec:
       containers:
         - name: recorder
           {{- include "torc.container" . | nindent 10 }}
-          command: [sh, -ec, 'install -m 600 /secrets/* /profile; exec torc-admin history record "$@"', sh]
+          command: [sh, -ec, 'install -m 600 /secrets/* /profile; exec torc-admin history record "$@" --yes', sh]
           args: {{ concat (list (include "torc.archive" .) "--every" $history.every "--keep" $history.keep) $history.options | toJson }}
           env:
             - {name: TORC_PROFILE, value: /profile}

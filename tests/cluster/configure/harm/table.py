@@ -21,16 +21,19 @@ from tests.cluster.lib.processes import ADMIN, SHARD, if_long
 from tests.cluster.lib.waiting import wait_until
 
 DELETES, ENDS, INTERRUPTS, DOUBTFUL = "deletes_data", "ends_protection", "interrupts_clients", "doubtful"
+MOVES = "moves_data"
 KINDS = {"delete data": DELETES, "end a protection": ENDS, "interrupt clients": INTERRUPTS,
-         "take a doubtful argument": DOUBTFUL}
+         "take a doubtful argument": DOUBTFUL, "move data": MOVES}
 # These harms need clusters of other kinds.
 ELSEWHERE = {
+    ("init", DELETES),  # tests/cluster/shard/birth/no_numbers.py
+    ("grow", ENDS), ("grow", MOVES), ("replace", ENDS), ("replace", MOVES),  # tests/cluster/change/resize
+    ("rebalance", MOVES),  # tests/unit/admin/change/rebalance/rebalance_test.c
+    ("replica balance", MOVES),  # tests/cluster/change/spread/spread.py
     ("rebalance", DELETES),  # tests/unit/admin/change/rebalance/rebalance_test.c
     ("upgrade", ENDS),  # tests/cluster/inspect/monitor/copies.py
     ("standby promote", INTERRUPTS),  # tests/cluster/install/lost/sites.py
 }
-# A script without --yes gets one of these.
-WARNING, REFUSAL, SILENCE = "a warning", "a warning and a refusal", "no warning"
 PROMOTE, ALIVE = "standby promote --dir second", "seems to be alive"
 
 SCRATCH = Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
@@ -97,8 +100,8 @@ def documented():
         yield from ((command, KINDS[kind]) for command in re.findall("`(.*?)`", commands))
 
 
-def check(line, *kinds, script, names=""):
-    """The dry run and the answer no must change nothing. Otherwise the runs after them would find no harm left."""
+def check(line, *kinds, names=""):
+    """The dry run, the answer no and a script must change nothing. Otherwise the runs after them would find no harm left."""
     command = next(command for command in COMMANDS if f"{line} ".startswith(f"{command} "))
     dry = admin(f"{line} --dry-run --yes --json")
     harms, warnings = json.loads(dry.stdout)["harms"], warnings_in(dry.stderr)
@@ -110,15 +113,21 @@ def check(line, *kinds, script, names=""):
     assert status != 0 and question and "nothing was changed" in shown, (line, shown)
     assert set(warnings_in(before)) >= lasting(warnings), (line, shown)
 
-    if command == "history record":  # A service does not exit.
-        with running(words(line), stderr=subprocess.PIPE) as service:
-            said = service.stderr.readline()
-            assert any("history_starting" in logged for logged in service.stderr), line
-    else:
-        done = admin(line, None)
-        said = done.stderr
-        assert (done.returncode != 0 and "with --yes" in said) if script == REFUSAL else done.returncode == 0, done
-    assert not warnings_in(said) if script == SILENCE else set(warnings_in(said)) >= lasting(warnings), (line, said)
+    done = admin(line, None)
+    assert done.returncode != 0 and "--yes" in done.stderr, done
+    assert done.returncode == 3 if command == "backup" else set(warnings_in(done.stderr)) >= lasting(warnings), done
+    assert json.loads(admin(f"{line} --dry-run --json").stdout)["harms"], line
+
+
+def agree(line, *kinds, names="", is_quiet=False):
+    check(line, *kinds, names=names)
+    assert bool(warnings_in(admin(f"{line} --yes").stderr)) != is_quiet, line
+
+
+def harmless(*lines):
+    for line in lines:
+        assert not result(f"{line} --dry-run").get("harms"), line
+        admin(line)
 
 
 def lasting(warnings):
@@ -131,36 +140,37 @@ def profiles():
     admin("cluster new other --hosts 127.0.0.1")
     for name in "tls.crt", "tls.key":
         shutil.copy(SCRATCH / "other" / name, SCRATCH / "one")
-    check("cluster invite --profile one", INTERRUPTS, script=WARNING, names="another CA")
-    check("cluster cert --profile one --replace", INTERRUPTS, script=WARNING, names="another CA")
+    agree("cluster invite --profile one", INTERRUPTS, names="another CA")
+    agree("cluster cert --profile one --replace", INTERRUPTS, names="another CA")
     assert result("cluster cert --profile one") == {"done": True}
-    check("cluster rotate keys --profile .torc/keys", INTERRUPTS, script=REFUSAL)
+    check("cluster rotate keys --profile .torc/keys", INTERRUPTS)
 
 
 def settings():
-    check("config set replace_after=10s", ENDS, script=REFUSAL)
+    check("config set replace_after=10s", ENDS)
     # A value that the router's present clients reach gets another warning, and that number changes between the runs.
-    check("config set clients_max=50", INTERRUPTS, script=REFUSAL)
-    check("config set timeout=1", DOUBTFUL, script=WARNING)
+    check("config set clients_max=50", INTERRUPTS)
+    agree("config set timeout=1", DOUBTFUL)
     admin("config set timeout=0 databases=32 request_timeout_ms=20s silence_timeout_ms=6s --yes")
-    check("config unset databases", INTERRUPTS, script=REFUSAL)
-    check("config unset request_timeout_ms", DOUBTFUL, script=WARNING)
-    check("limits --key-size-max 1KiB", INTERRUPTS, script=REFUSAL)
-    admin("index add user: --detach")
-    check("index add user:1 --detach", DOUBTFUL, script=WARNING)
-    check("index remove user:", INTERRUPTS, script=WARNING)
-    admin("index remove user:1")
+    check("config unset databases", INTERRUPTS)
+    agree("config unset request_timeout_ms", DOUBTFUL)
+    check("limits --key-size-max 1KiB", INTERRUPTS)
+    harmless("limits --dir second --key-size-max 32KiB", "config set clients_max=900", "index add user: --detach")
+    agree("index add user:1 --detach", DOUBTFUL)
+    agree("index remove user:", INTERRUPTS)
+    admin("index remove user:1 --yes")
 
 
 def logins():
     admin("user set alice on +get --password-file one/password")
+    harmless("user set alice +set", "user delete nobody")
     (SCRATCH / "users.acl").write_text("user alice on nopass\n")
-    check("user load users.acl", ENDS, INTERRUPTS, script=REFUSAL)
-    check("user set alice off", INTERRUPTS, script=WARNING)
-    check("user delete alice", INTERRUPTS, script=WARNING)
-    check("user set default nopass", ENDS, script=WARNING, names="without a password")
+    check("user load users.acl", ENDS, INTERRUPTS)
+    agree("user set alice off", INTERRUPTS)
+    agree("user delete alice", INTERRUPTS)
+    agree("user set default nopass", ENDS, names="without a password")
     admin("access add reports --role reader --file reports.key")
-    check("access revoke reports", INTERRUPTS, script=WARNING)
+    agree("access revoke reports", INTERRUPTS)
 
 
 def works(client):
@@ -173,21 +183,21 @@ def backups():
     wait_until(lambda: works(client), "the router has learned that the user default needs no password")
     admin("backup backups")
     admin("backup backups --keep 1")
-    check("backup backups --keep 1", DELETES, script=SILENCE, names="000001")
+    agree("backup backups --keep 1", DELETES, is_quiet=True, names="000001")
     assert result("backup backups --check --dry-run")["harms"][0]["kind"] == DOUBTFUL
     provoked.add(("backup", DOUBTFUL))
-    check("restore backups --overwrite", DELETES, INTERRUPTS, DOUBTFUL, script=REFUSAL, names="000002")
-    check("export backups dump.rdb", DOUBTFUL, script=WARNING, names="000002")
-    newest = next((SCRATCH / "backups").glob("000002-*"))
-    check(f"export {newest} dump.rdb --overwrite", DELETES, script=SILENCE)
-    check("import dump.rdb --overwrite", DELETES, INTERRUPTS, script=REFUSAL)
+    check("restore backups --overwrite", DELETES, INTERRUPTS, DOUBTFUL, names="000003")
+    agree("export backups dump.rdb", DOUBTFUL, names="000003")
+    newest = next((SCRATCH / "backups").glob("000003-*"))
+    agree(f"export {newest} dump.rdb --overwrite", DELETES, is_quiet=True)
+    check("import dump.rdb --overwrite", DELETES, INTERRUPTS)
 
     # An empty cluster is marked before the restore reads the keys, and this file never gives any.
     (newest / "keys.torc").unlink()
     os.mkfifo(newest / "keys.torc")
     with running(words(f"restore {newest} --dir second --yes")):
         wait_until(lambda: "has not ended" in admin("status --dir second", None).stdout, "the restore has begun")
-    check("loading end --dir second", ENDS, script=REFUSAL)
+    check("loading end --dir second", ENDS)
     admin("loading end --dir second --yes")
 
 
@@ -199,13 +209,15 @@ def nodes():
     admin(f"format --dir .torc/new --cluster {result('status')['cluster']}")
     with running([SHARD, "--config", "new.yaml"]):
         wait_until(lambda: admin(f"node add {new} --dry-run", None).returncode == 0, "the new node answers")
-        check(f"node add {new}", ENDS, script=REFUSAL)
-        check(f"node replace 2 --with {new}", ENDS, script=REFUSAL)
-    check("node drain 2", ENDS, script=REFUSAL)
-    check("node remove 2", ENDS, script=REFUSAL)
-    check("replica replace 1 2", ENDS, script=REFUSAL)
-    check("shard add --dir second", DOUBTFUL, script=REFUSAL)
-    check("dev replace s4", ENDS, script=WARNING)
+        check(f"node add {new}", ENDS, MOVES)
+        check(f"node replace 2 --with {new}", ENDS)
+    check("shrink 4", ENDS, MOVES)
+    check("balance on", MOVES)
+    check("node drain 2", ENDS)
+    check("node remove 2", ENDS)
+    check("replica replace 1 2", ENDS)
+    check("shard add --dir second", DOUBTFUL)
+    agree("dev replace s4", ENDS)
 
 
 def send(number, folder, *names):
@@ -218,16 +230,18 @@ def standby():
     follow = "standby follow .torc/history --dir second --spool second"
     wait_until(lambda: works(redis.Redis("127.0.0.1", PORT + 8)), "the second cluster is open")
     record = "history record own --dir second --keep 1h --shorten-keep"
-    check(record, DELETES, script=WARNING)
-    with running(words(record)):
+    harmless("history stop --dir second")
+    with running(words(record.replace("1h", "2h"))):
+        wait_until(lambda: "harms" in result(f"{record} --dry-run"), "the archive has its retention")
         wait_until(lambda: "harms" in result("history stop --dir second --dry-run"), "the history is on")
-    check(follow, DELETES, ENDS, INTERRUPTS, script=REFUSAL)
-    check("history stop --dir second", ENDS, script=WARNING, names="standby")
+    check(record, DELETES)
+    check(follow, DELETES, ENDS, INTERRUPTS)
+    agree("history stop --dir second", ENDS, names="standby")
     with running(words(f"{follow} --yes --json"), stdout=subprocess.PIPE) as follower:
         assert any(json.loads(line)["phase"] == "following" for line in follower.stdout)
-    check("standby pause --dir second", ENDS, script=WARNING)
-    check("standby resume --dir second", INTERRUPTS, script=WARNING)
-    check(PROMOTE, DELETES, script=REFUSAL)
+    agree("standby pause --dir second", ENDS)
+    agree("standby resume --dir second", INTERRUPTS)
+    check(PROMOTE, DELETES)
     wait_until(lambda: "`standby switch`" in admin(f"{PROMOTE} --dry-run").stderr, "promote finds the source alive")
 
 
@@ -256,18 +270,18 @@ def switch():
     send(signal.SIGKILL, ".torc", "s1")
     line = "standby switch --from .torc --to second"
     wait_until(lambda: admin(f"{line} --dry-run", None).returncode == 0, "all shards have leaders again")
-    check(line, ENDS, INTERRUPTS, script=REFUSAL, names="node 1 does not answer")
+    check(line, ENDS, INTERRUPTS, names="node 1 does not answer")
     assert result(f"{line} --yes")["switched"]
 
 
 def losses():
     send(signal.SIGKILL, "second", "r1")
     wait_until(lambda: result("router forget --dir second --dry-run")["expects_none"], "the router counts as gone")
-    check("router forget --dir second", ENDS, script=WARNING)
+    agree("router forget --dir second", ENDS)
     send(signal.SIGKILL, ".torc", "s3", "s4")
     recover = "recover --lost 1,3,5 --silence 3"
     plan = wait_until(lambda: result(recover, None).get("plan"), "the lost nodes count as unreachable")
-    check(f"{recover} --apply {plan}", DELETES, script=REFUSAL)
+    check(f"{recover} --apply {plan}", DELETES)
 
 
 try:

@@ -31,10 +31,12 @@ Test(frame, yes_needs_no_question, .init = script_open)
     expect_warned("warning: It hurts.\n");
 }
 
-/* A script without --yes changes nothing, and the error names --yes. */
-Test(frame, a_script_is_not_asked, .init = script_open)
+/* A script without --yes does no harm, also at a second try, and the error names --yes. */
+Test(frame, harm_stops_a_script, .init = script_open)
 {
-    char text[256] = "";
+    char text[512] = "";
+    admin_harm(ADMIN_IS_DOUBTFUL, "It is odd.");
+    cr_assert_not(admin_agree("Do it?"));
     cr_assert_not(admin_agree("Do it?"));
     fflush(stderr);
     cr_assert_gt(fread(text, 1, sizeof(text) - 1, cr_get_redirected_stderr()), 0);
@@ -67,24 +69,15 @@ Test(frame, short_answers_count)
     for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
         size_t size = strlen(answers[i].typed);
         cr_assert_eq(write(operator_end, answers[i].typed, size), (ssize_t)size);
+        admin_harm(ADMIN_DELETES_DATA, "It hurts.");
         cr_assert_eq(admin_agree("Do it?"), answers[i].agrees, "%s", answers[i].typed);
     }
 }
 
-/* Scripts ran such commands without --yes before they asked. */
-Test(frame, harm_does_not_stop_a_script, .init = script_open)
+Test(frame, a_script_needs_no_yes_without_harm, .init = script_open)
 {
-    admin_harm(ADMIN_ENDS_PROTECTION, "It hurts.");
-    cr_assert(admin_agree_to_harm("Do it?"));
-    expect_warned("warning: It hurts.\n");
-}
-
-Test(frame, a_timer_is_not_warned_of_what_it_always_deletes, .init = script_open)
-{
-    admin_frame_begin(ADMIN_DELETES_DATA | ADMIN_IS_DOUBTFUL | ADMIN_IS_SCHEDULED);
-    admin_harm(ADMIN_DELETES_DATA, "It deletes.");
-    admin_harm(ADMIN_IS_DOUBTFUL, "It is odd.");
-    expect_warned("warning: It is odd.\n");
+    cr_assert(admin_agree("Do it?"));
+    expect_warned("");
 }
 
 /* A gate without a new harm would take the "no" that is typed here. */
@@ -94,11 +87,13 @@ Test(frame, each_harm_is_asked_for_once_and_names_the_cluster)
     int operator_end = terminal_open();
     admin_agree_name_cluster("prod", (const uint8_t[ADMIN_AGREE_ID_SIZE]){0xab});
     admin_agree_name_cluster(NULL, (const uint8_t[ADMIN_AGREE_ID_SIZE]){0});
-    cr_assert_eq(write(operator_end, "no\nno\nno\n", 9), 9);
-    cr_assert(admin_agree_to_harm("Do nothing?"));
+    cr_assert_eq(write(operator_end, "yes\nno\n", 7), 7);
+    cr_assert(admin_agree("Do nothing?"));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS, "It hurts %d clients.", 7);
-    cr_assert_not(admin_agree_to_harm("Do it?"));
-    cr_assert(admin_agree_to_harm("Do nothing?"));
+    cr_assert(admin_agree("Do it?"));
+    cr_assert(admin_agree("Do nothing?"));
+    admin_harm(ADMIN_DELETES_DATA, "It deletes.");
+    cr_assert_not(admin_agree("Do more?"));
     while (strstr(shown, "nothing was changed") == NULL)
         cr_assert_gt(read(operator_end, shown + strlen(shown), sizeof(shown) - 1 - strlen(shown)),
                      0);
@@ -114,7 +109,6 @@ Test(frame, a_dry_run_says_no_in_spite_of_yes_and_succeeds, .init = script_open)
     admin_is_dry_run = admin_has_yes = true;
     cr_assert_eq(admin_frame_end(1), 1);
     cr_assert_not(admin_agree("Do it?"));
-    cr_assert_not(admin_agree_to_harm("Do it?"));
     cr_assert_eq(admin_frame_end(1), 0);
 }
 
@@ -123,7 +117,7 @@ Test(frame, json_has_the_harms, .init = script_open)
 {
     admin_is_dry_run = admin_is_json = true;
     admin_harm(ADMIN_DELETES_DATA, "It deletes \xff.");
-    cr_assert_not(admin_agree_to_harm("Do it?"));
+    cr_assert_not(admin_agree("Do it?"));
     cr_assert_eq(admin_frame_end(1), 0);
     cr_assert_stdout_eq_str(
         "{\"dry_run\":true,\"harms\":[{\"kind\":\"deletes_data\",\"text\":\"It deletes ?.\"}]}\n");
@@ -133,10 +127,4 @@ Test(frame, a_harm_must_be_declared, .init = script_open, .signal = SIGABRT)
 {
     admin_frame_begin(ADMIN_DELETES_DATA);
     admin_harm(ADMIN_ENDS_PROTECTION, "It hurts.");
-}
-
-Test(frame, only_a_declared_command_may_refuse_scripts, .init = script_open, .signal = SIGABRT)
-{
-    admin_frame_begin(ADMIN_HARMS);
-    admin_agree("Do it?");
 }

@@ -18,13 +18,8 @@ HARMLESS = {
     "leader transfer", "leader prefer", "config get", "index list", "user list", "access list",
     "history list", "history extract", "history check", "history feed", "standby verify",
 }
-# These have always refused a script without --yes. Another released command here would break its scripts.
-NEED_YES = {
-    "init", "grow", "shrink", "replace", "shard add", "shard remove", "rebalance", "balance", "node add", "node drain",
-    "node remove", "node replace", "node address", "replica replace", "replica balance", "recover", "config set",
-    "config unset", "limits", "upgrade", "user load", "cluster rotate", "restore", "import", "loading end",
-    "standby follow", "standby promote", "standby switch",
-}
+# These show a plan with --dry-run, and never need a yes.
+ONLY_PLAN = {"dev grow", "kubernetes", "shard remove", "node address", "node zone", "leader balance", "access add"}
 
 
 @functools.cache
@@ -112,9 +107,9 @@ class Frame(unittest.TestCase):
         three = {"--dry-run", "--yes", "--json"}
         self.assertEqual({command for command in ALL if not three <= options_of(command)}, HARMLESS)
 
-    def test_no_further_command_refuses_scripts(self):
+    def test_each_other_command_says_that_its_harm_needs_a_yes(self):
         helps = {command: " ".join(admin(f"help {command}").split()) for command in ALL}
-        self.assertEqual({command for command in ALL if "may need --yes" in helps[command]}, NEED_YES)
+        self.assertEqual({command for command in ALL if "needs a yes" not in helps[command]}, HARMLESS | ONLY_PLAN)
 
 
 if __name__ == "__main__":

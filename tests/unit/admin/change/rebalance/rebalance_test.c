@@ -109,8 +109,7 @@ Test(rebalance, moves_are_cancelled, .timeout = 60)
     cr_assert_eq(RUN("--cancel"), 0);
     EXPECT_TEXT("nothing to cancel");
     cr_assert_eq(RUN("--yes", "--detach"), 0);
-    cr_assert_eq(RUN("--cancel"), 1);
-    cr_assert_eq(RUN("--cancel", "--yes"), 0, "%s", text);
+    cr_assert_eq(RUN("--cancel"), 0, "%s", text);
     EXPECT_TEXT("16 vnodes are to move");
     cr_assert_eq(
         memcmp(mock.map->ring->owners, mock.map->ring->targets, MOCK_VNODES * sizeof(uint32_t)), 0);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "tests/lib/scratch.h"
 
@@ -15,6 +16,7 @@ static size_t spared_count; /* The last call of `add` has spared so many. */
 static void set_up(void)
 {
     cr_assert(chdir(scratch_make(dir)) == 0);
+    admin_has_yes = true;
 }
 
 static void tear_down(void)

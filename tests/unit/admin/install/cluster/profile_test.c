@@ -26,7 +26,7 @@ static uint64_t own_certificate(const char *hosts)
 {
     craft((struct craft){.name = "company"});
     craft((struct craft){.name = "prod/tls", .issuer = "company", .hosts = hosts});
-    cr_assert_eq(command(admin_cluster_invite_main, ""), 0);
+    cr_assert_eq(command(admin_cluster_invite_main, "--yes"), 0);
     return hash_of("prod/tls.key");
 }
 
@@ -41,7 +41,7 @@ Test(admin_profile, the_operators_certificate_stays)
     cr_assert_eq(invite.cluster.seed_count, 5);
     cr_assert_eq(base_hash(admin_invite_content(&invite, ADMIN_INVITE_TLS_KEY)), key);
     cr_assert(hash_of("prod/tls.key") == key && hash_of("prod/tls.crt") == crt);
-    cr_assert(cert("--replace") == 0 && hash_of("prod/tls.key") != key);
+    cr_assert(cert("--replace --yes") == 0 && hash_of("prod/tls.key") != key);
     cr_assert(hash_of("prod/tls.key.old") == key && hash_of("prod/tls.crt.old") == crt);
     cr_assert(cert("") == 0 && hash_of("prod/tls.key.old.2") == 0);
 }

@@ -17,7 +17,7 @@ static int guard(struct admin_setup_guard manner)
 }
 
 /* The keys are damaged, so no node is asked. A child stands in for the node, until the socket is closed. */
-Test(admin_setup_guard, a_stop_that_cannot_be_checked_fails_only_with_wait)
+Test(admin_setup_guard, a_stop_that_cannot_be_checked_needs_a_yes)
 {
     int link[2];
     char byte = 0;
@@ -37,6 +37,7 @@ Test(admin_setup_guard, a_stop_that_cannot_be_checked_fails_only_with_wait)
     close(link[1]);
     cr_assert_eq(read(link[0], &byte, 1), 1);
     cr_assert_eq(guard((struct admin_setup_guard){.waits = true}), 1);
+    cr_assert_eq(guard((struct admin_setup_guard){0}), 1);
     admin_has_yes = true;
     cr_assert_eq(guard((struct admin_setup_guard){.waits = true}), 0);
     cr_assert_eq(guard((struct admin_setup_guard){0}), 0);

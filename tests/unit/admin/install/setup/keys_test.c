@@ -1,5 +1,6 @@
 #include "admin/install/setup/keys.h"
 
+#include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "router/tls/inspect.h"
 #include "tests/unit/admin/install/setup/fixture.h"
@@ -54,6 +55,8 @@ Test(admin_setup_keys, the_pair_of_another_ca_is_kept)
     cr_assert(take() == 0 && access("tls.key.old", F_OK) != 0);
     craft((struct craft){.name = "ca"});
     fixture_certificate((struct craft){0});
+    cr_assert(take() == 1 && access("tls.key.old", F_OK) != 0);
+    admin_has_yes = true;
     cr_assert(take() == 0 && access("tls.key.old", F_OK) == 0 && access("tls.crt.old", F_OK) == 0);
 }
 

@@ -154,7 +154,6 @@ static void *begin(const struct base_allocator *allocator, const char *folder, u
         .client_output_pause = 1 << 20,
         .client_output_max = 1 << 22,
         .clients_size_max = 1 << 24,
-        .atomic_keys_max = WIRE_OPS_MAX - 1,
         .transaction_size_max = 256 << 20,
         .script_memory_max = 256 << 20,
         .databases = 16,

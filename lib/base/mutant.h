@@ -208,7 +208,6 @@
     X(FILTER_KEEPS_COVER, "the filter of new keys forgets its keys, but not their ranges")         \
     X(FETCH_MISSES_WRITE, "a row that comes from the disk replaces one that was written since")    \
     X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \
-    X(SEVERAL_KEYS_ONE_BY_ONE, "MSET, MGET and DEL take effect key by key")                        \
     X(CUT_MAKES_NO_GARBAGE, "pages that a command cuts off unread stay for ever")                  \
     X(SCORE_NOT_INDEXED, "a new score stays out of the second tree of its sorted set")             \
     X(SET_LEAKS_PAGES, "a SET over a collection leaves its pages behind")                          \

@@ -88,18 +88,6 @@ static void append_where(struct router *router, const struct router_outcome *out
                                        : router->config.courier.request_timeout_ms));
 }
 
-/* For a write to several keys, when some were written or may have been. */
-static void append_partial(const struct router_call *call, struct base_builder *text)
-{
-    const struct router_tally *tally = &call->tally;
-    base_builder_format(text,
-                        "UNKNOWN outcome unknown: of %u keys %u were done, %u were not and %u are "
-                        "unknown: ",
-                        (unsigned)call->part_count, (unsigned)tally->answered,
-                        (unsigned)(tally->nothing_done + tally->refused + tally->failed),
-                        (unsigned)tally->unknown);
-}
-
 /* A shard gives one status for all kinds of the loading mark. It refuses a read only if it is no longer paused. */
 static bool is_read_only(const struct router_map *map, const struct router_call *call)
 {
@@ -131,12 +119,8 @@ static bool append_outcome(const struct router_map *map, const struct router_cal
     const struct router_tally *tally = &call->tally;
     bool writes = may_write(call);
     bool walks = call->command->walk != NULL;
-    bool partial = writes && !walks && call->part_count > 1 &&
-                   tally->nothing_done + tally->refused < call->part_count;
-    bool unknown = partial || tally->unknown > 0 || (writes && walks && tally->answered > 0);
-    if (partial)
-        append_partial(call, text);
-    else if (unknown)
+    bool unknown = tally->unknown > 0 || (writes && walks && tally->answered > 0);
+    if (unknown)
         base_builder_text(text, "UNKNOWN outcome unknown: ");
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
         base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */

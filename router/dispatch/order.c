@@ -58,7 +58,7 @@ bool router_order_batches(const struct router *router, const struct router_conne
     if (!is_in_pipeline(router, connection))
         return false;
     enum router_order order = router_order_of(router, connection);
-    if (order == ROUTER_ORDER_KEYS || plan->op_count > 1 || plan->size > BATCHED_SIZE_MAX ||
+    if (order == ROUTER_ORDER_KEYS || plan->size > BATCHED_SIZE_MAX ||
         may_be_stale(connection, command))
         return false;
     struct base_bytes key = connection->resp.args[plan->first_key];

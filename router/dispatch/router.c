@@ -26,7 +26,7 @@ static void check_config(const struct router_config *config)
 {
     TORC_ASSERT(config->clients_max > 0 && config->client_inflight_max > 0);
     TORC_ASSERT(config->client_output_pause <= config->client_output_max);
-    TORC_ASSERT(config->atomic_keys_max > 0 && config->databases > 0);
+    TORC_ASSERT(config->databases > 0);
     TORC_ASSERT(config->transaction_size_max > 0);
     TORC_ASSERT(config->script_time_max_ms > 0);
 }

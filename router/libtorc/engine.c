@@ -53,7 +53,6 @@ static struct router_config config_of(const struct router_courier_config *courie
         .client_output_pause = 2 * size,
         .client_output_max = 2 * size,
         .clients_size_max = 3 * size,
-        .atomic_keys_max = WIRE_OPS_MAX - 1,
         .transaction_size_max = size,
         .long_timeout_ms = LONG_TIMEOUT_MS,
         .databases = BASE_DATABASES_MAX,

@@ -188,15 +188,10 @@
         "Memory for commands and unread replies of all clients. Past it, the router closes the "   \
         "client that has the most, except clients with CLIENT NO-EVICT. auto: at most 1GiB.")      \
     COURIER(uint32_t, inflight_max, "inflight_max", INTEGER, 1, 16000000, "65536",                 \
-        "How many operations of all clients may wait for an answer, and how many keys one "        \
-        "command may have. Past it, clients wait.")                                                \
+        "How many operations of all clients may wait for an answer. Past it, clients wait.")       \
     COURIER(size_t, inflight_size_max, "inflight_size_max",                                        \
         SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
         "The same in bytes of keys and values. auto: at most 256MiB.")                             \
-    ROUTER(uint32_t, atomic_keys_max, "atomic_keys_max", INTEGER, 1, WIRE_OPS_MAX - 1, "32767",    \
-        "MSET, MGET, DEL, UNLINK, EXISTS and TOUCH with more keys are not atomic, except in "      \
-        "MULTI and scripts. They take effect key by key, which is faster over several shards.",    \
-        BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, transaction_size_max, "transaction_size_max",                                   \
         SIZE, 16 << 20, 1 << 30, "auto",                                                           \
         "Memory for the queued commands of a MULTI, for the values that a transaction or script "  \

@@ -79,8 +79,6 @@ static void phase_check(const struct router_batch *batch)
     bool is_long = router_batch_is_long(batch);
     TORC_ASSERT(!is_long || batch->first->is_slow);
     TORC_ASSERT(router_batch_takes_locks(batch) || batch->staging == NULL);
-    TORC_ASSERT((batch->traits & ROUTER_KEY_BY_KEY) == 0 ||
-                (batch->count == 1 && batch->phase == ROUTER_PHASE_DIRECT));
     /* A batch begins in the turn in which it is formed. */
     TORC_ASSERT(batch->phase != ROUTER_PHASE_FORMING && batch->merged_into == NULL);
     switch (batch->phase) {
@@ -88,7 +86,7 @@ static void phase_check(const struct router_batch *batch)
     case ROUTER_PHASE_COUNT:
         break;
     case ROUTER_PHASE_DIRECT:
-        TORC_ASSERT((batch->traits & (ROUTER_COMPUTES | ROUTER_KEY_BY_KEY)) != ROUTER_COMPUTES);
+        TORC_ASSERT((batch->traits & ROUTER_COMPUTES) == 0);
         TORC_ASSERT((batch->traits & ROUTER_IS_CONDITIONAL) == 0 || batch->count == 1);
         TORC_ASSERT(batch->space.count == 0 && batch->staging == NULL && !batch->conflicts);
         TORC_ASSERT(batch->current == NULL && is_between_commands(batch));

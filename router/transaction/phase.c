@@ -2,7 +2,6 @@
 
 #include "lib/base/assert.h"
 #include "router/transaction/commit/direct.h"
-#include "router/transaction/commit/key_by_key.h"
 #include "router/transaction/commit/optimistic.h"
 #include "router/transaction/commit/staging.h"
 
@@ -35,11 +34,6 @@ static void enter(struct router_batch *batch, enum router_phase phase)
 
 void router_phase_begin(struct router_batch *batch)
 {
-    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
-        enter(batch, ROUTER_PHASE_DIRECT);
-        router_key_by_key_send(batch);
-        return;
-    }
     if (router_direct_runs(batch->traits, batch->count)) {
         enter(batch, ROUTER_PHASE_DIRECT);
         router_direct_send(batch);
@@ -114,10 +108,6 @@ void router_phase_take(struct router_batch *batch, uint32_t part,
                        const struct router_outcome *outcome)
 {
     TORC_ASSERT(batch->phase != ROUTER_PHASE_FORMING && batch->phase != ROUTER_PHASE_STAGED);
-    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
-        router_key_by_key_done(batch, outcome);
-        return;
-    }
     if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
         const struct router_row *changed = router_staging_done(batch, part, outcome);
         if (changed != NULL)

@@ -106,8 +106,7 @@ void router_pipeline_share_failure(struct router *router, const struct router_tr
         if (at->batch == NULL && at->claims[0].group == group &&
             (is_refused ? at->call->command == command : at->deadline_us <= router->now_us))
             router_transaction_fail(router, at, is_refused ? failure : &late);
-        else if (at->batch == NULL &&
-                 (at->traits & ROUTER_KEY_BY_KEY) == 0) /* The cause of its last retry is found. */
+        else if (at->batch == NULL) /* The cause of its last retry is found. */
             at->batch_count_max = ROUTER_PIPELINED_COUNT_MAX;
     }
 }

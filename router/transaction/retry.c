@@ -1,7 +1,6 @@
 #include "router/transaction/retry.h"
 
 #include "lib/base/assert.h"
-#include "router/transaction/commit/key_by_key.h"
 #include "router/transaction/commit/optimistic.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/commit/withdrawal.h"
@@ -65,12 +64,6 @@ static void halve(struct router_batch *batch)
         at->batch_count_max = batch->count / 2;
         base_builder_fini(&at->last_keys);
     }
-}
-
-static void go_key_by_key(struct router_batch *batch)
-{
-    batch->first->traits |= ROUTER_KEY_BY_KEY;
-    batch->first->batch_count_max = 1;
 }
 
 static void run_on_router(struct router_batch *batch)
@@ -146,9 +139,6 @@ static const struct reason {
     /* The batch began before the router knew the present limits. */
     [ROUTER_RETRY_LIMITS_CHANGED] =
         {"limits_changed", OVERFLOW, has_old_limits, NULL},
-    /* A DEL, EXISTS or MSET is too large for one request, and need not be atomic. */
-    [ROUTER_RETRY_COMMAND_TOO_LARGE] =
-        {"command_too_large", OVERFLOW, router_key_by_key_takes, go_key_by_key},
     /* The router reads values one by one, and writes each key once. That may fit. */
     [ROUTER_RETRY_REQUEST_TOO_LARGE] =
         {"request_too_large", OVERFLOW, is_direct, run_on_router},

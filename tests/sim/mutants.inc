@@ -158,7 +158,6 @@
 {"OVERDUE_KEY_SHARED", "expiring", 0},
 {"CONNECTION_UNCLAIMED", ATOMIC, 48},
 {"PIPELINE_OVERTAKES", "serial", 20},
-{"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 36},
 {"DATABASE_IGNORED", ATOMIC, 2},
 
 /* The filter of new keys. */

@@ -58,8 +58,6 @@ static const struct range {
      "routers close clients that read large values"},
     {"client_input_max", BELOW(1 << 20), ADMIN_CONFIG_DOUBTFUL,
      "routers close clients that write a long pipeline before they read"},
-    {"atomic_keys_max", BELOW(1000), ADMIN_CONFIG_DOUBTFUL,
-     "MSET, MGET and DEL with more keys are not atomic"},
     {"long_timeout_ms", BELOW(1000), ADMIN_CONFIG_DOUBTFUL, "most long transactions time out"},
     {"timeout", BELOW(10), ADMIN_CONFIG_DOUBTFUL,
      "routers close connections that are idle for a few seconds"},

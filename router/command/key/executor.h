@@ -2,10 +2,9 @@
  * router/command/key/executor -- carries out a plan: makes its operations, and makes its reply of their
  * results. The callers only take the operations to a place where they run:
  *
- *     router/dispatch/keys.c            each to its group, as a plain request
- *     router/transaction/commit/key_by_key.c   the same, for a command that began as a transaction
- *     router/transaction/commit/direct.c       all in the one request of a batch
- *     router/transaction/run/execute.c      to the workspace
+ *     router/dispatch/keys.c              the only one to its group, as a plain request
+ *     router/transaction/commit/direct.c  all in the one request of a batch
+ *     router/transaction/run/execute.c    to the workspace
  *
  * The executor has two halves, because results may come when the command's words are gone.
  */

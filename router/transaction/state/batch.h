@@ -107,7 +107,6 @@ struct router_batch {
     bool is_displaced;            /* Its script has lost its place, so it must run again. */
     enum router_retry leaves_for; /* The reason behind ROUTER_LEAVES. */
     uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
-    struct router_results results; /* KEY_BY_KEY. */
 
     struct router_workspace space;
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */

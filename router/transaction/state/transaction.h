@@ -33,10 +33,9 @@ enum router_traits {
     ROUTER_RETURNS_VALUES = 2,
     ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
     ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
-    ROUTER_KEY_BY_KEY = 16,    /* It costs too much for one request, and need not be one. */
     /* The values of its scripts' KEYS are too large to be fetched ahead, so only their sizes are. Pages
      * are not fetched ahead either. */
-    ROUTER_FETCHES_ON_DEMAND = 32,
+    ROUTER_FETCHES_ON_DEMAND = 16,
 };
 
 /* A router must know these before a transaction with scripts or functions begins. */
@@ -57,7 +56,6 @@ enum router_retry {
     ROUTER_RETRY_POOL_FULL,
     ROUTER_RETRY_GUESS_TOO_LARGE,
     ROUTER_RETRY_LIMITS_CHANGED,
-    ROUTER_RETRY_COMMAND_TOO_LARGE,
     ROUTER_RETRY_REQUEST_TOO_LARGE,
     ROUTER_RETRY_PREFETCH_TOO_LARGE,
     ROUTER_RETRY_COMMIT_TOO_LARGE,

@@ -38,7 +38,6 @@ static const struct router_config config = {
     .client_output_pause = 1 << 12,
     .client_output_max = 1 << 16,
     .clients_size_max = 1 << 17,
-    .atomic_keys_max = WIRE_OPS_MAX - 1,
     .transaction_size_max = 256 << 20,
     .script_memory_max = 256 << 20,
     .databases = 16,

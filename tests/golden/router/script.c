@@ -643,7 +643,6 @@ static void play_router(struct player *player, const char *line)
     config.resp_address = "127.0.0.1:7379";
     config.process_id = 42;
     config.slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000);
-    config.atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", WIRE_OPS_MAX - 1);
     config.slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3);
     /* The scripts show the router without these features. */
     config.courier.fetches_users = false;

@@ -11,7 +11,6 @@
 
 enum {
     STEP_WORDS_MAX = 96,
-    STEP_COMMAND_KEYS_MAX = 5,
     STEP_REQUEST_SIZE_MAX = 700, /* No step but SWAPDB needs a larger request. */
 };
 
@@ -292,8 +291,6 @@ static bool says_nothing_done(const struct job *job, const struct resp_reply *re
     if (says(reply, "ERR refused: the transaction is too large"))
         return job->takes_words || job->writes_pages ||
                job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
-    if (says(reply, "ERR command is too large"))
-        return job->sim->options.inflight_max < STEP_COMMAND_KEYS_MAX;
     return says(reply, "TIMEOUT ") || says(reply, "MISCONF ") ||
            says(reply, "ERR refused: " CLIENT_NO_TIME);
 }

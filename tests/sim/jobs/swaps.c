@@ -15,7 +15,7 @@
 #include "tests/sim/operator.h"
 
 #define SWAPS_ALL "t:d0 t:d1 t:d2 t:d3"
-enum { SWAPS_KEYS = 4, BOTH_SIDES = 3, SWAPS_RUSH_US = 100000 };
+enum { SWAPS_KEYS = 4, SWAPS_REPEATS = 10, BOTH_SIDES = 3, SWAPS_RUSH_US = 100000 };
 
 static void database_draw(struct job *job)
 {
@@ -106,7 +106,13 @@ static void write_stamps(struct job *job, struct sim_swaps *swaps)
     swaps->sides[swaps->count++] = BOTH_SIDES;
     uint32_t stamp = job->swaps.stamp = (uint32_t)swaps->count;
     database_draw(job);
-    job_add(job, "MSET t:d0 %u t:d1 %u t:d2 %u t:d3 %u", stamp, stamp, stamp, stamp);
+    /* With its keys repeated, the command is larger than a request of many seeds. It must still not be torn. */
+    char pairs[JOB_TEXT_SIZE];
+    size_t size = 0;
+    for (uint32_t i = 0; i < SWAPS_KEYS * (stamp % 3 == 0 ? SWAPS_REPEATS : 1); i++)
+        size += (size_t)snprintf(pairs + size, sizeof(pairs) - size, " t:d%u %u", i % SWAPS_KEYS,
+                                 stamp);
+    job_add(job, "MSET%s", pairs);
     /* Only a script makes this transaction long. */
     job_send(job, job->sim->options.narrowing.long_transactions ? JOB_UNDECLARED : 0, written);
 }

@@ -458,7 +458,6 @@ torc_unit_test(
     name = "transaction/attempt_test",
     srcs = [
         "transaction/attempt_test.c",
-        "transaction/commit/key_by_key_test.c",
         "transaction/commit/optimistic_test.c",
         "transaction/phase_test.c",
         "transaction/retry_test.c",

@@ -24,7 +24,6 @@ struct router_config small_config(void)
         .client_output_pause = 1024,
         .client_output_max = 4096,
         .clients_size_max = 1 << 20,
-        .atomic_keys_max = WIRE_OPS_MAX - 1,
         .transaction_size_max = 256 << 20,
         .script_memory_max = 256 << 20,
         .databases = 16,

@@ -25,7 +25,6 @@ static const struct router_config config = {
     .client_output_pause = 8 * 1024,
     .client_output_max = TALK_REPLY_MAX - 1,
     .clients_size_max = 1 << 20,
-    .atomic_keys_max = WIRE_OPS_MAX - 1,
     .transaction_size_max = 256 << 20,
     .script_memory_max = 256 << 20,
     .databases = 16,

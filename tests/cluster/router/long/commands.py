@@ -45,6 +45,16 @@ def readers_see_all_or_nothing(cluster):
     expect(cluster.values("k", FEW), {"4"})
 
 
+def a_large_mset_is_not_torn(cluster):
+    def read(client):
+        expect(len(set(client.all(["MULTI"], *(["GETRANGE", key, 0, 0] for key in keys), ["EXEC"])[-1])), 1)
+
+    keys = names("part", 10)
+    with repeating(read, cluster.other()):
+        for letter in "abc":
+            expect(cluster.first()("MSET", *(word for key in keys for word in (key, letter * (1 << 20)))), "OK")
+
+
 def a_large_list_is_renamed(cluster):
     elements, waiter = push_large(cluster.ask, "from", 10), cluster.first()
     waiter.send(["BRPOP", "to", 0])
@@ -88,8 +98,8 @@ def the_timeout_undoes_all(cluster):
 def basics(cluster):
     cluster.preload("small_disk")
     cluster.begin(nodes=1)
-    cluster.run_parts(scripts_delete_by_pattern, readers_see_all_or_nothing, a_large_list_is_renamed,
-                      the_timeout_undoes_all, a_worker_goes_on_while_the_disk_is_nearly_full)
+    cluster.run_parts(scripts_delete_by_pattern, readers_see_all_or_nothing, a_large_mset_is_not_torn,
+                      a_large_list_is_renamed, the_timeout_undoes_all, a_worker_goes_on_while_the_disk_is_nearly_full)
 
 
 def a_large_exec_obeys_its_watch(cluster):
@@ -132,10 +142,22 @@ def the_largest_strings_fit_into_parts(cluster):
     expect(cluster.ask.all(*(["STRLEN", key] for key in names("{s}", 3))), sizes)
 
 
+def commands_on_many_keys_are_not_torn(cluster):
+    """They have more keys than one request, and than inflight_max."""
+    def read(client):
+        expect(len(set(client("MGET", *keys[::5000]))), 1)
+
+    keys, client = names("k", 70000), cluster.first()
+    with repeating(read, cluster.other()):
+        expect(client("MSETNX", *(word for key in keys for word in (key, 1))), 1)
+        expect(client("MSET", *(word for key in keys for word in (key, 2))), "OK")
+        expect(client.all(["EXISTS", *keys], ["MGET", *keys], ["DEL", *keys]), [70000, 70000 * ["2"], 70000])
+
+
 def large(cluster):
     cluster.begin(nodes=1)
     cluster.run_parts(a_large_exec_obeys_its_watch, large_collections_are_copied_and_stored,
-                      the_largest_strings_fit_into_parts, a_large_dump_is_restored)
+                      the_largest_strings_fit_into_parts, a_large_dump_is_restored, commands_on_many_keys_are_not_torn)
 
 
 def other_writers_lose_nothing(cluster):

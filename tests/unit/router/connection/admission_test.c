@@ -45,24 +45,28 @@ static size_t inflight_at(struct router *router, uint64_t time_us)
 /* Smaller commands of other clients wait behind a command that needs much room. */
 Test(admission, a_command_that_needs_much_room_gets_it)
 {
+    enum { SIZE = 900 };
     struct counting counting;
     struct router_config config = small_config();
+    char large[SIZE + 16];
     config.pipeline_order = ROUTER_ORDER_KEYS; /* The test counts single operations. */
-    config.atomic_keys_max = 1;                /* So each key is a request. */
+    config.courier.inflight_size_max =
+        SIZE + 2 * (WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE) - 1;
     struct router *router = router_new(counting_init(&counting), &config, 1);
     uint32_t clients[3];
     for (size_t i = 0; i < 3; i++)
         clients[i] = small_open(router);
-    small_send(router, clients[0], "GET a\r\nGET b\r\nGET c\r\nGET d\r\n");
-    cr_assert_eq(inflight_at(router, 500000), 4);
-    small_send(router, clients[1], "GET a\r\nGET b\r\nGET c\r\nGET d\r\n");
-    small_send(router, clients[2], "MGET a b c d e f\r\n");
-    cr_assert_eq(inflight_at(router, 600000), 8);
+    snprintf(large, sizeof(large), "SET a %0*d\r\n", SIZE - 1, 0);
+    small_send(router, clients[0], "GET a\r\nGET b\r\n");
+    cr_assert_eq(inflight_at(router, 500000), 2);
+    small_send(router, clients[1], "GET a\r\nGET b\r\nGET c\r\n");
+    small_send(router, clients[2], large);
+    cr_assert_eq(inflight_at(router, 600000), 5);
     small_send(router, clients[0], "GET e\r\nGET f\r\n");
-    cr_assert_eq(inflight_at(router, 1200000),
-                 4); /* Half of the deadlines have passed, and there is not enough room yet. */
-    /* The command has begun, and then those behind it. */
-    cr_assert_eq(inflight_at(router, 1700000), 8);
+    /* The first deadlines have passed, and there is not enough room yet. */
+    cr_assert_eq(inflight_at(router, 1200000), 3);
+    cr_assert_eq(inflight_at(router, 1700000), 1); /* The command has begun, */
+    cr_assert_eq(inflight_at(router, 2800000), 2); /* and then those behind it. */
     router_free(router);
     counting_fini(&counting);
 }

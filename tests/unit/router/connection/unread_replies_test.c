@@ -39,7 +39,6 @@ static const struct router_config config = {
     .client_output_max = 1 << 20,
     .client_input_max = INPUT_MAX,
     .clients_size_max = 4 << 20,
-    .atomic_keys_max = WIRE_OPS_MAX - 1,
     .transaction_size_max = 256 << 20,
     .script_memory_max = 256 << 20,
     .databases = 16,

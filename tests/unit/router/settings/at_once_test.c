@@ -175,28 +175,6 @@ Test(at_once, pop_receipts)
     cr_assert_eq(routed.router->stats.receipts, 1);
 }
 
-/* Whether a part of an MSET takes effect while another part cannot be stored. */
-static bool shows_half(const char *mset, const char *value)
-{
-    routed_send(1, mset);
-    trio_isolate(routed.trio, 3, true);
-    routed_run(20);
-    routed_send(0, "GET $1");
-    uint64_t healed_ms = trio_now_ms(routed.trio) + 20;
-    routed_run(20);
-    trio_isolate(routed.trio, 3, false);
-    bool is_half = strstr(routed_await(0), value) != NULL && trio_now_ms(routed.trio) == healed_ms;
-    EXPECT_REPLY(1, "+OK\r\n");
-    return is_half;
-}
-
-Test(at_once, atomic_keys_max)
-{
-    cr_assert_not(shows_half("MSET $1 a $3 a", "a"));
-    store("atomic_keys_max", "1");
-    cr_assert(shows_half("MSET $1 b $3 b", "b"));
-}
-
 Test(at_once, sentinel_master_name)
 {
     struct router_config core = *router_config_of(routed.router);

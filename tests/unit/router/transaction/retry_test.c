@@ -95,12 +95,14 @@ TEST(a_wrong_guess_that_overflows_ends_the_guessing)
     retries_expect("guess_too_large 1|");
 }
 
-/* Each of the two commands is too large for a request even alone. */
-TEST(a_batch_is_halved_before_a_command_goes_key_by_key)
+/* Each of the two commands is too large even alone. */
+TEST(a_batch_is_halved_before_its_commands_are_refused)
 {
     with_shard.router->config.transaction_size_max = 2 * WIRE_OP_HEADER_SIZE;
-    with_shard_expect(0, "MSET a 1 b 1 c 1|MSET a 2 b 2 c 2|GET a|", "+OK|+OK|$1|2|");
-    retries_expect("shared_failure 1|command_too_large 2|");
+    with_shard_expect(0, "MSET a 1 b 1 c 1|DEL a b c|",
+                      "-ERR refused: the transaction is too large...");
+    cr_assert_eq(with_shard.writes, 0);
+    retries_expect("shared_failure 1|request_too_large 2|");
 }
 
 TEST(a_transaction_that_fits_in_no_way_ends)

@@ -46,7 +46,6 @@ Test(risk, values_are_safe_doubtful_or_harmful)
         {"client_inflight_max", {"16", "1", NULL}},
         {"client_output_max", {"16MiB", NULL, "1MiB"}},
         {"client_input_max", {"1MiB", "1KiB", NULL}},
-        {"atomic_keys_max", {"1000", "1", NULL}},
         {"long_timeout_ms", {"1m", "120", NULL}},
         {"timeout", {"1m", "1s", NULL}},
         {"busy-reply-threshold", {"1s", NULL, "5"}},

@@ -28,6 +28,30 @@ TEST(only_a_long_transaction_has_parts)
     cr_assert_eq(parts, 3);
 }
 
+/* Sends a command with more keys than a request may have. They are 0 to 9, again and again. */
+static void many_keys_expect(const char *name, const char *value, const char *reply)
+{
+    struct base_builder text = base_builder_empty(fixture->allocator);
+    base_builder_format(&text, "*%d\r\n$%zu\r\n%s\r\n",
+                        1 + (WIRE_OPS_MAX + 1) * (*value != 0 ? 2 : 1), strlen(name), name);
+    for (int i = 0; i <= WIRE_OPS_MAX; i++)
+        base_builder_format(&text, "$1\r\n%d\r\n%s", i % 10, value);
+    router_connection_bytes(with_shard.router, 0, base_builder_bytes(&text));
+    base_builder_fini(&text);
+    parts = 0;
+    with_shard_expect(0, "", reply);
+}
+
+TEST(a_command_that_is_too_large_for_a_request_is_long)
+{
+    with_shard.before_write = count_parts;
+    many_keys_expect("MSET", "$1\r\nv\r\n", "+OK|");
+    cr_assert_eq(parts, 5);
+    many_keys_expect("EXISTS", "", ":32769|");
+    many_keys_expect("DEL", "", ":10|");
+    cr_assert_geq(parts, 5);
+}
+
 /* Otherwise the client's next command would wait for the locks. */
 TEST(the_reply_waits_until_the_shard_has_finished)
 {

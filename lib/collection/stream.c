@@ -354,25 +354,23 @@ void collection_queues_put(struct collection *stream, uint64_t group,
     record_put(stream, &record, 3);
 }
 
-struct collection_queues collection_queues_build(struct collection *stream, uint64_t group,
-                                                 uint64_t most)
+struct collection_queues collection_queues_build(struct collection *stream, uint64_t group)
 {
     struct collection_queues queues = {.indexed = COLLECTION_ID_MIN};
     struct collection_pending pending = {.id = COLLECTION_ID_MIN};
     (void)collection_queues_find(stream, group, &queues);
     if (collection_id_compare(queues.indexed, COLLECTION_ID_MAX) == 0)
         return queues;
-    /* The span begins with the last entry of the step before, which does no harm. */
+    /* Older versions have stored a part of the queue. The span begins with its last entry, which does no harm. */
     struct collection_span rest =
         pending_span(stream, 'p', group, queues.indexed, COLLECTION_ID_MAX);
-    uint64_t count = rest.count < most ? rest.count : most;
-    if (!collection_tree_want(collection_second_tree(stream), rest.first, count))
+    if (!collection_tree_want(collection_second_tree(stream), rest.first, rest.count))
         return queues;
-    for (uint64_t i = 0; i < count; i++) {
+    for (uint64_t i = 0; i < rest.count; i++) {
         if (collection_pending_at(stream, group, rest.first + i, &pending) && pending.release == 0)
             queue_join(stream, group, &pending);
     }
-    queues.indexed = count < rest.count ? pending.id : COLLECTION_ID_MAX;
+    queues.indexed = COLLECTION_ID_MAX;
     collection_queues_put(stream, group, queues);
     return queues;
 }

@@ -150,10 +150,8 @@ bool collection_queues_find(struct collection *stream, uint64_t group,
 void collection_queues_put(struct collection *stream, uint64_t group,
                            struct collection_queues queues);
 
-/* Only groups that need the queue of delivered entries pay for it. This begins the queue, or adds up to `most`
- * of the entries that it still lacks. */
-struct collection_queues collection_queues_build(struct collection *stream, uint64_t group,
-                                                 uint64_t most);
+/* Only groups that need the queue of delivered entries pay for it. This adds the entries that the queue lacks. */
+struct collection_queues collection_queues_build(struct collection *stream, uint64_t group);
 
 struct collection_span collection_queue_released(struct collection *stream, uint64_t group,
                                                  uint64_t first_release);

@@ -93,8 +93,7 @@ struct collection_wait {
     uint64_t demand;
     bool is_shared; /* It takes nothing, so one element may serve all commands with its demand. */
     uint64_t timeout_ms; /* 0: for ever. */
-    uint64_t
-        retry_ms; /* After so long it may find something although no key has changed. 0: never. */
+    uint64_t retry_ms; /* After so long it must try again although no key has changed. 0: never. */
 };
 
 struct collection_run {
@@ -112,8 +111,8 @@ struct collection_run {
     bool is_call;                 /* A shard runs or tries it (call.h). */
     bool is_in_script;
     enum collection_xinfo_version xinfo_version;
-    bool follows_redis_8; /* In how it counts the entries that a group has read. Else as 7.0. */
-    bool hides_keys;      /* The client may not read all keys, so SORT takes no patterns. */
+    bool follows_redis_8;       /* In the details of streams. Else as 7.0. */
+    bool hides_keys;            /* The client may not read all keys, so SORT takes no patterns. */
     struct base_builder *reply; /* Empty at first. See reply.h. */
     size_t reply_size_max;
     struct collection_pace *pace; /* That of its keys. May be NULL. */

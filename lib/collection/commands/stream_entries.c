@@ -174,10 +174,11 @@ static uint64_t trim_run(struct collection_run *run, struct collection *stream,
         uint64_t rest = (collection_stream_get(stream).added - total + count) % block_count(stream);
         count -= rest < count ? rest : count;
     }
+    bool may_stop = trim->is_rough && !trim->has_limit; /* The client has left the effort to us. */
     if (count > 0 && trim->policy == COLLECTION_DELREF)
-        return collection_trim_with_references(run, stream, count);
+        return collection_trim_with_references(run, stream, count, may_stop);
     if (count > 0 && trim->policy == COLLECTION_ACKED)
-        return collection_trim_acknowledged(run, stream, count, end);
+        return collection_trim_acknowledged(run, stream, count, end, may_stop);
     collection_tree_remove(collection_first_tree(stream), 0, count);
     return count;
 }
@@ -256,21 +257,14 @@ static bool message_admit(struct collection_run *run, struct collection *stream,
     return is_new;
 }
 
-/* A Redis sends its replicas the id that it has chosen for a producer's message. Only a cluster that follows a Redis
- * keeps expired keys. */
-static bool follows_redis(struct collection_run *run)
-{
-    const struct collection_clock *clock = run->open(run->context, run->args[1])->config.clock;
-    return clock != NULL && clock->keeps_expired;
-}
-
 static void add_run(struct collection_run *run, unsigned options)
 {
     struct trim trim = {.strategy = TRIM_NONE};
     struct wanted_id wanted = {.has_ms = false};
     size_t word = options_read(run, ADDING | options, &trim);
+    /* A Redis sends its replicas the id that it has chosen for a producer's message. */
     if (word < run->arg_count && wanted_read(run, word, &wanted) && wanted.has_ms &&
-        trim.producer != 0 && !follows_redis(run))
+        trim.producer != 0 && !collection_follows_redis(run->open(run->context, run->args[1])))
         (void)collection_fail(
             run, "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
     if (!options_check(run, true /* adds */, &trim))

@@ -9,9 +9,6 @@
 
 #include "lib/collection/commands/streams_int.h"
 
-/* One command puts so many older entries into the queue, and passes over so many deleted ones. */
-enum { BUILT_MAX = 4096, PASSED_MAX = 4096 };
-
 enum { AHEAD_FACTOR = 8, RETRY_MS_MAX = 3600 * 1000 };
 
 struct search {
@@ -27,7 +24,7 @@ static void span_search(struct search *search, struct collection_span span)
     struct collection *stream = search->stream;
     struct collection_pending pending;
     struct collection_entry entry;
-    for (uint64_t i = 0; i < span.count && search->passed < PASSED_MAX; i++) {
+    for (uint64_t i = 0; i < span.count; i++) {
         uint64_t ahead = search->most + AHEAD_FACTOR * search->passed;
         if (search->found >= (stream->trouble == TORC_OK ? search->most : ahead))
             return;
@@ -49,7 +46,7 @@ static void span_search(struct search *search, struct collection_span span)
 void collection_idle_find(struct collection *stream, uint64_t group, uint64_t idle_ms,
                           uint64_t most, struct base_builder *ids)
 {
-    struct collection_queues queues = collection_queues_build(stream, group, BUILT_MAX);
+    struct collection_queues queues = collection_queues_build(stream, group);
     struct search search = {
         .stream = stream, .most = most, .ids = ids, .deleted = base_builder_empty(ids->allocator)};
     struct collection_pending pending;

@@ -324,6 +324,7 @@ void collection_xclaim(struct collection_run *run)
     for (size_t i = FIRST_ID; i < end && collection_id_read(run, i, &id); i++)
         count += entry_claim(&claim, id) == CLAIM_TAKEN;
     collection_reply_recount(run, place, count);
+    (void)collection_consumer_poll(run, claim.stream, 1, claim.group.number, 3);
 }
 
 enum { LOOKS_FOR_EACH = 10 }; /* XAUTOCLAIM looks at so many entries for each that it may claim. */
@@ -401,6 +402,7 @@ void collection_xautoclaim(struct collection_run *run)
         collection_pending_of_group(claim.stream, claim.group.number, id, COLLECTION_ID_MAX),
         (uint64_t)most, &deleted);
     run->reply = reply;
+    (void)collection_consumer_poll(run, claim.stream, 1, claim.group.number, 3);
     (void)collection_reply_list(run, COLLECTION_ARRAY, 3);
     collection_reply_id(run, id);
     collection_pace_append(run->pace, reply, base_builder_bytes(&entries));

@@ -6,7 +6,9 @@
 #include "lib/base/hash.h"
 #include "lib/collection/commands/streams_int.h"
 
-enum { WOKEN_COUNT_MAX = 1000 }; /* As in Redis, for a client that has waited and gave no COUNT. */
+enum {
+    WOKEN_COUNT_MAX = 1000
+}; /* As in Redis 7.0, for a client that has waited and gave no COUNT. */
 
 struct reading {
     struct collection_run *run;
@@ -14,6 +16,7 @@ struct reading {
     uint64_t idle_ms;                   /* The argument of CLAIM. */
     size_t group, first_key, key_count; /* `group` is its word, and the consumer's is the next. */
     uint64_t most;                      /* 0: all. */
+    uint64_t periods; /* The sum of the ends of the streams' periods (collection_consumer_poll). */
 };
 
 /* One of the streams. */
@@ -96,7 +99,9 @@ static bool options_read(struct reading *reading)
             (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
         }
     }
-    reading->most = count > 0 ? (uint64_t)count : has_waited(run) ? WOKEN_COUNT_MAX : 0;
+    reading->most = count > 0                                  ? (uint64_t)count
+                    : has_waited(run) && !run->follows_redis_8 ? WOKEN_COUNT_MAX
+                                                               : 0;
     if (reading->first_key == 0)
         return collection_fail(run, COLLECTION_SYNTAX_ERROR);
     if (reading->is_grouped && reading->group == 0)
@@ -271,14 +276,27 @@ static void entries_claim(const struct reading *reading, const struct source *so
     }
 }
 
-static void retry_note(const struct reading *reading, const struct source *source)
+static void retry_note(struct collection_wait *wait, uint64_t ms)
 {
-    struct collection_wait *wait = reading->run->wait;
-    if (wait == NULL || !reading->blocks)
-        return;
-    uint64_t ms = collection_idle_next_ms(source->stream, source->group.number, reading->idle_ms);
     if (ms != 0 && (wait->retry_ms == 0 || ms < wait->retry_ms))
         wait->retry_ms = ms;
+}
+
+/* The stream has nothing for the consumer. If it waits, it tries again in the next period, and so stays seen. */
+static void consumer_poll(struct reading *reading, size_t index, const struct source *source)
+{
+    struct collection_run *run = reading->run;
+    struct collection *stream = source->stream;
+    uint64_t end_ms = collection_consumer_poll(run, stream, reading->first_key + index,
+                                               source->group.number, reading->group + 1);
+    if (run->wait == NULL || !reading->blocks)
+        return;
+    reading->periods += end_ms;
+    if (end_ms != 0)
+        retry_note(run->wait, end_ms - stream->config.now_ms);
+    if (reading->claims)
+        retry_note(run->wait,
+                   collection_idle_next_ms(stream, source->group.number, reading->idle_ms));
 }
 
 /* Serves idle entries, and then the new ones of the span. Returns true if there were any. */
@@ -293,10 +311,8 @@ static bool claim_serve(const struct reading *reading, size_t index, struct sour
     collection_idle_find(stream, source->group.number, reading->idle_ms, most, &ids);
     uint64_t count = collection_least(ids.size / sizeof(entry.id), most);
     span.count = collection_least(span.count, most - count);
-    if (count + span.count == 0) {
-        retry_note(reading, source);
+    if (count + span.count == 0)
         return false;
-    }
     collection_reply(run, COLLECTION_STREAM);
     collection_reply_bulk(run, run->args[reading->first_key + index]);
     (void)collection_reply_list(run, COLLECTION_ARRAY, count + span.count);
@@ -314,7 +330,9 @@ static bool claim_serve(const struct reading *reading, size_t index, struct sour
     return true;
 }
 
-/* The consumers of a group wait for the same entries if they claim alike. Other readers do if their streams and ids are the same. */
+/* The consumers of a group wait for the same entries if they claim alike. But a try marks only its own consumer as seen,
+ * so it must not speak for those that have last tried in an earlier period. Other readers wait for the same entries if
+ * their streams and ids are the same. */
 static void demand_note(const struct reading *reading, size_t index, const struct source *source)
 {
     struct collection_run *run = reading->run;
@@ -322,9 +340,10 @@ static void demand_note(const struct reading *reading, size_t index, const struc
         return;
     const uint64_t parts[] = {run->wait->demand, base_hash(run->args[reading->first_key + index]),
                               source->after.ms, source->after.sequence};
-    run->wait->demand = base_hash(reading->is_grouped ? run->args[reading->group]
+    const uint64_t grouped[] = {base_hash(run->args[reading->group]), reading->periods,
+                                reading->claims ? reading->idle_ms + 1 : 0};
+    run->wait->demand = base_hash(reading->is_grouped ? base_bytes_of(grouped, sizeof(grouped))
                                                       : base_bytes_of(parts, sizeof(parts)));
-    run->wait->demand += reading->claims ? reading->idle_ms + 1 : 0;
 }
 
 /* Returns true if the reply has got a part for this stream. */
@@ -364,8 +383,11 @@ static void read_run(struct collection_run *run, bool is_grouped)
     }
     size_t place = collection_reply_list(run, COLLECTION_STREAMS, 0);
     for (size_t i = 0; i < reading.key_count && source_open(&reading, i, &source); i++) {
+        if (source_serve(&reading, i, &source))
+            served++;
+        else if (is_grouped)
+            consumer_poll(&reading, i, &source);
         demand_note(&reading, i, &source);
-        served += source_serve(&reading, i, &source);
     }
     collection_reply_recount(run, place, served);
     if (served > 0 || run->has_failed)

@@ -9,9 +9,9 @@
 enum {
     TRIAL_LOOKS_MAX =
         4096, /* A shard tries a command only if its words times its groups are fewer. */
-    TRIM_LOOKS_MAX = 10000,   /* One trim looks at about so many pending entries, */
+    TRIM_LOOKS_MAX = 10000,   /* A trim that may stop looks at about so many pending entries, */
     TRIM_READ_MAX = 16 << 20, /* and reads about so many bytes to find acknowledged ones. */
-    SINGLE_LOOKS_MAX = 128,   /* From then on it leaps over runs of pending entries. */
+    SINGLE_LOOKS_MAX = 128,   /* From then on a trim leaps over runs of pending entries. */
     AHEAD_FACTOR = 4,
     AHEAD_SIZE_MAX = 1 << 20,
 };
@@ -240,7 +240,7 @@ static void range_unreference(struct collection_run *run, const struct groups *g
 }
 
 uint64_t collection_trim_with_references(struct collection_run *run, struct collection *stream,
-                                         uint64_t most)
+                                         uint64_t most, bool may_stop)
 {
     const struct collection_id low = collection_first_id(stream);
     struct collection_entry last;
@@ -248,7 +248,8 @@ uint64_t collection_trim_with_references(struct collection_run *run, struct coll
     uint64_t count = 0;
     bool has_last = collection_entry_at(stream, most - 1, &last);
     if (groups_open(run, stream, &groups) && has_last) {
-        range_limit(&groups, low, &last.id);
+        if (may_stop)
+            range_limit(&groups, low, &last.id);
         count = collection_entries(stream, COLLECTION_ID_MIN, last.id).count;
         range_unreference(run, &groups, low, last.id);
         collection_tree_remove(collection_first_tree(stream), 0, count);
@@ -264,6 +265,7 @@ struct walk {
     struct groups groups;
     uint64_t rank, end; /* The ranks of the entries that are left to look at. */
     uint64_t looks;
+    bool may_stop;
 };
 
 static void cursor_move(struct collection *stream, struct cursor *cursor, struct collection_id id)
@@ -306,7 +308,7 @@ static bool ids_agree_at(struct walk *walk, const struct cursor *cursor, uint64_
 }
 
 /* Returns how many entries in a row are pending in the cursor's group. It compares only the ids at a few
- * offsets. So a pending entry that was deleted can hide an acknowledged one, which then stays for now. */
+ * offsets. So a pending entry that was deleted can hide an acknowledged one, which would then stay. */
 static uint64_t run_length(struct walk *walk, const struct cursor *cursor)
 {
     uint64_t low = 1, high = collection_least(cursor->rest.count, walk->end - walk->rank);
@@ -327,8 +329,10 @@ static void walk_want_ahead(const struct walk *walk)
     struct collection *stream = walk->groups.stream;
     uint64_t ahead = AHEAD_FACTOR * walk->looks;
     uint64_t entry_size = stream->roots[0].page.total_size / collection_count(stream);
+    uint64_t size_max = AHEAD_SIZE_MAX + (walk->may_stop ? 0 : stream->read_size);
     (void)collection_tree_want(collection_first_tree(stream), walk->rank,
-                               collection_least(ahead, AHEAD_SIZE_MAX / (entry_size + 1)));
+                               collection_least(collection_least(ahead, walk->end - walk->rank),
+                                                size_max / (entry_size + 1)));
     for (size_t i = 0; i < walk->groups.count; i++)
         (void)collection_tree_want(collection_second_tree(stream),
                                    walk->groups.cursors[i].rest.first, ahead / walk->groups.count);
@@ -340,12 +344,16 @@ static uint64_t walk_run(struct walk *walk, uint64_t most, struct base_builder *
     struct collection *stream = walk->groups.stream;
     struct collection_entry entry;
     uint64_t count = 0, read_size = stream->read_size;
-    while (count < most && walk->rank < walk->end && walk->looks < TRIM_LOOKS_MAX &&
-           stream->read_size - read_size < TRIM_READ_MAX && stream->trouble == TORC_OK &&
+    const struct collection_id deleted = collection_stream_get(stream).deleted;
+    while (count < most && walk->rank < walk->end && stream->trouble == TORC_OK &&
+           (!walk->may_stop ||
+            (walk->looks < TRIM_LOOKS_MAX && stream->read_size - read_size < TRIM_READ_MAX)) &&
            collection_entry_at(stream, walk->rank, &entry)) {
         const struct cursor *nearest = cursor_nearest(walk, entry.id);
         if (nearest != NULL && collection_id_compare(nearest->next, entry.id) == 0) {
-            walk->rank += walk->looks < SINGLE_LOOKS_MAX ? 1 : run_length(walk, nearest);
+            bool leaps = walk->looks >= SINGLE_LOOKS_MAX &&
+                         (walk->may_stop || collection_id_compare(entry.id, deleted) > 0);
+            walk->rank += leaps ? run_length(walk, nearest) : 1;
             continue;
         }
         uint64_t end = nearest == NULL
@@ -366,10 +374,10 @@ static uint64_t walk_run(struct walk *walk, uint64_t most, struct base_builder *
 }
 
 uint64_t collection_trim_acknowledged(struct collection_run *run, struct collection *stream,
-                                      uint64_t most, uint64_t end)
+                                      uint64_t most, uint64_t end, bool may_stop)
 {
     struct base_builder spans = base_builder_empty(run->allocator);
-    struct walk walk = {.rank = 0};
+    struct walk walk = {.may_stop = may_stop};
     struct collection_span span;
     uint64_t count = 0;
     if (groups_open(run, stream, &walk.groups)) {

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "lib/base/hash.h"
 #include "lib/collection/commands/streams_int.h"
 
 /* ---- Ids ---- */
@@ -150,6 +151,23 @@ struct collection_consumer collection_consumer_greet(struct collection_run *run,
         consumer.active_ms = (int64_t)consumer.seen_ms;
     collection_consumer_put(stream, &consumer);
     return consumer;
+}
+
+uint64_t collection_consumer_poll(struct collection_run *run, struct collection *stream, size_t key,
+                                  uint64_t group, size_t name)
+{
+    enum { PERIOD_MS = 5000 };
+    struct collection_consumer consumer;
+    /* A trial must bring this page too. */
+    bool exists = collection_consumer_find(stream, group, run->args[name], &consumer);
+    if (!run->follows_redis_8 || collection_follows_redis(stream))
+        return 0;
+    /* Each stream has periods of its own, so that the consumers of all streams do not write at once. */
+    uint64_t now_ms = stream->config.now_ms, shift_ms = base_hash(run->args[key]) % PERIOD_MS;
+    uint64_t end_ms = now_ms + PERIOD_MS - (now_ms + shift_ms) % PERIOD_MS;
+    if (!exists || consumer.seen_ms + PERIOD_MS < end_ms)
+        (void)collection_consumer_greet(run, stream, group, run->args[name], false /* is_active */);
+    return end_ms;
 }
 
 struct collection_id collection_first_id(struct collection *stream)

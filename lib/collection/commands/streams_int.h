@@ -45,6 +45,19 @@ struct collection_consumer collection_consumer_greet(struct collection_run *run,
                                                      struct collection *stream, uint64_t group,
                                                      struct base_bytes name, bool is_active);
 
+/* For a read or claim that has given the consumer nothing. Creates the consumer, or notes that it is seen, but at most
+ * once in each period: a write for each poll would cost too much. Returns the time at which this period ends, or 0 if
+ * such a command changes nothing. `key` and `name` are words. */
+uint64_t collection_consumer_poll(struct collection_run *run, struct collection *stream, size_t key,
+                                  uint64_t group, size_t name);
+
+/* A cluster that follows a Redis runs the commands that the Redis sends its replicas. Only such a cluster keeps
+ * expired keys. */
+static inline bool collection_follows_redis(const struct collection *stream)
+{
+    return stream->config.clock != NULL && stream->config.clock->keeps_expired;
+}
+
 /* 0-0 if the stream is empty. */
 struct collection_id collection_first_id(struct collection *stream);
 
@@ -84,12 +97,12 @@ enum collection_policy {
 
 enum collection_policy collection_policy_of(struct base_bytes word);
 
-/* Both remove up to `most` entries, the oldest first, and return their number. They remove fewer if too many
- * pending entries are in the way. The second one looks only at the ranks below `end`. */
+/* Both remove up to `most` entries, the oldest first, and return their number. With `may_stop` they remove fewer if
+ * too many pending entries are in the way. The second one looks only at the ranks below `end`. */
 uint64_t collection_trim_with_references(struct collection_run *run, struct collection *stream,
-                                         uint64_t most);
+                                         uint64_t most, bool may_stop);
 uint64_t collection_trim_acknowledged(struct collection_run *run, struct collection *stream,
-                                      uint64_t most, uint64_t end);
+                                      uint64_t most, uint64_t end, bool may_stop);
 
 /* ---- stream_producers.c ---- */
 

@@ -44,7 +44,7 @@ bool known_is_nil(struct base_bytes reply);
 bool known_watch_differs(const struct grammar *grammar);
 /*
  * Returns true if the replies are equal in the way that the grammar demands. In torc, a consumer may have been seen up
- * to `unseen_ms` earlier: only servers after Redis 7.0 count a read that finds nothing (docs/use/collections.md).
+ * to `unseen_ms` earlier: it notes a read that finds nothing only once per 5 s (docs/reference/data-types.md).
  */
 bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis,
                 uint64_t unseen_ms);

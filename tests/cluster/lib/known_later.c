@@ -217,9 +217,3 @@ bool known_later_differs(const struct grammar_command *command, bool is_in_scrip
     }
     return false;
 }
-
-bool known_later_makes_consumer(const struct grammar_command *command)
-{
-    return command->theme.server != REDIS_7 && command->count >= 4 &&
-           has_name(command, "@(xreadgroup|xclaim|xautoclaim)");
-}

@@ -19,8 +19,4 @@ struct base_bytes known_later_spelled(const struct grammar_command *command,
  * `is_in_script`: a script calls it in RESP3. */
 bool known_later_differs(const struct grammar_command *command, bool is_in_script);
 
-/* Whether the later servers create the command's consumer even if it gets no entry. The third and fourth word of such a
- * command are its group and consumer. */
-bool known_later_makes_consumer(const struct grammar_command *command);
-
 #endif /* TORC_TESTS_CLUSTER_LIB_KNOWN_LATER_H */

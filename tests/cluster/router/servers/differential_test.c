@@ -276,32 +276,6 @@ static struct entry *add_entry(struct lane *lane, unsigned connection)
     return entry;
 }
 
-/* torc creates a consumer only when it gets an entry, and the later servers do so at its first request. So both get
- * the consumer beforehand, in all streams of the lane. Puts a script for that in the place of the last entry, and returns
- * the new place of that entry. */
-static struct entry *send_consumer(struct lane *lane, struct entry *entry)
-{
-    static const char script[] = "for _, key in ipairs(KEYS) do "
-                                 "redis.pcall('xgroup', 'createconsumer', key, unpack(ARGV)) end";
-    struct entry *moved = add_entry(lane, entry->connection);
-    char text[24];
-    *moved = *entry;
-    entry->command.grammar = grammar_of("eval");
-    entry->command.count = entry->command.used = entry->command.series.word_count = 0;
-    grammar_add(&entry->command, base_bytes_text("eval"));
-    grammar_add(&entry->command, base_bytes_text(script));
-    snprintf(text, sizeof(text), "%d", GRAMMAR_KEYS);
-    grammar_add(&entry->command, base_bytes_text(text));
-    for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
-        grammar_key(text, lane->theme.lane, i);
-        grammar_add(&entry->command, base_bytes_text(text));
-    }
-    grammar_add(&entry->command, grammar_word(&moved->command, 2));
-    grammar_add(&entry->command, grammar_word(&moved->command, 3));
-    send_both(lane, entry);
-    return moved;
-}
-
 static void send_random(struct lane *lane, unsigned connection, uint64_t count, bool alone)
 {
     for (uint64_t i = 0; i < count && !lane->over; i++) {
@@ -313,8 +287,6 @@ static void send_random(struct lane *lane, unsigned connection, uint64_t count, 
         do
             grammar_make(&entry->command, &lane->prng, &lane->theme, alone);
         while (known_later_differs(&entry->command, caller != NULL && caller->is_resp3));
-        if (known_later_makes_consumer(&entry->command))
-            entry = send_consumer(lane, entry);
         lane->over = entry->command.grammar->reply == GRAMMAR_CLOSES;
         entry->caller = lane->over ? NULL : caller;
         send_both(lane, entry);

@@ -37,7 +37,8 @@ def copy_check(client, ids, expected, key="s"):
 
 
 def exported(cluster, backup, *options, expect=0):
-    return admin_json(cluster, "export", backup, cluster.dir / "201.rdb", "--overwrite", *options, expect=expect)
+    return admin_json(cluster, "export", backup, cluster.dir / "201.rdb", "--overwrite", "--yes", *options,
+                      expect=expect)
 
 
 def copies(cluster, torc):

@@ -68,17 +68,14 @@ TEST_BODY(stream_idle, xnack_sets_the_count_of_deliveries, set_up, tear_down)
 }
 
 /* The trees have over 5,000 pages. Only the last entry is left. */
-TEST_BODY(stream_idle, old_and_deleted_entries_bound_the_work_of_a_claim, set_up, tear_down)
+TEST_BODY(stream_idle, the_first_claim_passes_all_deleted_entries_once, set_up, tear_down)
 {
     const char *line = "XREADGROUP GROUP g b COUNT 1 CLAIM 0 STREAMS h >";
-    int tries = 1;
     entries_add(20000);
     stored_run(&stored, "XREADGROUP GROUP g a STREAMS h >");
     EXPECT("XNACK h g FAIL IDS 5000 0..4999:1-#", "i5000");
     EXPECT("XTRIM h MAXLEN 1", "i19999");
-    for (; strstr(stored_run(&stored, line), "1-19999") == NULL; tries++)
-        cr_assert(stored.gets < 1200 && tries < 10, "%d pages", (int)stored.gets);
-    cr_assert_gt(tries, 3);
+    cr_assert_not_null(strstr(stored_run(&stored, line), "1-19999"));
     cr_assert_not_null(strstr(stored_run(&stored, line), "1-19999"));
     cr_assert_lt(stored.gets, 40);
     cr_assert_not_null(strstr(stored_run(&stored, "XPENDING h g"), "*4 i20000 "));

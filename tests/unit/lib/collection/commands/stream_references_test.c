@@ -124,7 +124,7 @@ TEST_BODY(stream_references, delref_leaves_only_entries_that_were_deleted_before
 }
 
 /* The trees have over 7,000 pages. */
-TEST_BODY(stream_references, a_backlog_bounds_the_work_of_a_trim, set_up, tear_down)
+TEST_BODY(stream_references, a_backlog_bounds_only_a_rough_trim_without_limit, set_up, tear_down)
 {
     stored.reply_size_max = SIZE_MAX;
     entries_add(30000);
@@ -133,6 +133,26 @@ TEST_BODY(stream_references, a_backlog_bounds_the_work_of_a_trim, set_up, tear_d
     EXPECT("XACK h g 29001..29010:1-#", "i10");
     EXPECT("XTRIM h MAXLEN 0 ACKED", "i10");
     cr_assert_lt(stored.gets, 200);
-    EXPECT("XTRIM h MAXLEN 0 DELREF", "i10000");
-    EXPECT("XPENDING h g", "*4 i19990 1-10001 1-30000 *1 *2 a 19990");
+    stored_run(&stored, "XGROUP_CREATE h k 0");
+    stored_run(&stored, "XREADGROUP GROUP k a COUNT 10 STREAMS h >");
+    EXPECT("XTRIM h MAXLEN ~ 0 DELREF", "i5000");
+    EXPECT("XADD h DELREF MINID 1-15001 2-0 f v", "2-0");
+    EXPECT("XTRIM h MAXLEN 10 DELREF", "i14981");
+    EXPECT("XPENDING h g", "*4 i9 1-29992 1-30000 *1 *2 a 9");
+}
+
+/* Every other entry is pending, and deleted entries that are pending stand between the others. */
+TEST_BODY(stream_references, an_exact_trim_finds_all_acknowledged_entries, set_up, tear_down)
+{
+    stored.reply_size_max = SIZE_MAX;
+    entries_add(16000);
+    stored_run(&stored, "XGROUP_CREATE h g 0");
+    stored_run(&stored, "XREADGROUP GROUP g a STREAMS h >");
+    for (unsigned i = 1; i <= 12000; i += 2)
+        run_with("XACK h g 1-%u", i, 0);
+    EXPECT("XDEL h 1-14000", "i1");
+    EXPECT("XACK h g 1-14001", "i1");
+    stored.is_cold = true;
+    EXPECT("XTRIM h MAXLEN 0 ACKED", "i6001");
+    cr_assert_lt(stored.rounds, 40);
 }

@@ -1,7 +1,10 @@
 #include "router/transaction/run/collections.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/levels.h"
 #include "router/command/key/call.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/lib/collection/stored.h"
@@ -161,4 +164,60 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
     base_builder_fini(&lines);
     base_builder_fini(&replies);
     stored_fini(&model);
+}
+
+/* ---- Consumers that find nothing ---- */
+
+static void consumers_set_up(void)
+{
+    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard.hides_code = true;
+    with_shard_expect(0, "XGROUP CREATE s g $ MKSTREAM|", "+OK|");
+}
+
+static void consumers_expect_seen(unsigned count)
+{
+    const char *at = with_shard_ask(0, "XINFO CONSUMERS s g|");
+    for (; (at = strstr(at, "idle|:")) != NULL; count--)
+        cr_assert_leq(atoi(at += strlen("idle|:")), 5000, "%s", at);
+    cr_assert_eq(count, 0);
+}
+
+TEST_BODY(collections, polls_keep_a_consumer_seen_with_few_writes, consumers_set_up, with_shard_end)
+{
+    static const char *const polls[] = {
+        "XREADGROUP GROUP g a STREAMS s >|",
+        "XREADGROUP GROUP g b CLAIM 9 STREAMS s >|",
+        "XCLAIM s g c 0 1-1|",
+        "XAUTOCLAIM s g d 0 0|",
+        "MULTI|XREADGROUP GROUP g e BLOCK 0 STREAMS s >|EXEC|",
+        "EVAL \"redis.call('xreadgroup', 'group', 'g', 'f', 'streams', 's', '>')\" 0|"};
+    unsigned count = sizeof(polls) / sizeof(polls[0]), writes = 0;
+    for (int round = 0; round < 40; round++) {
+        for (unsigned i = 0; i < count; i++) {
+            (void)with_shard_ask(1, polls[i]);
+            writes += with_shard.writes;
+        }
+        consumers_expect_seen(count);
+        with_shard_wait(500);
+    }
+    cr_assert_leq(writes, 5 * count);
+}
+
+/* They are more than one wave. The one that has come first still gets the first entry. */
+TEST_BODY(collections, blocked_consumers_stay_seen, consumers_set_up, with_shard_end)
+{
+    enum { COUNT = 30 };
+    char line[64];
+    with_shard_expect(1, "XREADGROUP GROUP g first BLOCK 0 STREAMS s >|", "");
+    for (unsigned i = 1; i < COUNT; i++) {
+        snprintf(line, sizeof(line), "XREADGROUP GROUP g c%u BLOCK 0 STREAMS s >|", i);
+        with_shard_add_silent_client(line);
+    }
+    for (int second = 0; second < 18; second++) {
+        with_shard_wait(1000);
+        consumers_expect_seen(COUNT);
+    }
+    with_shard_expect(0, "XADD s 1-1 f v|", "$3|1-1|");
+    with_shard_expect(1, "", "*1|*2|$1|s|*1|*2|$3|1-1|...");
 }

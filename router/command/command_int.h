@@ -42,6 +42,11 @@ struct router_command_state {
     struct base_builder key;                  /* For router_key_in. */
     struct base_prng prng;                    /* For RANDOMKEY. */
     bool scan_is_dense;                       /* One group had all of the last page of SCAN. */
+    struct {
+        struct router_call read;
+        uint64_t asked_us,
+            ask_at_us; /* When the last read that has ended began, and when the next may. */
+    } time;            /* local/time.c */
     /* The keys as INFO counts them: */
     struct router_key_count *key_counts[BASE_DATABASES_MAX]; /* NULL: no key of it was seen. */
     bool counting;                                           /* An INFO counts now. */

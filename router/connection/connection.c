@@ -25,6 +25,16 @@ void router_connection_touch(struct router *router, struct router_connection *co
     router->touched_last = connection;
 }
 
+void router_connections_resume(struct router *router, enum router_wait wait)
+{
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->wait != wait)
+            continue;
+        at->wait = ROUTER_WAIT_NOTHING;
+        router_connection_touch(router, at);
+    }
+}
+
 void router_blocking_set(struct router *router, struct router_connection *connection,
                          enum router_blocking blocking)
 {

@@ -46,6 +46,7 @@ enum router_wait {
     ROUTER_WAIT_PAUSE,    /* CLIENT PAUSE holds it back. */
     ROUTER_WAIT_RELAY,    /* It waits for the nodes that relay messages, or for other routers. */
     ROUTER_WAIT_REPORTS,  /* CLIENT TRACKING waits until the shards report changed keys. */
+    ROUTER_WAIT_TIME,     /* TIME waits for a read that brings the nodes' time. */
     ROUTER_WAIT_REPLIES,  /* It runs alone, so all earlier calls must end first. */
     ROUTER_WAIT_LOGIN,    /* A login has just failed, or the router does not know the users yet. */
     ROUTER_WAIT_ROSTER, /* It needs the list of live routers, or would block a router that leaves. */
@@ -421,6 +422,8 @@ void router_blocking_set(struct router *router, struct router_connection *connec
                          enum router_blocking blocking);
 /* Has router_connections_settle look at the connection before the turn ends. */
 void router_connection_touch(struct router *router, struct router_connection *connection);
+/* Lets all connections with this wait try their command again. It must be a wait without a list. */
+void router_connections_resume(struct router *router, enum router_wait wait);
 /* Runs waiting commands of the touched connections, and then makes the driver's actions for
  * them. */
 void router_connections_settle(struct router *router);

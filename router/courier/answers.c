@@ -18,6 +18,7 @@ enum {
 struct answered {
     uint32_t node, incarnation, count;
     uint64_t unversioned_at;
+    uint64_t time_ms, came_us; /* The first is router_time_of_reply. */
     struct base_bytes answers;
 };
 
@@ -85,6 +86,8 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
         courier->counters.messages_rejected++;
         return;
     }
+    if (reply->time_ms != 0)
+        router_time_note(&courier->time, reply->time_ms, request->created_us, reply->came_us);
     if (answer->status == WIRE_DONE) {
         if (answer->result_count == router_request_ops(request))
             request_answered(courier, group, request, reply, answer);
@@ -138,6 +141,8 @@ static void claimed_use(struct router_courier *courier, struct router_group *gro
                                    .incarnation = claimed->incarnation,
                                    .count = claimed->answer_count,
                                    .unversioned_at = claimed->unversioned_at,
+                                   .time_ms = claimed->time_ms,
+                                   .came_us = claimed->came_us,
                                    .answers = claimed->said.answers};
     bool lacks_time = group->lacks_time;
     if (courier->config.witness != NULL)
@@ -255,6 +260,8 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
                                         .incarnation = envelope->incarnation,
                                         .count = reply->answer_count,
                                         .unversioned_at = reply->unversioned_at,
+                                        .time_ms = router_time_of_reply(reply),
+                                        .came_us = courier->now_us,
                                         .answers = envelope->payload});
     else if (router_claim_read(courier, envelope, reply, &claimed) == TORC_OK)
         claimed_end(courier, group, &claimed, router_claims_add(courier, group, &claimed));

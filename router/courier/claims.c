@@ -71,6 +71,7 @@ enum torc_status router_claim_read(const struct router_courier *courier,
                                 .lacks_time = reply->no_time[0] != '\0',
                                 .waits = base_bytes_of(reply->waits.data, reply->waits.len),
                                 .unversioned_at = reply->unversioned_at,
+                                .time_ms = router_time_of_reply(reply),
                                 .came_us = courier->now_us};
     if (reply->question == 0 || reply->question > courier->question)
         return TORC_MALFORMED;

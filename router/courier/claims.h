@@ -15,6 +15,7 @@ struct router_claimed {
     bool lacks_time;         /* As the reply said. */
     struct base_bytes waits; /* Reply.waits. */
     uint64_t unversioned_at; /* Reply.unversioned_at. */
+    uint64_t time_ms;        /* router_time_of_reply. */
     uint64_t came_us, until_us;
     struct router_claimed *next;
 };

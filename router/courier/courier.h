@@ -334,6 +334,10 @@ uint64_t router_courier_group_clock(const struct router_courier *courier, uint32
 /* How far the clock of that group was ahead of Unix time at its last answer
  * (docs/understand/time.md). */
 uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, struct base_bytes key);
+/* Whether a leader has told the nodes' time after this moment, or shortly before it. Any answer tells it. */
+bool router_courier_has_time(const struct router_courier *courier, uint64_t since_us);
+/* That time in Unix microseconds, once a leader has told it. It goes back only by more than 2 s. */
+uint64_t router_courier_time_us(struct router_courier *courier);
 /* Whether the courier knows the group, but no leader of it. */
 bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id);
 /* Whether that holds, or the leader has left a question unanswered for silence_ms. */

@@ -370,6 +370,13 @@ struct router_explainer {
     uint64_t run_us, unread_us;
 };
 
+/* The nodes' time: time.c. */
+struct router_time {
+    int64_t lead_us;         /* It is so far ahead of the monotonic clock. */
+    uint64_t fresh_until_us; /* 0: no leader has told it yet. */
+    uint64_t told_us;        /* The last result of router_courier_time_us. */
+};
+
 struct router_courier {
     const struct base_allocator *allocator;
     struct router_courier_config config;
@@ -380,6 +387,7 @@ struct router_courier {
     struct base_prng prng;
     uint64_t arrived_us; /* When the client sent the operations that are added now; 0: unknown. */
     uint64_t now_us, wake_at_us;
+    struct router_time time;
 
     struct router_cluster_choice choice;
     struct router_seed_answers seed_answers;
@@ -682,6 +690,14 @@ const char *router_request_shortage(const struct router_courier *courier,
 /* Handles a sent request that the leader has refused with this detail of WIRE_BUSY. */
 void router_request_locked(struct router_courier *courier, struct router_request *request,
                            enum wire_busy_detail detail);
+
+/* ---- time.c ---- */
+
+/* The nodes' time in Unix milliseconds. 0: the sender does not lead, or lacks the time. */
+uint64_t router_time_of_reply(const Torc__Wire__Reply *reply);
+/* Takes that time from the reply to a request. */
+void router_time_note(struct router_time *time, uint64_t time_ms, uint64_t asked_us,
+                      uint64_t came_us);
 
 /* ---- no_time.c ---- */
 

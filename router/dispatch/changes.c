@@ -59,12 +59,7 @@ void router_report_take(void *context, uint32_t group, const struct wire_answer 
 static void trackers_resume(struct router *router)
 {
     router->trackers_wait = false;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->wait != ROUTER_WAIT_REPORTS)
-            continue;
-        at->wait = ROUTER_WAIT_NOTHING;
-        router_connection_touch(router, at);
-    }
+    router_connections_resume(router, ROUTER_WAIT_REPORTS);
 }
 
 void router_reports_resume(struct router *router)

@@ -10,6 +10,7 @@
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
 #include "router/command/local/pubsub.h"
+#include "router/command/local/time.h"
 #include "router/command/users/users.h"
 #include "router/dispatch/commands.h"
 #include "router/dispatch/dispatch_int.h"
@@ -86,6 +87,8 @@ static enum router_begun begin(struct router *router, struct router_connection *
     bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
     if (is_paused(router, connection, command))
         return wait_for(connection, ROUTER_WAIT_PAUSE);
+    if (router_time_is_told_by(command) && router_time_asks(router))
+        return wait_for(connection, ROUTER_WAIT_TIME);
     if (is_queued(connection, command))
         return router_multi_queue(router, connection, command);
     enum router_begun begun;

@@ -1,6 +1,8 @@
 /* The table `redis`. */
+#include <math.h>
 #include <sha1.h>
 
+#include "router/resp/double.h"
 #include "router/script/script_int.h"
 
 enum { COMMAND_UNITS = 100 }; /* The caller's work for a command counts towards the slice. */
@@ -24,6 +26,21 @@ static struct base_bytes *args_in(const struct base_builder *out)
     return (void *)out->data;
 }
 
+/* Whether all versions give the number the same text. */
+static bool is_plain(lua_Number number)
+{
+    return !signbit(number) && number <= UINT32_MAX && number == (uint32_t)number;
+}
+
+/* The text may become a key or a member, so each byte must be that of Redis. */
+static struct base_bytes word_of(lua_State *lua, lua_Number number, char text[ROUTER_DOUBLE_SIZE])
+{
+    bool is_short = router_vm_of(lua)->run->input.passes_short_numbers;
+    if (isnan(number))
+        return base_bytes_text(signbit(number) ? "-nan" : "nan");
+    return router_double_text(is_short && number == 0 ? 0 : number, !is_short, text);
+}
+
 /* Writes an array of the arguments to `out`, and their bytes behind it. They are copied, because
  * the memory limit may wipe Lua's heap while the caller reads them. Returns an error, or NULL. */
 static const char *copy_args(lua_State *lua, struct base_builder *out)
@@ -36,10 +53,11 @@ static const char *copy_args(lua_State *lua, struct base_builder *out)
     base_builder_grow(out, offset);
     for (int i = 1; i <= count; i++) {
         size_t begin = out->size;
+        char text[ROUTER_DOUBLE_SIZE];
         if (lua_type(lua, i) == LUA_TSTRING) {
             router_lua_append(lua, out, router_lua_check_bytes(lua, i));
         } else if (lua_type(lua, i) == LUA_TNUMBER) {
-            router_lua_write_number(out, lua_tonumber(lua, i));
+            router_lua_append(lua, out, word_of(lua, lua_tonumber(lua, i), text));
             router_lua_spend(lua, ROUTER_LUA_NUMBER_UNITS);
         } else {
             return "ERR Lua redis lib command arguments must be strings or integers";
@@ -69,6 +87,8 @@ static bool run_command(lua_State *lua)
         .arg_count = (size_t)lua_gettop(lua),
         .protocol = vm->run->protocol,
     };
+    for (int i = lua_gettop(lua); i > 0; i--)
+        step.has_number |= lua_type(lua, i) == LUA_TNUMBER && !is_plain(lua_tonumber(lua, i));
     lua_settop(lua, 0);
     router_vm_stop(vm, step);
 

@@ -129,7 +129,9 @@ struct router_script_input {
     const struct base_bytes *words;         /* KEYS, then ARGV. Borrowed for the life of the run. */
     size_t key_count, word_count;
     unsigned protocol; /* Protocol of the script's own reply: 2 or 3. */
-    uint32_t seed;     /* The run begins as after math.randomseed(seed). */
+    bool
+        passes_short_numbers; /* To commands, as Redis does from 7.2 on: 0.1. Else with 17 digits. */
+    uint32_t seed;            /* The run begins as after math.randomseed(seed). */
     /* For redis.acl_check_cmd: whether the script's user may run a command. NULL: it may run all. */
     bool (*allows)(const void *context, const struct base_bytes *args, size_t arg_count);
     const void *context;
@@ -147,6 +149,8 @@ struct router_script_step {
     enum router_script_state state;
     const struct base_bytes *args; /* CALLS: the command, at least one word. */
     size_t arg_count;
+    bool
+        has_number; /* CALLS: a word was a number, whose text may depend on passes_short_numbers. */
     unsigned protocol;       /* CALLS: the protocol that the reply must have (redis.setresp). */
     struct base_bytes reply; /* ENDED, FAILED: one complete reply for the client. */
 };

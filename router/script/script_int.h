@@ -185,7 +185,5 @@ void router_lua_push_reply(lua_State *lua, struct base_bytes reply);
 void router_lua_push_error(lua_State *lua, const char *text);
 /* Pops a value, and appends its reply to `out`. Runs no code of the script, and raises no error. */
 void router_lua_write_reply(lua_State *lua);
-/* Appends a number as "%.17g" prints it. */
-void router_lua_write_number(struct base_builder *out, lua_Number number);
 
 #endif /* TORC_ROUTER_SCRIPT_SCRIPT_INT_H */

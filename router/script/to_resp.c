@@ -1,6 +1,4 @@
 /* Converts the result of a script to a reply, in RESP2 or RESP3. */
-#include <math.h>
-
 #include "router/resp/double.h"
 #include "router/resp/version.h"
 #include "router/script/script_int.h"
@@ -26,15 +24,6 @@ static void write_integer(struct base_builder *out, int64_t number)
     if (number < 0)
         text[--at] = '-';
     base_builder_append(out, base_bytes_of(text + at, sizeof(text) - at));
-}
-
-void router_lua_write_number(struct base_builder *out, lua_Number number)
-{
-    if ((number != 0 || !signbit(number)) && number > -1e17 && number < 1e17 &&
-        number == (lua_Number)(int64_t)number)
-        write_integer(out, (int64_t)number);
-    else
-        base_builder_format(out, "%.17g", number);
 }
 
 static void write_head(const struct writer *writer, uint8_t type, int64_t number)

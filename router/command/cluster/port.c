@@ -141,12 +141,7 @@ void router_cluster_port_resume(struct router *router)
     if (!is_due)
         return;
     port->has_waiters = false;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->wait != ROUTER_WAIT_ROSTER)
-            continue;
-        at->wait = ROUTER_WAIT_NOTHING;
-        router_connection_touch(router, at);
-    }
+    router_connections_resume(router, ROUTER_WAIT_ROSTER);
 }
 
 uint64_t router_cluster_port_send(struct router *router)

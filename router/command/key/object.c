@@ -72,7 +72,8 @@ void router_key_reply_freq(const struct router_key_result *result, struct base_b
 void router_key_reply_idletime(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
-        router_reply_integer(out, 0);
+        router_reply_error(out,
+                           "ERR idle time not tracked: torc does not record when a key was used");
 }
 
 void router_key_reply_refcount(const struct router_key_result *result, struct base_builder *out)

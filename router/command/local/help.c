@@ -221,7 +221,7 @@ static const char *const object[] = {
     "FREQ <key>",
     "    Give an error. torc does not count the uses of a key.",
     "IDLETIME <key>",
-    "    Reply 0. torc does not note when a key was used.",
+    "    Give an error. torc does not note when a key was used.",
     "REFCOUNT <key>",
     "    Reply 1. Keys share no values.",
     NULL,

@@ -8,6 +8,7 @@
 #include "router/command/handlers.h"
 #include "router/command/local/info_commands.h"
 #include "router/command/local/local.h"
+#include "router/command/local/time.h"
 #include "router/command/share.h"
 #include "router/resp/reply.h"
 #include "router/script/script.h"
@@ -157,7 +158,7 @@ static void write_server(const struct router *router, const char *mode, struct b
                         config->run_id);
     base_builder_format(text, "resp_address:%s\r\ntcp_port:%s\r\nserver_time_usec:%llu\r\n",
                         config->resp_address, port_of(config->resp_address),
-                        (unsigned long long)router->unix_us);
+                        (unsigned long long)router_time_us(router));
     write_rows(gauge_rows, 0, GAUGE_AT(clients), &gauges, text);
     /* Redis shows these zeros too if it was not built from its git repository. */
     base_builder_text(text,
@@ -257,7 +258,7 @@ static void info_persistence(const struct router *router, struct base_builder *t
     base_builder_format(text, "# Persistence\r\nloading:%d\r\naof_enabled:1\r\n",
                         router_is_loading(router));
     base_builder_format(text, "rdb_last_save_time:%llu\r\n",
-                        (unsigned long long)(router->unix_us / 1000000));
+                        (unsigned long long)(router_time_us(router) / 1000000));
     base_builder_text(text, "async_loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_saves:0\r\n"
                             "rdb_bgsave_in_progress:0\r\nrdb_last_bgsave_status:ok\r\n"
                             "rdb_last_bgsave_time_sec:-1\r\nrdb_current_bgsave_time_sec:-1\r\n"

@@ -269,12 +269,7 @@ void router_pubsub_receive(struct router *router, const struct wire_envelope *en
 static void waiting_resume(struct router *router)
 {
     router->publishers_wait = router->subscribers_wait = false;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->wait != ROUTER_WAIT_RELAY)
-            continue;
-        at->wait = ROUTER_WAIT_NOTHING;
-        router_connection_touch(router, at);
-    }
+    router_connections_resume(router, ROUTER_WAIT_RELAY);
 }
 
 /* A subscriber sends no command that could get LOADING, so only a closed connection makes it move to the open site.

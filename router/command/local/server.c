@@ -8,25 +8,6 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
-/* ---- Time ---- */
-
-void router_local_time(struct router_local *local)
-{
-    char text[BASE_NUMBER_SIZE_MAX];
-    uint64_t unix_us = local->router->unix_us;
-    router_reply_array(local->out, 2);
-    size_t size = base_number_write((int64_t)(unix_us / 1000000), text);
-    router_reply_bulk(local->out, base_bytes_of(text, size));
-    size = base_number_write((int64_t)(unix_us % 1000000), text);
-    router_reply_bulk(local->out, base_bytes_of(text, size));
-}
-
-/* Every acknowledged write is on disk, so the last save is now. */
-void router_local_lastsave(struct router_local *local)
-{
-    router_reply_integer(local->out, (int64_t)(local->router->unix_us / 1000000));
-}
-
 /* ---- Replication ---- */
 
 const char *router_master_name(const struct router *router)

@@ -5,6 +5,7 @@
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
+#include "router/command/local/time.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
@@ -99,6 +100,14 @@ static enum router_script_access access_of(const struct router_script *script,
                                                               : ROUTER_SCRIPT_WRITES;
 }
 
+/* Routers of older versions pass 17 digits, and the scripts of all routers must name the same members. */
+static bool passes_short_numbers(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_SAFE &&
+           !router_replies_are_early(router);
+}
+
 /* False: the error is in router->scratch, or the batch wants rows. */
 static bool begin(const struct router_execution *execution)
 {
@@ -129,6 +138,7 @@ static bool begin(const struct router_execution *execution)
     eval->statement = statement;
     eval->database = statement->database;
     eval->began_us = router->now_us;
+    eval->lacks_map = router_courier_map(router->courier) == NULL;
     eval->run = router_script_run_new(
         eval->script, &(struct router_script_input){
                           .function = function,
@@ -136,6 +146,7 @@ static bool begin(const struct router_execution *execution)
                           .key_count = (size_t)key_count,
                           .word_count = statement->arg_count - FIRST_KEY,
                           .protocol = execution->protocol,
+                          .passes_short_numbers = passes_short_numbers(router),
                           .allows = allows,
                           .context = execution->batch,
                           .seed = (uint32_t)base_prng_next(&router->command_state->prng)});
@@ -197,9 +208,31 @@ static void call_local(struct router_batch *batch, const struct router_statement
     connection->database = database;
 }
 
+/* Returns true if a script's TIME may run. A read brings the time. Without the time the whole transaction fails: an
+ * error of the command would leave the script's earlier writes in place. A run with guesses never commits. */
+static bool time_want(struct router_batch *batch)
+{
+    char name[BASE_NUMBER_SIZE_MAX];
+    if (router_time_is_known(batch->router, batch->began_us) || batch->prediction.guess_count > 0)
+        return true;
+    (void)router_batch_row(batch, 0 /* database */, router_time_key(batch->router, name),
+                           ROUTER_DEPTH_STAT);
+    if (batch->space.wanted == NULL)
+        router_batch_fail(batch, (struct router_outcome){.type = ROUTER_REFUSED,
+                                                         .status = TORC_BUSY,
+                                                         .reason = batch->no_time != NULL
+                                                                       ? batch->no_time
+                                                                       : ROUTER_TIME_UNKNOWN});
+    return false;
+}
+
 static enum router_progress call(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
+    if (eval->lacks_map && eval->step.has_number) { /* It runs again with the map. */
+        batch->current->code_needs |= ROUTER_NEEDS_LEVEL;
+        return router_batch_leave(batch, ROUTER_RETRY_SLOW);
+    }
     batch->router->scratch.size = 0;
     const struct router_statement statement = {
         .command = router_command_find_words(router_table(batch->router), eval->step.args,
@@ -216,6 +249,8 @@ static enum router_progress call(struct router_batch *batch)
             router_activity_note(&batch->current->called, statement.command, ROUTER_NOTED_REJECTED);
         return ROUTER_DONE;
     }
+    if (router_time_is_told_by(statement.command) && !time_want(batch))
+        return ROUTER_WAITS;
     enum router_progress progress = ROUTER_DONE;
     if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
         router_execute_later(

@@ -1,5 +1,7 @@
 #include "router/transaction/run/collections.h"
 
+#include <string.h>
+
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/levels.h"
@@ -10,6 +12,7 @@
 #include "lib/collection/fields.h"
 #include "router/command/key/call.h"
 #include "router/command/local/local.h"
+#include "router/command/local/time.h"
 #include "router/command/key/plan.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
@@ -80,8 +83,9 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
         .value_size_max = batch->limits.value_size_max,
         .page_size =
             router->config.page_size != 0 ? router->config.page_size : COLLECTION_PAGE_SIZE,
-        .now_ms =
-            row != NULL && row->clock != 0 ? base_hlc_to_ms(row->clock) : router->unix_us / 1000,
+        .now_ms = row == NULL       ? 0
+                  : row->clock != 0 ? base_hlc_to_ms(row->clock)
+                                    : router_time_us(router) / 1000,
     };
     *opened = (struct router_opened){.space = &batch->space, .row = row};
     opened->clock.caps_expiry = true;
@@ -415,9 +419,14 @@ static void keys_await(struct router_waiter *waiter, const struct router_opening
 /* Only a read brings the clock of the key's group, and a key that the batch has replaced may have had none. */
 static void clock_want(struct router_batch *batch, const struct router_statement *statement)
 {
-    struct router_row *row = head_row(batch, statement->database, statement->args[1]);
-    if (row != NULL && row->clock == 0)
-        router_workspace_want(&batch->space, row, ROUTER_DEPTH_STAT);
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++) {
+        struct router_row *row =
+            head_row(batch, statement->database, statement->args[router_key_word(keys, i)]);
+        if (row != NULL && row->clock == 0)
+            router_workspace_want(&batch->space, row, ROUTER_DEPTH_STAT);
+    }
 }
 
 void router_collections_run(const struct router_execution *execution)
@@ -431,7 +440,8 @@ void router_collections_run(const struct router_execution *execution)
     struct collection_run run = run_of(&running, statement, &reply);
     if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
         return;
-    if (collection_command_is(command, COLLECTION_SETS_EXPIRY))
+    if (collection_command_is(command, COLLECTION_SETS_EXPIRY) ||
+        strcmp(statement->command->group, "stream") == 0) /* Ids and idle times. */
         clock_want(batch, statement);
     base_builder_reserve(&reply, REPLY_SIZE_USUAL);
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);

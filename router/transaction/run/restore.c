@@ -78,9 +78,10 @@ void router_atomic_restore(const struct router_execution *execution)
         expire.key = row->key;
         router_workspace_want_for(&batch->space, &expire);
     }
-    /* The fields of a hash need the clock of the key's shard, which only a read brings. */
+    /* The fields of a hash and the producers of a stream need the clock of the key's shard, which only a read brings. */
     if (row != NULL && row->clock == 0 && statement->args[3].size > 0 &&
-        rdb_form_type(statement->args[3].data[0]) == BASE_TYPE_HASH)
+        (rdb_form_type(statement->args[3].data[0]) == BASE_TYPE_HASH ||
+         rdb_form_type(statement->args[3].data[0]) == BASE_TYPE_STREAM))
         router_workspace_want(&batch->space, row, ROUTER_DEPTH_STAT);
     if (batch->space.wanted != NULL)
         return;

@@ -34,6 +34,7 @@ struct router_eval {
     struct base_builder reply;
     uint8_t database;
     bool read_only, killed;
+    bool lacks_map;   /* It has begun before the router knew which version it reports. */
     bool has_removed; /* It has called a command that writes and adds nothing. */
     bool has_tracked; /* Its declared keys are tracked. */
     bool has_stopped; /* The command in `step` has stopped for pages. */

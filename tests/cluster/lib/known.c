@@ -28,6 +28,7 @@ static const struct known knowns[] = {
     {"incrbyfloat", "-ERR value is not a valid float*", "-ERR increment would *", 0, true,
      "SET k inf\nINCRBYFLOAT k 1"},
     {"object|encoding", "$*", "$*", 0, true, "SET k v\nAPPEND k w\nOBJECT ENCODING k"},
+    {"object|idletime", "-ERR idle time not tracked*", ":*", 0, true, "SET k v\nOBJECT IDLETIME k"},
     {"@7 object|refcount", ":1*", ":*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
     {"@89 object|refcount", "*:1\r\n", "*:[2-9]\r\n", 0, true,
      "MULTI\nSETNX k mynewtext\nOBJECT REFCOUNT k\nEXEC"},

@@ -111,6 +111,7 @@ cc_library(
         "courier/refusal_test",
         "courier/reports_test",
         "courier/state_test",
+        "courier/time_test",
         "courier/voters_test",
     ]
 ]
@@ -430,6 +431,7 @@ cc_library(
         "transaction/check_test",
         "transaction/code/catalog_test",
         "transaction/run/collections_test",
+        "command/local/time_test",
         "transaction/run/fields_test",
         "transaction/commit/direct_test",
         "transaction/state/events_test",

@@ -165,6 +165,8 @@ static void requests_take(const Torc__Wire__Request *message, struct base_bytes 
     reply.group = reply.leader_node = 1;
     reply.clock = reply.stamp = fixture->stamp;
     reply.credit = message->sequence + CREDIT;
+    if (with_shard.lacks_time)
+        reply.no_time = "the clocks disagree";
     post(WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&answers));
     base_builder_fini(&answers);
 }
@@ -203,7 +205,7 @@ bool with_shard_turn(void)
         .cluster = {{7}}, .storage = {{1}}, .node = 1, .incarnation = 1};
     struct router_ready ready;
     bool is_written[CLIENTS] = {false}, is_due = false;
-    router_turn(with_shard.router, now_us(), now_us());
+    router_turn(with_shard.router, now_us(), now_us() + (uint64_t)with_shard.wall_ahead_ms * 1000);
     for (size_t at = 0; at < mail.size && !with_shard.holds_answers;) {
         envelope.type = (enum wire_type)mail.data[at++];
         (void)collection_word_next(base_builder_bytes(&mail), &at, &envelope.body);

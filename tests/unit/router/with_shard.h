@@ -19,6 +19,8 @@ struct with_shard {
     struct router *router;
     bool hides_code; /* Requests about stored scripts count neither as reads, writes nor bytes. */
     bool loses_wakes, loses_reports;
+    bool lacks_time;          /* The shard's replies say so. */
+    int64_t wall_ahead_ms;    /* The router's wall clock is wrong by so much. */
     bool reports_overtake;    /* The report of with_shard_write arrives before earlier answers. */
     struct fixture *follower; /* If not NULL, this state answers the stale reads. */
     bool holds_answers;       /* Turns deliver nothing from the shard while this is set. */

@@ -59,7 +59,8 @@ Test(object, present_keys)
     plans_expect_reply("memory usage abc", result, ":132\r\n");
     result.number = 5000;
     plans_expect_reply("memory usage abc", result, ":164\r\n");
-    plans_expect_reply("object idletime a", result, ":0\r\n");
+    plans_expect_reply("object idletime a", result,
+                       "-ERR idle time not tracked: torc does not record when a key was used\r\n");
     plans_expect_reply("object refcount a", result, ":1\r\n");
     plans_expect_reply(
         "object freq a", result,

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "lib/base/levels.h"
 #include "router/connection/connection.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -72,5 +73,25 @@ Test(scripts, a_failed_watch_loads_no_script)
     with_shard_expect(0, "WATCH other|", "+OK|");
     with_shard_expect(0, "MULTI|SCRIPT LOAD 'return 7'|EXEC|", "+OK|+QUEUED|*1|$40|" SHA_OF_7 "|");
     with_shard_expect(0, "EVALSHA " SHA_OF_7 " 0|", ":7|");
+    with_shard_end();
+}
+
+/* The texts are those of Redis 8.8. Older routers may run until the feature level is raised. */
+Test(scripts, numbers_become_words_as_in_the_reported_version)
+{
+    static const char echo[] =
+        "EVAL \"local all = {} for i, text in ipairs(ARGV) do all[i] = redis.call('echo', "
+        "tonumber(text)) end return table.concat(all, ' ')\" 0 19.99 1e17 1e19 1e-7 -0 -inf|";
+    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard_expect(0, echo, "$42|19.99 100000000000000000 1e+19 1e-7 0 -inf|");
+    with_shard.holds_answers = true; /* A router that starts knows no version yet. */
+    with_shard_restart();
+    with_shard_expect(0, "EVAL \"redis.call('set', 19.99, 1)\" 0|STRLEN '19.99'|", "");
+    with_shard.holds_answers = false;
+    with_shard_expect(0, "", "$-1|:1|");
+    with_shard_end();
+    with_shard_begin_at(CLUSTER_LEVEL_SAFE - 1);
+    with_shard_expect(0, echo,
+                      "$61|19.989999999999998 1e+17 1e+19 9.9999999999999995e-08 -0 -inf|");
     with_shard_end();
 }

@@ -488,19 +488,6 @@ static bool is_gone(struct sim *sim)
            recording->recorders[0].core == NULL && recording->recorders[1].core == NULL;
 }
 
-/* A recorder that starts begins a history if it finds none, and it learns the outcome only from a later map. If the
- * operator stops the history before the recorder has seen that map, the recorder rightly begins the history again. The
- * simulated operator is quick enough to do that every time, so it must wait until the recorder has started. */
-static bool has_starting_recorder(const struct sim_recording *recording)
-{
-    for (uint32_t i = 0; i < RECORDERS_MAX; i++) {
-        const struct admin_recorder *core = recording->recorders[i].core;
-        if (core != NULL && !admin_recorder_status(core)->has_history)
-            return true;
-    }
-    return false;
-}
-
 void recording_end(struct sim *sim)
 {
     struct sim_recording *recording = sim->recording;
@@ -514,8 +501,7 @@ void recording_end(struct sim *sim)
         if (sim->now_us > until_us)
             sim_fail(sim, "points", "a recorder or a journal outlasts its history by %d us",
                      END_US_MAX);
-        if (!has_starting_recorder(recording))
-            history_stop(sim);
+        history_stop(sim);
         sim_run_until(sim, sim->now_us + RESTART_US);
     }
     check_points_again(recording->points);

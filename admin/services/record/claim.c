@@ -83,17 +83,29 @@ static enum recorder_step wait_for(struct recorder_failure *failure, const char 
     return RECORDER_WAITS;
 }
 
-/* A recovery or old disks may bring back a map from before the history, which must not look like `history stop`. That
- * command raises the version of the settings. A recovery's map lacks the history as soon as the recovery has begun. */
-static bool may_have_lost(const struct recorder_claim *claim,
-                          const struct recorder_context *context,
+/* `history stop` raises the version of the settings, and so does the beginning of a history that this map lacks. */
+static void stop_expect(struct recorder_claim *claim, const struct cluster_map *map)
+{
+    claim->stop_version = map->settings.version + (map->settings.history.id != 0 ? 1 : 2);
+    claim->recovery = map->recovery.ended;
+}
+
+struct recorder_claim recorder_claim_of(const struct cluster_map *map, uint64_t random)
+{
+    struct recorder_claim claim = {.history = random | 1};
+    if (map->settings.history.id != 0)
+        stop_expect(&claim, map);
+    return claim;
+}
+
+/* A recovery or old disks may bring back a map from before the history, which must not look like `history stop`.
+ * A recovery's map lacks the history as soon as the recovery has begun. */
+static bool may_have_lost(const struct recorder_claim *claim, const struct cluster_map *map,
                           const struct admin_history_head *head)
 {
-    const struct cluster_map *map = context->map;
-    if (!context->status.has_history)
+    if (claim->stop_version == 0)
         return admin_history_recoveries(head->recovery) != map->recovery.begun;
-    return claim->recovery != map->recovery.begun ||
-           map->settings.version <= claim->settings_version;
+    return claim->recovery != map->recovery.begun || map->settings.version < claim->stop_version;
 }
 
 static enum recorder_step history_begin(struct recorder_claim *claim,
@@ -102,7 +114,7 @@ static enum recorder_step history_begin(struct recorder_claim *claim,
 {
     const struct cluster_map *map = context->map;
     const struct admin_recorder_config *config = &context->config;
-    if (!is_lost && (context->status.has_history || !config->may_begin)) {
+    if (!is_lost && (claim->stop_version != 0 || !config->may_begin)) {
         (void)recorder_fail(failure, "the history was stopped");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
@@ -111,6 +123,8 @@ static enum recorder_step history_begin(struct recorder_claim *claim,
     if (cluster_map_is_loading(map) && !config->is_for_switch)
         return wait_for(failure, "the history begins when the cluster is open to clients. It is a "
                                  "standby, or a restore or an import has not ended");
+    /* The history may begin and be stopped before this recorder sees another map. */
+    stop_expect(claim, map);
     history_set(context, claim->history, config->archive);
     return wait_for(failure, "the cluster map does not have the history yet");
 }
@@ -125,7 +139,7 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     uint64_t history = settings->history.id;
     if (!cluster_fits(map, head, failure))
         return end_with(context, ADMIN_RECORDER_REFUSED);
-    bool is_lost = may_have_lost(claim, context, head);
+    bool is_lost = may_have_lost(claim, map, head);
     if (history == 0)
         return history_begin(claim, context, is_lost, failure);
     if (history != claim->history && context->status.has_history && !is_lost) {
@@ -142,8 +156,7 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
         return end_with(context, ADMIN_RECORDER_REFUSED);
     }
     claim->history = history;
-    claim->recovery = map->recovery.ended;
-    claim->settings_version = settings->version;
+    stop_expect(claim, map);
     context->status.has_history = true;
     /* A change of the settings would make the shards refuse a tool that loads them. */
     if (!cluster_map_is_loading(map) && !context->config.is_for_switch)

@@ -7,12 +7,17 @@
 
 #include "admin/services/record/context.h"
 
-struct recorder_claim { /* Set `history` to a random number other than 0, and all else to zero. */
-    uint64_t history;   /* Until the status `has_history`: the id that a new history gets. */
-    uint32_t recovery;  /* The cluster's last one when the map last had the history. */
-    uint64_t settings_version; /* That of the same map. */
-    bool is_settled;           /* The map has had this recorder's archive and limit. */
+struct recorder_claim {
+    uint64_t history; /* Until the status `has_history`: the id that a new history gets. */
+    /* A map without the history shows `history stop` if its settings have this version or a later one, and the
+     * cluster has had no later recovery than this one. Version 0: the recorder knows of no history yet. */
+    uint64_t stop_version;
+    uint32_t recovery;
+    bool is_settled; /* The map has had this recorder's archive and limit. */
 };
+
+/* `map` is the one with which the recorder has started. */
+struct recorder_claim recorder_claim_of(const struct cluster_map *map, uint64_t random);
 
 /* RECORDER_DONE: the cluster may be recorded. RECORDER_WAITS: not yet. RECORDER_FAILED: the status has the
  * recorder's end. Unless it is done, `failure` says why. */

@@ -641,7 +641,7 @@ struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *co
     admin_history_state_copy(&recorder->state, config->state);
     recorder->newest = config->newest;
     recorder->waits_for_map = true;
-    recorder->claim.history = base_prng_next(&recorder->prng) | 1;
+    recorder->claim = recorder_claim_of(config->map, base_prng_next(&recorder->prng));
     recorder_survey_init(&recorder->survey, allocator, config->map->vnode_bits);
     recorder->users.encoded = recorder->commit.bytes = base_builder_empty(allocator);
     recorder->images.context = recorder->damage.context = context;

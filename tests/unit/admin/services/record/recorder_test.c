@@ -317,20 +317,51 @@ Test(recorder, a_restore_keeps_the_recorder_waiting)
     cr_assert_not_null(strstr(rig.notes, "history_resumed"), "%s", rig.notes);
 }
 
-/* The next history has another id, and trusts nothing of the last one. */
-Test(recorder, a_stopped_history_ends_the_recorder)
+/* Returns the id that the history had. The recorder stands still meanwhile. */
+static uint64_t history_stop(void)
 {
     Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    rig_fill("key", 20, 10);
-    rig_start_recorder();
-    rig_expect_model();
-    change.id = rig.state->head.history;
+    change.id = trio_newest_map(rig.trio)->settings.history.id;
     change.ends = true;
     change.settings_version = trio_newest_map(rig.trio)->settings.version;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
     place.set_history = &change;
     trio_change(rig.trio, &place);
+    return change.id;
+}
+
+Test(recorder, a_stop_ends_a_recorder_that_has_not_yet_seen_its_new_history)
+{
+    rig_start_recorder();
+    while (trio_newest_map(rig.trio)->settings.history.id == 0)
+        rig_run(1);
+    cr_assert_not(rig.status->has_history);
+    (void)history_stop();
+    rig_run(3000);
+    cr_assert_eq(trio_newest_map(rig.trio)->settings.history.id, 0);
+    cr_assert_eq(rig.status->end, ADMIN_RECORDER_STOPPED);
+}
+
+Test(recorder, a_stop_ends_a_recorder_that_has_started_to_continue_the_history)
+{
+    rig_start_recorder();
+    rig_next_point();
+    rig_kill_recorder();
+    rig_start_recorder();
+    (void)history_stop();
+    rig_run(3000);
+    cr_assert_eq(trio_newest_map(rig.trio)->settings.history.id, 0);
+    cr_assert_eq(rig.status->end, ADMIN_RECORDER_STOPPED);
+}
+
+/* The next history has another id, and trusts nothing of the last one. */
+Test(recorder, a_stopped_history_ends_the_recorder)
+{
+    rig_fill("key", 20, 10);
+    rig_start_recorder();
+    rig_expect_model();
+    uint64_t history = history_stop();
     cr_assert_eq(rig_end(), ADMIN_RECORDER_STOPPED);
     rig_kill_recorder();
     rig_delete("key1");
@@ -341,7 +372,7 @@ Test(recorder, a_stopped_history_ends_the_recorder)
     rig.config.may_begin = true;
     rig_start_recorder();
     rig_expect_model();
-    cr_assert_neq(rig.state->head.history, change.id);
+    cr_assert_neq(rig.state->head.history, history);
     cr_assert_eq(rig.state->head.recovery, 0);
 }
 

@@ -2,6 +2,12 @@
 
 #include "admin/cli/report.h"
 
+const struct wire_limits admin_limits_preset = {
+    .key_size_max = 4096,
+    .value_size_max = WIRE_VALUE_SIZE_DEFAULT,
+    .request_size_max = 9 << 20,
+};
+
 int admin_limit_options_apply(const struct admin_limit_options *given, struct wire_limits *limits)
 {
     struct wire_limits wanted = *limits;

@@ -11,6 +11,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/wire:envelope",
+        "//lib/wire:op",
         "//lib/wire:proto",
         "//lib/wire:relay",
     ],

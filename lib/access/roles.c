@@ -1,7 +1,11 @@
 #include "lib/access/roles.h"
 
+#include <string.h>
+
 #include "lib/access/change.h"
+#include "lib/wire/op.h"
 #include "lib/wire/relay.h"
+#include "lib/wire/superseded.h"
 
 enum {
     CLIENT = 1 << ACCESS_ROLE_CLIENT,
@@ -17,12 +21,22 @@ struct right {
     const char *what;
 };
 
+/* A recorder may close the cluster whose standby was promoted. It can neither open one, nor change another mark. */
+static bool supersedes(const Torc__Wire__SetLoading *change)
+{
+    return change->begins && !change->renews && change->mark == WIRE_MARK_STANDBY &&
+           strcmp(change->source, WIRE_SUPERSEDED_SOURCE) == 0;
+}
+
 static struct right place_right(const Torc__Wire__Place *place)
 {
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
         return (struct right){ROUTER | ADMIN, "choose keyspace notifications"};
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)
         return (struct right){BACKUP | ADMIN, "begin or end a history"};
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_LOADING &&
+        supersedes(place->set_loading))
+        return (struct right){BACKUP | ADMIN, "close the cluster after a promotion"};
     if (place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
         return (struct right){ADMIN, "change the cluster"};
     if (access_change_has_keys(place->change_access))

@@ -67,6 +67,7 @@ cc_library(
         "scan.h",
         "ranges.h",
         "statistics.h",
+        "superseded.h",
         "waits.h",
     ],
     copts = TORC_CORE_COPTS,

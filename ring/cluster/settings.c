@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/wire/superseded.h"
 #include "ring/cluster/codec.h"
 
 const char *cluster_limits_flaw(const struct wire_limits *limits)
@@ -26,8 +27,16 @@ bool cluster_limits_cover(const struct wire_limits *limits, const struct wire_li
            limits->request_size_max >= others->request_size_max;
 }
 
+bool cluster_map_is_superseded(const struct cluster_map *map)
+{
+    return map->feature_level >= CLUSTER_LEVEL_SAFE &&
+           strcmp(map->settings.loading, WIRE_SUPERSEDED_SOURCE) == 0;
+}
+
 const char *cluster_loading_text(const struct cluster_map *map)
 {
+    if (cluster_map_is_superseded(map))
+        return CLUSTER_SUPERSEDED_TEXT "; `torc-admin status` says what to do";
     return cluster_map_is_standby(map)
                ? "the cluster is a standby; `torc-admin standby promote` makes it an ordinary one"
                : CLUSTER_LOADING_TEXT;
@@ -99,7 +108,9 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
         return TORC_UNSUPPORTED;
     }
     bool is_loading = cluster_map_is_loading(map);
-    if (is_loading && strcmp(map->settings.loading, change->source) != 0) {
+    bool takes_over =
+        cluster_map_is_superseded(map) && strcmp(change->source, CLUSTER_STANDBY_SOURCE) == 0;
+    if (is_loading && !takes_over && strcmp(map->settings.loading, change->source) != 0) {
         *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
         return TORC_EXISTS;
     }

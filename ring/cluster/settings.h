@@ -39,6 +39,11 @@ static inline bool cluster_map_is_standby(const struct cluster_map *map)
     return map->settings.mark == WIRE_MARK_STANDBY || map->settings.mark == WIRE_MARK_PAUSED;
 }
 
+/* Whether the recorder has closed the cluster, because its standby was promoted. That ends when a loader takes it. */
+bool cluster_map_is_superseded(const struct cluster_map *map);
+
+#define CLUSTER_SUPERSEDED_TEXT "the cluster is closed, because its standby was promoted"
+
 /* Says why the map's loading mark is in the way, and what helps (static memory). */
 const char *cluster_loading_text(const struct cluster_map *map);
 

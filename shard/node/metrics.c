@@ -5,6 +5,7 @@
 #include "lib/base/hlc.h"
 #include "lib/monitor/pacing.h"
 #include "lib/monitor/page.h"
+#include "ring/cluster/settings.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/transactions.h"
 #include "shard/machine/state/first_count.h"
@@ -368,7 +369,8 @@ static void write_history(const struct shard_node *node, struct monitor_page *pa
     monitor_page_add(page, MONITOR_standby_paused, is_paused);
     monitor_page_add(page, MONITOR_standby_not_promotable,
                      loader->promotion > TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE);
-    monitor_page_add(page, MONITOR_standby_promoted, recorder->is_superseded != 0);
+    monitor_page_add(page, MONITOR_standby_promoted,
+                     recorder->is_superseded || cluster_map_is_superseded(&node->core.map));
     write_ms(page, MONITOR_standby_point_timestamp_seconds, loader->point_ms);
     write_ms(page, MONITOR_standby_interval_seconds, loader->interval_ms);
 }

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/mark.h"
 #include "admin/configure/settings/commands.h"
+#include "lib/wire/superseded.h"
 #include "ring/cluster/settings.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
@@ -24,6 +25,10 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 
 int admin_loading_refuse(const char *source, const char *undone)
 {
+    if (strcmp(source, WIRE_SUPERSEDED_SOURCE) == 0)
+        return admin_fail(CLUSTER_SUPERSEDED_TEXT
+                          ", so nothing was %s. `torc-admin status` says what to do",
+                          undone);
     if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
         return admin_fail(
             "the cluster is a standby, so nothing was %s. `torc-admin standby promote` "

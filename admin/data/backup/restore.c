@@ -35,6 +35,7 @@ struct restore {
     struct admin_writer *writer;
     struct admin_manifest manifest;
     struct admin_view view;
+    enum admin_settings_way way;
     char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
     bool marks;                       /* The cluster's feature level has the mark. */
     bool resumes;                     /* An earlier restore of this backup has left the mark. */
@@ -73,7 +74,9 @@ static bool check_record(void *context, const struct admin_record *record)
 static int check_limits(const struct restore *restore)
 {
     char key_text[BASE_UNITS_SIZE], value_text[BASE_UNITS_SIZE];
-    const struct wire_limits *here = &restore->view.map.limits;
+    static struct admin_saved_settings planned;
+    admin_settings_plan(&restore->manifest.settings, &restore->view.map, restore->way, &planned);
+    const struct wire_limits *here = &planned.limits;
     const struct wire_limits *source = &restore->manifest.settings.limits;
     bool is_element = restore->page_size_max > restore->string_size_max + COLLECTION_PAGE_SLACK;
     size_t key_size = restore->key_size_max;
@@ -202,16 +205,49 @@ static int verify(struct restore *restore)
                : 2;
 }
 
+static void settings_plan(struct restore *restore, enum admin_settings_way way)
+{
+    restore->way = way;
+    json_object_set_new(
+        restore->wish.fields, "settings",
+        admin_settings_compare(&restore->manifest.settings, &restore->view.map, way, NULL));
+}
+
+/* Only a new cluster takes the source's place. Any other has clients of its own, or settings that are newer than the
+ * backup. An earlier run has copied the settings before it has set the mark. */
+static bool is_new_cluster(const struct restore *restore, uint64_t count)
+{
+    char cluster[33];
+    admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster);
+    return count == 0 && !restore->resumes && strcmp(cluster, restore->manifest.cluster) != 0;
+}
+
+/* Limits cannot change under the mark. The old writer would still know the old ones. */
+static int settings_copy(struct restore *restore)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    uint64_t version = restore->view.map.settings.version;
+    if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, text))
+        return admin_fail("the source's settings cannot be copied, so no key was restored: %s",
+                          text);
+    if (version == restore->view.map.settings.version)
+        return 0;
+    admin_writer_free(restore->writer);
+    restore->writer = admin_writer_new(&restore->view);
+    return restore->writer == NULL;
+}
+
 /* Verifies the backup, and keeps clients out. An empty cluster gets the mark first, so that it does
  * not look finished if the long verification is interrupted. A cluster with keys serves until the
  * backup is known to be good. */
-static int prepare(struct restore *restore, struct admin_writer *writer, uint64_t count)
+static int prepare(struct restore *restore, uint64_t count)
 {
     if (count > 0) {
         int code = verify(restore);
         return code != 0 ? code : mark(restore, true);
     }
-    if (mark(restore, true) != 0 || !admin_writer_count(writer, &count))
+    if (settings_copy(restore) != 0 || mark(restore, true) != 0 ||
+        !admin_writer_count(restore->writer, &count))
         return 1;
     int code;
     if (count > 0 && !restore->overwrite && !restore->resumes)
@@ -245,26 +281,27 @@ static json_t *result_json(const struct restore *restore, uint64_t count)
 
 static int fill(struct restore *restore)
 {
-    struct admin_writer *writer = restore->writer;
     char number[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &restore->manifest;
     const char *again = restore->marks ? "run it again" : "run it again with --overwrite";
     uint64_t count;
-    if (!admin_writer_count(writer, &count))
+    if (!admin_writer_count(restore->writer, &count))
         return 1;
+    settings_plan(restore,
+                  is_new_cluster(restore, count) ? ADMIN_SETTINGS_ADD : ADMIN_SETTINGS_KEEP);
     admin_json_plan(result_json(restore, count));
     int code = check_target(restore, count);
     if (code == 0 && admin_is_dry_run) /* The real run verifies after its question. */
         code = verify(restore);
     if (code == 0)
-        code = admin_agree("Restore them?") ? prepare(restore, writer, count) : 1;
+        code = admin_agree("Restore them?") ? prepare(restore, count) : 1;
     if (code != 0)
         return code;
     /* Users come before the keys, so that those are never open to all. */
     if ((sets_users(restore) &&
          admin_backup_users_restore(restore->dir, manifest, restore->view.status.map) != 0) ||
         !admin_archive_read(restore->dir, manifest, "restoring", put_record, restore) ||
-        !admin_writer_count(writer, &count))
+        !admin_writer_count(restore->writer, &count))
         return admin_fail("the restore is not complete; %s", again);
     if (count < restore->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
@@ -312,7 +349,8 @@ static int restore_all(struct restore *restore)
     if (restore->writer == NULL)
         return 1;
     int code = fill(restore);
-    admin_writer_free(restore->writer);
+    if (restore->writer != NULL)
+        admin_writer_free(restore->writer);
     return code;
 }
 
@@ -330,7 +368,7 @@ static int restore_missing(struct restore *restore)
     wish->manifest = &restore->manifest;
     wish->taken_ms = find_taken_ms(restore);
     wish->shift_ms = restore->shift_ms;
-
+    settings_plan(restore, ADMIN_SETTINGS_KEEP);
     return check_types(restore) != 0 ? 1 : admin_missing_restore(wish, &restore->view);
 }
 
@@ -424,12 +462,8 @@ static int run(struct restore *restore, const struct admin_target_options *where
         code = copy_point(restore, points);
     if (code == 0 && has_time && restore->shifts)
         code = find_shift(restore);
-    if (code == 0) {
-        json_object_set_new(
-            restore->wish.fields, "settings",
-            admin_settings_compare(&restore->manifest.settings, &restore->view.map, NULL));
+    if (code == 0)
         code = restore->only_missing ? restore_missing(restore) : restore_all(restore);
-    }
     admin_view_close(&restore->view);
     json_decref(restore->wish.fields);
     return code;
@@ -441,8 +475,8 @@ static const struct admin_usage usage = {
     "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
     "the end. If the command is interrupted, run it again. If the backup has users, they\n"
     "replace those of the cluster. The password of a --profile stays valid beside them.\n"
-    "The cluster keeps its limits and stored settings. The command shows how those of the backup\n"
-    "differ, and the commands that apply them.\n"
+    "A new cluster also gets the source's higher limits, indexes, notifications and settings of\n"
+    "routers, unless it has values of its own. The command shows what still differs.\n"
     "\n"
     "DIRECTORY may be s3://BUCKET/PREFIX (docs/run/backups.md).\n"
     "\n"
@@ -457,7 +491,7 @@ static const struct admin_usage usage = {
     "Exit status:\n"
     "  0  all keys are restored; with --missing, all others exist or have expired\n"
     "  1  something did not work, or the answer was not yes; it says what was done\n"
-    "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
+    "  2  the command line is wrong or the backup is damaged, and no key was written\n"
     "  3  with --missing or --at: the listed keys could not be restored; all others are as for 0\n"
     "\n"
     "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken "

@@ -90,25 +90,24 @@ static void limit_compare(struct comparison *comparison, const char *name, const
 }
 
 static void limits_compare(struct comparison *comparison, const struct admin_saved_settings *saved,
-                           const struct cluster_map *map)
+                           const struct admin_saved_settings *own)
 {
-    const struct wire_limits *source = &saved->limits, *here = &map->limits;
+    const struct wire_limits *source = &saved->limits, *here = &own->limits;
     limit_compare(comparison, "key_size_max", "--key-size-max", source->key_size_max,
                   here->key_size_max);
     limit_compare(comparison, "value_size_max", "--value-size-max", source->value_size_max,
                   here->value_size_max);
     limit_compare(comparison, "request_size_max", "--request-size-max", source->request_size_max,
                   here->request_size_max);
-    if (saved->string_size_max != 0 && saved->string_size_max != map->settings.string_size_max &&
-        map->feature_level >= CLUSTER_LEVEL_COSTS)
-        limit_compare(comparison, "string_size_max", "--string-size-max", saved->string_size_max,
-                      cluster_map_string_size_max(map));
+    if (saved->string_size_max != 0)
+        limit_compare(comparison, "string_size_max", "--string-size-max",
+                      admin_settings_string_size_max(saved), admin_settings_string_size_max(own));
     command_end(comparison);
 }
 
 static void lists_compare(struct comparison *comparison, const char *whom,
                           const struct admin_saved_list *source,
-                          const struct cluster_stored_list *here)
+                          const struct admin_saved_list *here)
 {
     char command[sizeof("config unset --for routers")];
     char assignment[CLUSTER_CONFIG_NAME_SIZE + CLUSTER_CONFIG_VALUE_SIZE];
@@ -125,7 +124,7 @@ static void lists_compare(struct comparison *comparison, const char *whom,
         const struct cluster_stored_setting *setting = &source->settings[i];
         snprintf(assignment, sizeof(assignment), "%s=%s", setting->name, setting->value);
         if (difference_add(comparison, setting->name, whom, setting->value,
-                           cluster_config_get(here, setting->name)))
+                           admin_saved_list_get(here, setting->name)))
             argument_add(comparison, command, assignment);
     }
     command_end(comparison);
@@ -168,23 +167,38 @@ static void events_compare(struct comparison *comparison, uint32_t source, uint3
                              here != 0 ? here_text : NULL);
 }
 
-json_t *admin_settings_compare(const struct admin_saved_settings *source,
-                               const struct cluster_map *map, const struct admin_cluster_name *name)
+static struct comparison compare(const struct admin_saved_settings *source,
+                                 const struct admin_saved_settings *here,
+                                 const struct admin_cluster_name *name)
 {
     struct comparison comparison = {
         .name = name, .differences = json_array(), .commands = json_array()};
     if (source->limits.key_size_max != 0)
-        limits_compare(&comparison, source, map);
+        limits_compare(&comparison, source, here);
     if (source->has_stored) {
         for (enum cluster_program program = 0; program < CLUSTER_PROGRAMS; program++)
             lists_compare(&comparison, admin_config_all(program), &source->lists[program],
-                          &map->config.lists[program]);
-        events_compare(&comparison, source->keyspace_events, map->keyspace_events);
-        indexes_compare(&comparison, &map->indexes, &source->indexes, true /* are_here */);
-        indexes_compare(&comparison, &source->indexes, &map->indexes, false /* are_here */);
+                          &here->lists[program]);
+        events_compare(&comparison, source->keyspace_events, here->keyspace_events);
+        indexes_compare(&comparison, &here->indexes, &source->indexes, true /* are_here */);
+        indexes_compare(&comparison, &source->indexes, &here->indexes, false /* are_here */);
     }
-    return json_pack("{s:b, s:o, s:o}", "known", source->has_stored, "differences",
-                     comparison.differences, "commands", comparison.commands);
+    return comparison;
+}
+
+json_t *admin_settings_compare(const struct admin_saved_settings *source,
+                               const struct cluster_map *map, enum admin_settings_way way,
+                               const struct admin_cluster_name *name)
+{
+    static struct admin_saved_settings own, planned;
+    admin_saved_settings_of_map(map, &own);
+    admin_settings_plan(source, map, way, &planned);
+    const struct comparison copied = compare(&planned, &own, name);
+    const struct comparison left = compare(source, &planned, name);
+    json_decref(copied.commands);
+    return json_pack("{s:b, s:o, s:o, s:o}", "known", source->has_stored, "copied",
+                     copied.differences, "differences", left.differences, "commands",
+                     left.commands);
 }
 
 /* ---- Printing ---- */
@@ -195,17 +209,12 @@ static const char *text_of(const json_t *difference, const char *field, const ch
     return text != NULL ? text : if_null;
 }
 
-void admin_settings_print(const json_t *comparison, FILE *out)
+/* Returns the source's value of notify-keyspace-events if that is among the differences, or else NULL. */
+static const char *differences_print(const json_t *differences, const char *heading, FILE *out)
 {
-    const json_t *differences = json_object_get(comparison, "differences");
-    const json_t *commands = json_object_get(comparison, "commands");
     const char *events = NULL;
-    if (!json_is_true(json_object_get(comparison, "known")))
-        fputs("The source's stored settings are not known, so they may differ from this "
-              "cluster's.\n",
-              out);
     if (json_array_size(differences) > 0)
-        fputs("This cluster keeps its own settings, which differ from the source's:\n", out);
+        fputs(heading, out);
     for (size_t i = 0; i < json_array_size(differences); i++) {
         const json_t *difference = json_array_get(differences, i);
         const char *name = text_of(difference, "name", "");
@@ -215,6 +224,21 @@ void admin_settings_print(const json_t *comparison, FILE *out)
         if (strcmp(name, events_name) == 0)
             events = text_of(difference, "source", "");
     }
+    return events;
+}
+
+void admin_settings_print(const json_t *comparison, FILE *out)
+{
+    const json_t *commands = json_object_get(comparison, "commands");
+    if (!json_is_true(json_object_get(comparison, "known")))
+        fputs("The source's stored settings are not known, so they may differ from this "
+              "cluster's.\n",
+              out);
+    (void)differences_print(json_object_get(comparison, "copied"),
+                            "This cluster gets these settings of the source:\n", out);
+    const char *events = differences_print(
+        json_object_get(comparison, "differences"),
+        "This cluster keeps its own settings, which differ from the source's:\n", out);
     if (json_array_size(commands) > 0)
         fputs("To apply the source's values, run:\n", out);
     for (size_t i = 0; i < json_array_size(commands); i++)

@@ -84,8 +84,9 @@ static bool list_get(struct admin_history_input *input, struct admin_saved_list 
     return !input->has_failed;
 }
 
-/* `input` is behind the stored settings. */
-static bool indexes_get(struct admin_history_input *input, struct wire_indexes *ret_indexes)
+/* Reads what follows the stored settings, as far as the notes go. */
+static bool end_get(struct admin_history_input *input, struct admin_saved_settings *saved,
+                    char cause[ADMIN_HISTORY_CAUSE_SIZE])
 {
     if (!admin_history_input_has_more(input))
         return true;
@@ -96,21 +97,37 @@ static bool indexes_get(struct admin_history_input *input, struct wire_indexes *
     if (!admin_history_input_has_more(input))
         return true;
     struct base_bytes bytes = admin_history_bytes_get(input, admin_history_number_get(input));
-    return !input->has_failed && wire_indexes_read(bytes, ret_indexes);
+    if (input->has_failed || !wire_indexes_read(bytes, &saved->indexes))
+        return false;
+    if (admin_history_input_has_more(input) && text_get(input, cause, ADMIN_HISTORY_CAUSE_SIZE) &&
+        admin_history_input_has_more(input)) {
+        uint64_t size = admin_history_number_get(input);
+        saved->string_size_max =
+            size <= WIRE_STRING_SIZE_MAX && !input->has_failed ? (uint32_t)size : 0;
+    }
+    return true;
 }
 
-void admin_saved_settings_of_point(const struct admin_history_state *state,
-                                   struct admin_saved_settings *ret_saved)
+static void notes_get(const struct admin_history_state *state,
+                      struct admin_saved_settings *ret_saved, char cause[ADMIN_HISTORY_CAUSE_SIZE])
 {
     struct admin_history_input input = {.bytes = base_builder_bytes(&state->notes),
                                         .at = ADMIN_HISTORY_SETTINGS_AT};
     *ret_saved = (struct admin_saved_settings){.limits = state->head.limits};
+    memset(cause, 0, ADMIN_HISTORY_CAUSE_SIZE);
     if (!admin_history_input_has_more(&input))
         return;
     ret_saved->keyspace_events = (uint32_t)admin_history_number_get(&input);
     ret_saved->has_stored = list_get(&input, &ret_saved->lists[CLUSTER_FOR_NODES]) &&
                             list_get(&input, &ret_saved->lists[CLUSTER_FOR_ROUTERS]) &&
-                            indexes_get(&input, &ret_saved->indexes);
+                            end_get(&input, ret_saved, cause);
+}
+
+void admin_saved_settings_of_point(const struct admin_history_state *state,
+                                   struct admin_saved_settings *ret_saved)
+{
+    char cause[ADMIN_HISTORY_CAUSE_SIZE];
+    notes_get(state, ret_saved, cause);
 }
 
 struct base_bytes admin_history_settings_skip(struct base_bytes notes)
@@ -125,54 +142,23 @@ struct base_bytes admin_history_settings_skip(struct base_bytes notes)
     return admin_history_bytes_get(&input, notes.size - input.at);
 }
 
-void admin_history_indexes_write(const struct cluster_map *map, struct base_builder *notes)
-{
-    uint8_t bytes[WIRE_INDEXES_SIZE_MAX];
-    size_t size = wire_indexes_write(bytes, &map->indexes);
-    if (size == 0)
-        return;
-    if (admin_history_settings_skip(base_builder_bytes(notes)).size == 0)
-        base_put_le32(base_builder_grow(notes, sizeof(uint32_t)), 0);
-    admin_history_number_put(notes, size);
-    base_builder_append(notes, base_bytes_of(bytes, size));
-}
-
-/* Passes over the closed shards and the indexes. False: the notes end before the indexes. */
-static bool indexes_skip(struct admin_history_input *input)
-{
-    struct base_bytes count = admin_history_bytes_get(input, sizeof(uint32_t));
-    if (count.size > 0)
-        (void)admin_history_bytes_get(input,
-                                      sizeof(uint32_t) * (uint64_t)base_get_le32(count.data));
-    if (!admin_history_input_has_more(input))
-        return false;
-    (void)admin_history_bytes_get(input, admin_history_number_get(input));
-    return true;
-}
-
-void admin_history_cause_write(const char *cause, struct base_builder *notes)
+void admin_history_notes_end(const struct cluster_map *map, const char *cause,
+                             struct base_builder *notes)
 {
     TORC_ASSERT(strlen(cause) < ADMIN_HISTORY_CAUSE_SIZE);
-    struct admin_history_input input = {.bytes =
-                                            admin_history_settings_skip(base_builder_bytes(notes))};
-    bool has_indexes = indexes_skip(&input);
-    if (input.bytes.size == 0)
-        base_put_le32(base_builder_grow(notes, sizeof(uint32_t)), 0);
-    if (!has_indexes)
-        admin_history_number_put(notes, 0);
+    uint8_t bytes[WIRE_INDEXES_SIZE_MAX];
+    size_t size = wire_indexes_write(bytes, &map->indexes);
+    admin_history_number_put(notes, size);
+    base_builder_append(notes, base_bytes_of(bytes, size));
     text_put(notes, cause);
+    admin_history_number_put(notes, cluster_map_string_size_max(map));
 }
 
 void admin_history_cause_read(const struct admin_history_state *state,
                               char cause[ADMIN_HISTORY_CAUSE_SIZE])
 {
-    memset(cause, 0, ADMIN_HISTORY_CAUSE_SIZE);
-    if (state->notes.size <= ADMIN_HISTORY_SETTINGS_AT)
-        return;
-    struct admin_history_input input = {
-        .bytes = admin_history_settings_skip(base_builder_bytes(&state->notes))};
-    if (!indexes_skip(&input) || !text_get(&input, cause, ADMIN_HISTORY_CAUSE_SIZE))
-        return;
+    struct admin_saved_settings saved;
+    notes_get(state, &saved, cause);
     for (char *at = cause; *at != '\0'; at++)
         *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
 }

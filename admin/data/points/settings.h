@@ -19,7 +19,7 @@ struct admin_saved_list {
 
 struct admin_saved_settings {  /* All zero: nothing was saved. */
     struct wire_limits limits; /* All zero: unknown. */
-    uint32_t string_size_max;  /* 0: the operator had chosen none, or it is unknown. */
+    uint32_t string_size_max;  /* 0: unknown. In a backup it may also be the default. */
     bool has_stored;           /* False: the fields below are unknown. */
     uint32_t keyspace_events;
     struct admin_saved_list lists[CLUSTER_PROGRAMS];
@@ -40,15 +40,14 @@ void admin_saved_settings_of_point(const struct admin_history_state *state,
 void admin_history_settings_write(const struct cluster_map *map, struct base_builder *notes);
 /* Returns the part of the notes behind the settings, which versions before 0.20.2 ignore. It may be empty. */
 struct base_bytes admin_history_settings_skip(struct base_bytes notes);
-/* Appends the map's indexes of names, if it has any. That part of the notes begins with a u32 count of
- * closed shards and a u32 for each, or is empty. Versions before 0.23 ignore the indexes. */
-void admin_history_indexes_write(const struct cluster_map *map, struct base_builder *notes);
 
 enum { ADMIN_HISTORY_CAUSE_SIZE = 400 };
 
-/* Appends why a long time before this point has none. Call it after admin_history_indexes_write. Older versions ignore
- * the cause, and no restore needs it. */
-void admin_history_cause_write(const char *cause, struct base_builder *notes);
+/* Behind the settings come a u32 count of closed shards and a u32 for each, which the caller appends. This appends the
+ * rest: the indexes of names, why a long time before this point has none (or ""), and the longest string. The notes
+ * of older recorders may end before any of these. */
+void admin_history_notes_end(const struct cluster_map *map, const char *cause,
+                             struct base_builder *notes);
 /* Copies the cause, with `?` for bytes that are not printable. "": the point has none. */
 void admin_history_cause_read(const struct admin_history_state *state,
                               char cause[ADMIN_HISTORY_CAUSE_SIZE]);

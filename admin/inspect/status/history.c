@@ -8,6 +8,7 @@
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
 #include "lib/wire/op.h"
+#include "lib/wire/superseded.h"
 
 /* The times and the percentage are in problems.def too. */
 enum {
@@ -79,6 +80,11 @@ bool admin_map_is_standby(const Torc__Wire__Map *map)
 bool admin_map_follows_redis(const Torc__Wire__Map *map)
 {
     return map != NULL && map->settings != NULL && map->settings->mark == WIRE_MARK_FOLLOWS;
+}
+
+static bool is_superseded(const Torc__Wire__Map *map)
+{
+    return admin_map_is_standby(map) && strcmp(map->settings->loading, WIRE_SUPERSEDED_SOURCE) == 0;
 }
 
 static bool is_paused(const Torc__Wire__Map *map)
@@ -174,6 +180,8 @@ static struct promotion promotion_of(const struct admin_status *status, const st
 {
     char lag[ADMIN_NUMBER_SIZE];
     struct promotion promotion = {.is_known = true};
+    if (is_superseded(status->map))
+        return (struct promotion){true, "its own standby was promoted"};
     for (size_t i = 0, node; i < status->map->n_groups; i++) {
         if (admin_status_leader(status, status->map->groups[i]->id, &node) == NULL) {
             admin_text_add(promotion.obstacle, TEXT_SIZE, "shard %u has no leader",
@@ -211,8 +219,9 @@ static void standby_show(const struct admin_status *status, const struct tool *t
                                                           : "; cannot be promoted now: ";
     char date[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
     const char *state = is_paused(status->map) ? "paused, clients may read" : "following";
-    if (admin_map_has_history(
-            status->map)) /* Only a switch gives a cluster both the mark and a history. */
+    if (is_superseded(status->map))
+        admin_screen_text(screen, "standby:  closed; its own standby was promoted");
+    else if (admin_map_has_history(status->map)) /* Only a switch gives a standby a history. */
         admin_screen_text(screen, "standby:  closed; a switch has not ended");
     else if (tool->report == NULL)
         admin_screen_text(screen, "standby:  %s; no report from a loader", state);
@@ -485,17 +494,17 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
                          admin_bytes(size_max, sizes[1]));
 }
 
-static void lineage_judge(const struct tool *tool, const char *archive, uint64_t unix_ms,
+static void lineage_judge(const struct tool *tool, const Torc__Wire__Map *map, uint64_t unix_ms,
                           struct admin_health *health)
 {
     char lead[ADMIN_NUMBER_SIZE];
-    if (tool->report != NULL && tool->report->is_superseded)
+    if (tool->report != NULL && tool->report->is_superseded && !is_superseded(map))
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
                          "a standby of this cluster was promoted, so two clusters may take writes "
                          "and grant the same locks: " ADMIN_ADVICE
                          "stop this cluster's routers, and make it a standby of the other one. If "
                          "the promotion was a test, delete %s/promoted",
-                         archive);
+                         map->settings->archive);
     if (tool->has_point && tool->report->point_ms > unix_ms + AHEAD_MS)
         admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
                          "the time of the history's newest point is %s in the future, so --at does "
@@ -514,7 +523,15 @@ static void standby_judge(const struct admin_status *status, const struct tool *
     if (paused)
         admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
                                   "standby resume` resumes it");
-    if (admin_map_has_history(status->map))
+    if (is_superseded(status->map))
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+            "a standby of this cluster was promoted, so this cluster is closed, and its clients "
+            "get LOADING: " ADMIN_ADVICE
+            "make it a standby of the other cluster with `torc-admin standby follow ARCHIVE`. If "
+            "no client uses the other cluster, `torc-admin standby promote --as-is` opens this one "
+            "again");
+    else if (admin_map_has_history(status->map))
         admin_health_add(
             health, admin_about_cluster(ADMIN_STANDBY_STUCK),
             "a switch has not ended, so this cluster is closed and loads no point: " ADMIN_ADVICE
@@ -566,7 +583,7 @@ void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
         recorder_judge(&tool, status->map->settings->archive, health);
         journals_judge(status, health);
-        lineage_judge(&tool, status->map->settings->archive, unix_ms, health);
+        lineage_judge(&tool, status->map, unix_ms, health);
     }
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);

@@ -114,7 +114,7 @@ static uint32_t default_shards(const struct admin_map_spec *spec)
 /* *ret_is_new: some of the nodes have no map. Returns the exit status. */
 static int spec_make(const struct command *command, struct admin_map_spec *spec, bool *ret_is_new)
 {
-    spec->limits = admin_map_limits_preset;
+    spec->limits = admin_limits_preset;
     int code = admin_protocol_options(&command->protocols, &spec->protocols);
     if (code == 0)
         code = admin_limit_options_apply(&command->limits, &spec->limits);

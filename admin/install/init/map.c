@@ -8,12 +8,6 @@
 #include "ring/cluster/spread.h"
 #include "ring/plan/vnodes/planner.h"
 
-const struct wire_limits admin_map_limits_preset = {
-    .key_size_max = 4096,
-    .value_size_max = WIRE_VALUE_SIZE_DEFAULT,
-    .request_size_max = 9 << 20,
-};
-
 /* Checks the numbers from which the map is made. cluster_map_flaw checks the map itself. */
 static const char *numbers_flaw(const struct admin_map_spec *spec)
 {
@@ -125,7 +119,7 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     map->read_mode = spec->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = spec->lease_ms;
     map->commit = spec->protocols.commit;
-    map->limits = spec->limits.key_size_max == 0 ? admin_map_limits_preset : spec->limits;
+    map->limits = spec->limits.key_size_max == 0 ? admin_limits_preset : spec->limits;
     map->next_replica = 1;
     map->next_group = spec->shard_count + 1;
     memcpy(map->nodes, spec->nodes, spec->node_count * sizeof(*map->nodes));

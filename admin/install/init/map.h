@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/limit_options.h"
 #include "admin/cli/protocols.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/envelope.h"
@@ -21,8 +22,6 @@ enum { ADMIN_MAP_SHARDS_MAX = 1024 };
     "leaders answer reads under a lease of so long instead of asking a majority; trusts that "     \
     "clocks run alike within 5 % and that no hypervisor stops them (no lease)"
 
-extern const struct wire_limits admin_map_limits_preset;
-
 struct admin_map_spec {
     struct wire_id cluster;
     struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX]; /* Ascending by id. */
@@ -31,7 +30,7 @@ struct admin_map_spec {
     uint32_t vnode_count;                /* A power of two, at least shard_count. */
     uint32_t lease_ms; /* Duration of leader leases. 0: none, every read asks a majority. */
     struct admin_protocols protocols;
-    struct wire_limits limits; /* All 0: admin_map_limits_preset. */
+    struct wire_limits limits; /* All 0: admin_limits_preset. */
     uint32_t feature_level;    /* 0: admin_map_level_min. */
     uint64_t made_ms;          /* Unix time to record for the cluster's `init`. 0: now. */
     /* The caller has just formatted the nodes, so they cannot have lost a cluster's data. */

@@ -22,22 +22,18 @@ static uint64_t share_of(const struct recorder_context *context)
     return share > CLUSTER_JOURNAL_LIMIT_MIN ? share : CLUSTER_JOURNAL_LIMIT_MIN;
 }
 
-/* Only the leader of the placement group acts on the request, and only if the settings are still those of this map.
- * The next map shows the outcome. */
+/* The change is made only if the settings are still those of this map. The next map shows the outcome. */
 static void history_set(struct recorder_context *context, uint64_t history, const char *archive)
 {
-    const struct cluster_map_group *placement = &context->map->groups[0];
     Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.id = history;
     change.journal_size_max = share_of(context);
     change.archive = (char *)(uintptr_t)archive;
     change.settings_version = context->map->settings.version;
-    place.id = ++context->question;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
     place.set_history = &change;
-    for (uint32_t r = 0; r < placement->replica_count; r++)
-        (void)recorder_send(context, placement->replicas[r].node, WIRE_TYPE_PLACE, &place.base);
+    (void)recorder_place(context, &place);
 }
 
 /* Replicas that move change the share again and again. So a limit that is a little too low stays. */

@@ -40,6 +40,15 @@ bool recorder_send(const struct recorder_context *context, uint32_t node, enum w
            context->config.send(context->config.context, to, type, body);
 }
 
+uint64_t recorder_place(struct recorder_context *context, Torc__Wire__Place *place)
+{
+    const struct cluster_map_group *placement = &context->map->groups[0];
+    place->id = ++context->question;
+    for (uint32_t r = 0; r < placement->replica_count; r++)
+        (void)recorder_send(context, placement->replicas[r].node, WIRE_TYPE_PLACE, &place->base);
+    return place->id;
+}
+
 void recorder_tell(struct recorder_context *context, uint32_t node, Torc__Wire__Backup *step)
 {
     step->id = ++context->question;

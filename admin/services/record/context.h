@@ -56,6 +56,8 @@ void recorder_note(const struct recorder_context *context, const char *event, bo
 /* False: nothing was sent. */
 bool recorder_send(const struct recorder_context *context, uint32_t node, enum wire_type type,
                    const ProtobufCMessage *body);
+/* Asks for a change of the map. Only the leader of the placement group acts on it. Returns the id of its RESULT. */
+uint64_t recorder_place(struct recorder_context *context, Torc__Wire__Place *place);
 /* Sends a step whose answer does not matter. */
 void recorder_tell(struct recorder_context *context, uint32_t node, Torc__Wire__Backup *step);
 

@@ -2,11 +2,11 @@
 
 #include <inttypes.h>
 
-#include "admin/data/points/lineage.h"
-#include "lib/base/assert.h"
+#include "lib/wire/superseded.h"
+#include "ring/cluster/settings.h"
 
 enum {
-    LOOK_US = 5000000,
+    LOOK_US = 1000000,        /* Two sites may take writes for so long. */
     RESTART_US_MIN = 1500000, /* No shard starts from other disks and takes writes in less time. */
 };
 
@@ -48,20 +48,91 @@ uint64_t recorder_forks_lineage(const struct recorder_forks *forks,
                                  admin_history_rewinds(last->recovery) + (evidence != NULL));
 }
 
-static void notice_take(struct recorder_context *context, const struct admin_record_job *job,
-                        uint64_t history)
+/* ---- The notice of a promotion ---- */
+
+static void job_begin(struct recorder_forks *forks, struct recorder_context *context,
+                      enum admin_record_job_kind kind, struct base_bytes bytes)
 {
-    const struct admin_history_notice notice = admin_history_notice_of(history);
-    size_t size = strlen(notice.text);
-    TORC_ASSERT(job->kind == ADMIN_RECORD_GET);
-    if (job->status != ADMIN_OBJECTS_OK && job->status != ADMIN_OBJECTS_NOT_FOUND)
+    forks->job = recorder_job_begin(context, kind,
+                                    (struct admin_history_name){ADMIN_HISTORY_PROMOTED}, bytes);
+}
+
+/* Without this, the notice would close the cluster again after an operator has opened it. */
+static void closure_store(struct recorder_forks *forks, struct recorder_context *context)
+{
+    struct base_builder bytes = base_builder_empty(context->allocator);
+    struct admin_history_notice notice = forks->notice;
+    notice.closed_version = forks->closed_version;
+    admin_history_notice_write(&notice, &bytes);
+    job_begin(forks, context, ADMIN_RECORD_PUT, base_builder_bytes(&bytes));
+    base_builder_fini(&bytes);
+}
+
+static void cluster_close(struct recorder_forks *forks, struct recorder_context *context)
+{
+    char source[] = WIRE_SUPERSEDED_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.source = source;
+    change.begins = true;
+    change.mark = WIRE_MARK_STANDBY;
+    change.settings_version = context->map->settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    forks->question = recorder_place(context, &place);
+    forks->asked_version = change.settings_version + 1;
+}
+
+/* An operator may open the cluster before the recorder has seen the map with the mark. */
+void recorder_forks_receive(struct recorder_forks *forks, const Torc__Wire__Result *result)
+{
+    if (forks->question == 0 || result->id != forks->question || result->status != TORC_OK)
         return;
-    bool is_superseded = job->bytes.size >= size && memcmp(job->bytes.data, notice.text, size) == 0;
-    if (is_superseded && !context->status.is_superseded)
+    forks->question = forks->look_at_us = 0;
+    forks->closed_version = forks->asked_version;
+}
+
+/* A notice closes the cluster once. It counts again if old disks have taken the cluster back behind that moment. */
+static void notice_heed(struct recorder_forks *forks, struct recorder_context *context)
+{
+    const struct cluster_map *map = context->map;
+    const struct admin_history_notice *notice = &forks->notice;
+    bool is_closed = cluster_map_is_superseded(map);
+    bool can_close = notice->standby != 0 && map->feature_level >= CLUSTER_LEVEL_SAFE;
+    if (notice->standby == 0)
+        forks->closed_version = 0;
+    else if (is_closed &&
+             (notice->closed_version == 0 || notice->closed_version > map->settings.version))
+        forks->closed_version = map->settings.version;
+    uint64_t closed_version =
+        forks->closed_version != 0 ? forks->closed_version : notice->closed_version;
+    bool counts =
+        notice->history != 0 && (closed_version == 0 || map->settings.version < closed_version);
+    if (counts && !context->status.is_superseded)
         recorder_note(context, "history_forked", true,
-                      "a standby of this cluster was promoted, so two clusters may take writes. "
-                      "Keep clients away from this one");
-    context->status.is_superseded = is_superseded;
+                      "a standby of this cluster was promoted, so %s",
+                      can_close ? "this cluster closes. `torc-admin status` says what to do"
+                                : "two clusters may take writes. Keep clients away from this one");
+    context->status.is_superseded = counts || is_closed;
+    /* Another mark keeps clients out too, until its command ends it. */
+    if (counts && can_close && !cluster_map_is_loading(map))
+        cluster_close(forks, context);
+}
+
+static void job_end(struct recorder_forks *forks, struct recorder_context *context,
+                    uint64_t history)
+{
+    const struct admin_record_job *job = &forks->job->job;
+    if (job->status == ADMIN_OBJECTS_OK || job->status == ADMIN_OBJECTS_NOT_FOUND) {
+        const struct admin_history_notice notice =
+            admin_history_notice_read(base_builder_bytes(&job->bytes));
+        forks->notice = notice.history == history ? notice : (struct admin_history_notice){0};
+        if (notice.closed_version == forks->closed_version)
+            forks->closed_version = 0;
+    }
+    recorder_job_drop(context, forks->job);
+    forks->job = NULL;
+    notice_heed(forks, context);
 }
 
 void recorder_forks_watch(struct recorder_forks *forks, struct recorder_context *context,
@@ -69,15 +140,14 @@ void recorder_forks_watch(struct recorder_forks *forks, struct recorder_context 
 {
     if (!context->config.watches_promotion || !context->status.has_history)
         return;
-    if (forks->job == NULL && context->now_us >= forks->look_at_us)
-        forks->job = recorder_job_begin(context, ADMIN_RECORD_GET,
-                                        (struct admin_history_name){ADMIN_HISTORY_PROMOTED},
-                                        base_bytes_of(NULL, 0));
-    if (forks->job != NULL && forks->job->is_done) {
-        notice_take(context, &forks->job->job, history);
-        recorder_job_drop(context, forks->job);
-        forks->job = NULL;
+    if (forks->job != NULL && forks->job->is_done)
+        job_end(forks, context, history);
+    if (forks->job == NULL && context->now_us >= forks->look_at_us) {
         forks->look_at_us = context->now_us + LOOK_US;
+        if (forks->closed_version != 0 && forks->notice.standby != 0)
+            closure_store(forks, context);
+        else
+            job_begin(forks, context, ADMIN_RECORD_GET, base_bytes_of(NULL, 0));
     }
     if (forks->job == NULL)
         recorder_wake_at(context, forks->look_at_us);

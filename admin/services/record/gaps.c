@@ -44,15 +44,12 @@ static void journals_judge(struct recorder_gaps *gaps)
 void recorder_gaps_note_closed(const struct recorder_survey *survey, struct base_builder *notes)
 {
     size_t count_at = notes->size;
-    uint32_t count = 0;
+    (void)base_builder_grow(notes, 4);
     for (size_t i = 0; i < survey->shard_count; i++) {
-        if (!survey->shards[i].is_closed)
-            continue;
-        if (count++ == 0)
-            (void)base_builder_grow(notes, 4);
-        base_put_le32(base_builder_grow(notes, 4), survey->shards[i].id);
-        base_put_le32(notes->data + count_at, count);
+        if (survey->shards[i].is_closed)
+            base_put_le32(base_builder_grow(notes, 4), survey->shards[i].id);
     }
+    base_put_le32(notes->data + count_at, (uint32_t)((notes->size - count_at) / 4 - 1));
 }
 
 /* A closed shard never owns a vnode again, so the point has all that its journal will ever have. */

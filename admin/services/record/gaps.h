@@ -28,7 +28,7 @@ void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode);
 void recorder_gaps_finish(struct recorder_gaps *gaps);
 /* Sets the vnodes and journals of a new point, whose head has its number. */
 void recorder_gaps_apply(const struct recorder_gaps *gaps, struct admin_history_state *after);
-/* If any shards have closed, appends their u32 count and their u32 ids to notes that end with the settings. */
+/* Appends the u32 count and the u32 ids of the closed shards to notes that end with the settings. */
 void recorder_gaps_note_closed(const struct recorder_survey *survey, struct base_builder *notes);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_GAPS_H */

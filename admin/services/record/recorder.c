@@ -283,10 +283,9 @@ static void point_make(struct admin_recorder *recorder)
     base_put_le64(notes + 16, recorder->context.map->settings.version);
     admin_history_settings_write(recorder->context.map, &after->notes);
     recorder_gaps_note_closed(&recorder->survey, &after->notes);
-    admin_history_indexes_write(recorder->context.map, &after->notes);
-    const char *cause = recorder_progress_cause(&recorder->progress, &before->head, &after->head);
-    if (cause[0] != '\0')
-        admin_history_cause_write(cause, &after->notes);
+    admin_history_notes_end(
+        recorder->context.map,
+        recorder_progress_cause(&recorder->progress, &before->head, &after->head), &after->notes);
     admin_history_point_write(before, after, packer, &recorder->commit.bytes);
 }
 
@@ -488,6 +487,8 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
     } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= FIRST_QUESTION) {
         recorder_readers_receive(context, result, envelope->payload);
     } else {
+        if (envelope->type == WIRE_TYPE_RESULT)
+            recorder_forks_receive(&recorder->forks, result);
         recorder_times_hear(&recorder->times, context, envelope);
         admin_instant_receive(recorder->instant, envelope, body, now_us);
     }

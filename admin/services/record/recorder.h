@@ -56,7 +56,7 @@ struct admin_recorder_config {
     /* For `standby switch`: the recorder reads no images, sends no reports, and may begin under a loading mark.
      * While the cluster is closed, its cuts have no budget. */
     bool is_for_switch;
-    bool watches_promotion; /* It polls the archive for the notice of `standby promote`. */
+    bool watches_promotion; /* It closes the cluster if it finds the notice of `standby promote`. */
     uint64_t interval_ms;
     uint64_t round_ms;     /* Each vnode gets a new image at least so often. */
     uint64_t journal_size; /* The limit for all journals of a node. */

@@ -314,10 +314,13 @@ static void refusal_take(struct admin_feeder *feeder, const struct shard *shard,
         text = "takes no rows, since a disk is nearly full; `torc-admin status` names the node";
     else if (status == TORC_DENIED)
         text = "refuses this key; a standby needs one with the role admin";
-    else if (status == TORC_TOO_LARGE)
-        text = "refuses a row that is larger than request_size_max; `torc-admin limits` raises it";
-    fail(feeder, shard, status == TORC_LOADING ? ADMIN_FEEDER_REPLACED : ADMIN_FEEDER_REFUSED,
-         status == TORC_LOADING ? replaced_text : text);
+    if (status == TORC_TOO_LARGE)
+        fail(feeder, shard, ADMIN_FEEDER_TOO_LARGE,
+             "refuses a row that is larger than request_size_max");
+    else if (status == TORC_LOADING)
+        fail(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
+    else
+        fail(feeder, shard, ADMIN_FEEDER_REFUSED, text);
 }
 
 static void redirect(const struct admin_feeder *feeder, struct shard *shard, uint32_t leader,

@@ -33,6 +33,7 @@ enum admin_feeder_status {
     ADMIN_FEEDER_OK,
     ADMIN_FEEDER_REPLACED, /* Another command has changed the settings. */
     ADMIN_FEEDER_COUNT_DIFFERS,
+    ADMIN_FEEDER_TOO_LARGE, /* A row does not fit into a request. */
     ADMIN_FEEDER_REFUSED,
 };
 

@@ -170,6 +170,9 @@ static int check(struct follower *follower)
             return 2;
         site->input.may_replace = true;
     }
+    if (follower->was_standby && cluster_map_is_superseded(map) &&
+        admin_history_end(&site->view) != 0)
+        return retry(follower, admin_said());
     if (follower->was_standby) {
         site->input.has_own_keys = keys > 0;
         follower->has_checked = site->input.may_replace = true;
@@ -196,7 +199,10 @@ static int load(struct follower *follower)
                    : GOES_ON;
     if (standby->is_blank && !follower->has_checked)
         return check(follower);
+    const struct wire_limits limits = site->view.map.limits;
     enum admin_loader_status status = admin_loader_step(site->loader, &site->input, UINT64_MAX);
+    if (memcmp(&limits, &site->view.map.limits, sizeof(limits)) != 0)
+        follower->version++; /* A higher limit is no sign of another loader. */
     /* The log must not end with the progress of images. */
     if (status == ADMIN_LOADER_OK && follower->images_logged_ms != 0) {
         follower->shown_phase = NULL;
@@ -301,7 +307,9 @@ static int turn(struct follower *follower)
         (void)admin_loading_refuse(settings->loading, "changed");
         return 2;
     }
-    if (!follower->was_standby)
+    /* Taking a superseded cluster ends that state, so the operator must agree first. */
+    if (!follower->was_standby ||
+        (cluster_map_is_superseded(&site->view.map) && !follower->has_checked))
         return check(follower);
     if (settings->mark == WIRE_MARK_PAUSED) {
         /* `standby resume` raises the version once. A further rise means that a command has taken the standby. */
@@ -382,7 +390,7 @@ static int preview(struct follower *follower, const struct admin_target_options 
         return admin_fail(NO_POINT);
     if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK)
         return admin_refuse("%s", admin_loader_failure(site->loader));
-    if (cluster_map_is_standby(map)) {
+    if (cluster_map_is_standby(map) && !cluster_map_is_superseded(map)) {
         fputs("This cluster is a standby already. Its keys become those of the archive.\n", stderr);
         admin_json_plan(
             admin_standby_point_json((struct admin_standby_point){head.number, head.time_ms}));
@@ -413,7 +421,9 @@ int admin_standby_follow_main(int argc, char **argv)
         "Makes this cluster a standby of the one whose history is in ARCHIVE, and loads each new\n"
         "point. ARCHIVE is a directory or s3://BUCKET/PREFIX. Both clusters need the same number "
         "of\n"
-        "vnodes. Clients get the error LOADING until the standby is paused or promoted.\n"
+        "vnodes. Clients get the error LOADING until the standby is paused or promoted. The\n"
+        "standby also gets the source's users, limits, indexes, notifications and settings of\n"
+        "routers.\n"
         "\n"
         "It runs until the standby is promoted, and waits while the archive or the cluster does\n"
         "not answer. You can stop it at any time. It asks before it deletes the keys of a cluster\n"

@@ -143,6 +143,26 @@ bool loader_breathe(struct admin_loader *loader)
     return now_ms(loader) - loader->waited_ms < BREATH_MS || wait_for(loader, 0);
 }
 
+/* Copies loader->settings. A higher limit raises the version of the settings, so the standby must be taken again. */
+static bool settings_copy(struct admin_loader *loader)
+{
+    const struct admin_loader_config *config = &loader->config;
+    const char *failure = config->set_settings(config->context, &loader->settings);
+    if (failure != NULL)
+        return loader_fail(loader, ADMIN_LOADER_FAILED,
+                           "the source's settings cannot be copied: %s", failure);
+    return config->map->settings.version <= loader->version ||
+           loader_fail(loader, ADMIN_LOADER_REPLACED, "the standby's settings have changed");
+}
+
+/* The source keeps its large values when its limits are lowered, so a point's limits may be too low for its rows. */
+static bool requests_widen(struct admin_loader *loader)
+{
+    loader->settings =
+        (struct admin_saved_settings){.limits.request_size_max = CLUSTER_REQUEST_LIMIT_MAX};
+    return settings_copy(loader);
+}
+
 static bool feeder_is_well(struct admin_loader *loader)
 {
     struct admin_feeder_failure failure =
@@ -150,6 +170,8 @@ static bool feeder_is_well(struct admin_loader *loader)
     if (failure.status == ADMIN_FEEDER_OK)
         return true;
     uint32_t group = admin_feeder_shard(loader->feeder, failure.shard_at).group;
+    if (failure.status == ADMIN_FEEDER_TOO_LARGE && !requests_widen(loader))
+        return false;
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
     return loader_fail(loader,
@@ -405,7 +427,6 @@ enum admin_loader_status admin_loader_open(struct admin_loader *loader)
 static bool fits(struct admin_loader *loader, const struct admin_history_head *head)
 {
     const struct cluster_map *map = loader->config.map;
-    const struct wire_limits *limits = &head->limits;
     if (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) == 0)
         return loader_fail(loader, ADMIN_LOADER_UNFIT,
                            "the archive has the history of this very cluster. A standby is another "
@@ -420,12 +441,6 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
             loader, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
             head->number,
             base_level_refusal(map->feature_level, head->feature_level, "that point").text);
-    if (!cluster_limits_cover(&map->limits, limits))
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "point %" PRIu64 " needs higher limits: key_size_max %u, value_size_max "
-                           "%u, request_size_max %u. `torc-admin limits` raises them",
-                           head->number, limits->key_size_max, limits->value_size_max,
-                           limits->request_size_max);
     return true;
 }
 
@@ -450,7 +465,7 @@ bool loader_admits(struct admin_loader *loader, const struct admin_loader_input 
     return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
            loader_fail(loader, ADMIN_LOADER_FAILED,
                        "the source %s, so the standby may have writes that the "
-                       "source has lost. Promote the standby to keep them, or follow with "
+                       "source has lost. `standby promote --as-is` keeps them. Or follow with "
                        "--accept-recovery %" PRIu64 " to drop them",
                        admin_history_rewinds(head->recovery) >
                                admin_history_rewinds(position->recovery)
@@ -496,6 +511,9 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
     memcpy(ret_position->source.bytes, state->head.cluster, WIRE_ID_SIZE);
     snprintf(ret_position->archive, sizeof(ret_position->archive), "%s", input->archive_name);
     snprintf(ret_position->spool, sizeof(ret_position->spool), "%s", input->spool_name);
+    admin_saved_settings_of_point(state, &loader->settings);
+    if (!settings_copy(loader))
+        return false;
     if (input->keeps_users || ret_position->users == loader->standby.position.users)
         return true;
     const char *failure = loader->config.set_users(loader->config.context, users);

@@ -10,6 +10,7 @@
 
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/objects.h"
+#include "admin/data/points/settings.h"
 #include "admin/services/standby/feeder.h"
 #include "admin/services/standby/position.h"
 
@@ -20,7 +21,7 @@ enum {
 
 struct admin_loader_config {
     const struct base_allocator *allocator;
-    const struct cluster_map *map; /* Borrowed. `wait` and `set_mark` keep it up to date. */
+    const struct cluster_map *map; /* Borrowed. The functions below keep it up to date. */
     uint64_t seed;                 /* Random. */
     uint64_t patience_ms;          /* For a shard that makes no progress. */
     /* Tests lower these. 0: the usual sizes of a request, of a spool's part, and of the changes of one step. */
@@ -37,6 +38,8 @@ struct admin_loader_config {
     /* These return NULL, or why they have failed. The first waits until all shards have the change. */
     const char *(*set_mark)(void *context, Torc__Wire__SetLoading *change);
     const char *(*set_users)(void *context, struct base_bytes record);
+    /* It lowers no limit. */
+    const char *(*set_settings)(void *context, const struct admin_saved_settings *source);
 };
 
 /* Where the rows come from. All pointers are borrowed. */
@@ -53,11 +56,11 @@ struct admin_loader_input {
 
 enum admin_loader_status {
     ADMIN_LOADER_OK,
-    ADMIN_LOADER_IDLE,     /* The archive has no later point that the standby can reach. */
-    ADMIN_LOADER_REPLACED, /* Another command has changed the mark or the settings. */
-    ADMIN_LOADER_FOREIGN,  /* The standby has the rows of another source. */
-    ADMIN_LOADER_UNFIT,    /* This cluster can never follow this archive. */
-    ADMIN_LOADER_FAILED,   /* Another try may succeed. */
+    ADMIN_LOADER_IDLE, /* The archive has no later point that the standby can reach. */
+    ADMIN_LOADER_REPLACED, /* Another command has changed the mark or the settings, or a limit has risen. */
+    ADMIN_LOADER_FOREIGN, /* The standby has the rows of another source. */
+    ADMIN_LOADER_UNFIT,   /* This cluster can never follow this archive. */
+    ADMIN_LOADER_FAILED,  /* Another try may succeed. */
 };
 
 /* README.md has the transitions. */

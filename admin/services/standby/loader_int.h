@@ -37,6 +37,7 @@ struct admin_loader {
     enum admin_loader_status status; /* That of the call under way. */
     char failure[ADMIN_LOADER_TEXT_SIZE];
     struct base_builder bytes;
+    struct admin_saved_settings settings;
 };
 
 /* ---- loader.c. A function that returns false has set `status`. ---- */
@@ -56,7 +57,7 @@ bool loader_breathe(struct admin_loader *loader);
 
 /* Queues an item for the owner of the vnode, and waits while that queue is full. */
 bool loader_add(struct admin_loader *loader, uint32_t vnode, const struct shard_load_item *item);
-/* Makes the position that leads from the standby's base to loader->state, and copies the users if they have changed. */
+/* Makes the position that leads from the standby's base to loader->state, and copies its settings and users. */
 bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *input,
                 uint64_t origin, struct admin_position *ret_position);
 /* Each shard stores the position with its own `base` and `last_image` of loader->shards, before any further item. */

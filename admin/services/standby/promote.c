@@ -5,6 +5,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
+#include "admin/configure/trust/sites.h"
 #include "admin/data/backup/settings.h"
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/commands.h"
@@ -14,7 +15,7 @@
 struct promotion {
     struct admin_site site;
     const char *archive;
-    bool is_as_is, empties;
+    bool is_as_is, empties, is_drill;
     bool has_told;                    /* The archive has the notice of the promotion. */
     bool knows_of_life;               /* The operator has been told that the source still runs. */
     struct admin_history_head newest; /* Number 0: the archive has no point, or does not answer. */
@@ -24,39 +25,84 @@ struct promotion {
  * need that long for a point. */
 enum { POINT_LATE_MS = 5000 };
 
-/* Leaves the notice for the old source's recorder. No failure of the archive may keep the standby closed. */
+static uint64_t tag_of(const struct admin_site *site)
+{
+    return admin_sites_tag(site->view.map.cluster.bytes) | 1;
+}
+
+/* Leaves the notice with which the old source's recorder closes that cluster. No failure of the archive may keep the
+ * standby closed. */
 static void source_tell(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
     const char *failure = site->input.reader == NULL ? site->archive_failure
                                                      : "the archive has no point of the source";
     if (site->input.reader != NULL && promotion->newest.history != 0) {
-        const struct admin_history_notice notice =
-            admin_history_notice_of(promotion->newest.history);
+        struct base_builder bytes = base_builder_empty(base_allocator_system());
+        admin_history_notice_write(
+            &(struct admin_history_notice){.history = promotion->newest.history,
+                                           .standby = tag_of(site)},
+            &bytes);
         site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
         promotion->has_told = admin_objects_put(site->archive, ADMIN_HISTORY_PROMOTED,
-                                                base_bytes_text(notice.text)) == ADMIN_OBJECTS_OK;
+                                                base_builder_bytes(&bytes)) == ADMIN_OBJECTS_OK;
         site->asked_ms = 0;
         failure = site->archive->failure;
+        base_builder_fini(&bytes);
     }
     if (!promotion->has_told)
         admin_print(stderr,
-                    "warning: the old source will not learn of the promotion: %s. When the archive "
+                    "warning: the old source will not close when it returns: %s. When the archive "
                     "takes writes, run `torc-admin standby promote --archive %s --yes`.\n",
                     failure, site->archive_name);
 }
 
-/* An open cluster has forgotten its source, so the operator must name the archive. */
-static void source_tell_late(struct promotion *promotion)
+/* The notice needs the id of the source's history, which the standby's own point has too. */
+static void damage_pass(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
-    if (promotion->archive == NULL || !admin_has_yes || promotion->empties || admin_is_dry_run)
+    char name[ADMIN_POSITION_TEXT_SIZE];
+    memcpy(name, site->archive_name, sizeof(name));
+    if (!site->is_newest_damaged || !admin_site_open_archive(site, name))
         return;
+    site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
+    if (admin_history_read_head(site->input.reader, site->standby->position.target.number,
+                                &promotion->newest) != TORC_OK)
+        promotion->newest.number = 0;
+    site->asked_ms = 0;
+}
+
+/* Returns the tag of the standby whose promotion the archive has for its present history, or 0. */
+static uint64_t promoted_find(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    struct admin_history_notice notice = {0};
+    site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
+    if (site->input.reader != NULL &&
+        admin_objects_get(site->archive, ADMIN_HISTORY_PROMOTED, &bytes) == ADMIN_OBJECTS_OK)
+        notice = admin_history_notice_read(base_builder_bytes(&bytes));
+    site->asked_ms = 0;
+    base_builder_fini(&bytes);
+    return notice.history == promotion->newest.history ? notice.standby : 0;
+}
+
+/* An open cluster has forgotten its source, so the operator must name the archive. */
+static int source_tell_late(struct promotion *promotion)
+{
+    struct admin_site *site = &promotion->site;
+    if (promotion->archive == NULL || promotion->empties || promotion->is_drill)
+        return 0;
     if (admin_site_open_archive(site, promotion->archive) &&
         admin_site_newest(site, &promotion->newest) &&
         memcmp(promotion->newest.cluster, site->view.map.cluster.bytes, WIRE_ID_SIZE) == 0)
-        return;
+        return 0;
+    admin_harm(ADMIN_INTERRUPTS_CLIENTS, "The cluster that records into %s closes to its clients.",
+               promotion->archive);
+    if (!admin_agree("Close that cluster?"))
+        return 1;
     source_tell(promotion);
+    return 0;
 }
 
 /* ---- Without a point ---- */
@@ -67,6 +113,11 @@ static int open_unloaded(struct promotion *promotion)
     if (promotion->empties)
         admin_harm(ADMIN_DELETES_DATA,
                    "All keys of the standby are deleted, and clients may use the empty cluster.");
+    else if (cluster_map_is_superseded(&site->view.map))
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "A standby of this cluster was promoted. This cluster opens again, without the "
+                   "writes that clients have made there. Make sure that no client uses the other "
+                   "cluster, since both would take writes.");
     else if (site->view.map.settings.history.id != 0)
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "A switch has closed this cluster, and has not ended. The cluster opens with "
@@ -101,9 +152,9 @@ static const struct admin_history_head *later_point(const struct promotion *prom
                                                                                          : NULL;
 }
 
-/* Prints how the source's settings at the point differ, and returns the same for --json. That takes up to 200
- * requests to the archive, so a real run opens the cluster first. */
-static json_t *settings_show(struct promotion *promotion, uint64_t point)
+/* Prints how the source's settings at the point differ, and returns the same for --json. Reading them takes up to
+ * 200 requests to the archive, so a real run opens the cluster first. */
+static json_t *settings_settle(struct promotion *promotion, uint64_t point)
 {
     static struct admin_saved_settings source;
     struct admin_site *site = &promotion->site;
@@ -111,57 +162,74 @@ static json_t *settings_show(struct promotion *promotion, uint64_t point)
     admin_history_state_init(&state, base_allocator_system());
     site->phase = NULL;
     site->asked_ms = admin_now_ms(); /* Limits the wait for the archive. */
+    /* Another archive may have another point with this number. */
     if (site->input.reader != NULL && point != 0 &&
-        admin_history_read_state(site->input.reader, point, &state) == TORC_OK)
+        admin_history_read_state(site->input.reader, point, &state) == TORC_OK &&
+        (admin_is_dry_run || state.checksum == site->standby->position.checksum))
         admin_saved_settings_of_point(&state, &source);
     site->asked_ms = 0;
     admin_history_state_fini(&state);
-    json_t *comparison = admin_settings_compare(&source, &site->view.map, NULL);
+    json_t *comparison =
+        admin_settings_compare(&source, &site->view.map, ADMIN_SETTINGS_MIRROR, NULL);
     admin_settings_print(comparison, admin_out());
+    if (!admin_is_dry_run)
+        admin_site_mirror(site, &source);
     return comparison;
 }
 
-static int dry_run_show(struct promotion *promotion, struct admin_standby_point point)
+/* The archive may have writes that the standby lacks, and only --as-is gives those up. */
+static int loss_refuse(const char *cause)
 {
-    admin_json_plan(admin_standby_point_json(point));
-    admin_json_plan(json_pack("{s:o}", "settings", settings_show(promotion, point.number)));
-    return 0;
+    return admin_fail("the standby is not promoted, since it cannot load the source's last writes "
+                      "from the archive: %s. Fix that cause, and try again. Or give those writes "
+                      "up: --as-is opens the standby at the point that it has",
+                      cause);
 }
 
-/* Like the real run, the dry run falls back on the standby's own point. */
+static bool is_of_source(const struct promotion *promotion)
+{
+    return promotion->newest.number != 0 &&
+           memcmp(promotion->newest.cluster, promotion->site.standby->position.source.bytes,
+                  WIRE_ID_SIZE) == 0;
+}
+
+static int archive_check(const struct promotion *promotion)
+{
+    if (promotion->is_as_is || is_of_source(promotion))
+        return 0;
+    return loss_refuse(promotion->site.input.reader == NULL ? promotion->site.archive_failure
+                                                            : "it has no point of the source");
+}
+
 static int rehearse(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
-    const struct admin_history_head *newest = later_point(promotion);
-    if (!promotion->is_as_is && newest != NULL) {
-        if (admin_loader_rehearse(site->loader, &site->input, newest) == ADMIN_LOADER_OK)
-            return dry_run_show(promotion,
-                                (struct admin_standby_point){newest->number, newest->time_ms});
-        admin_print(admin_out(),
-                    "The standby cannot reach that point, so it opens at an earlier one: %s.\n",
-                    admin_loader_failure(site->loader));
-        if (admin_site_look(site) != 0)
-            return 1;
-    }
-    if (admin_loader_rehearse(site->loader, &site->input, NULL /* any point */) != ADMIN_LOADER_OK)
-        return admin_fail("the standby is between two points, so it cannot be promoted: %s",
-                          admin_loader_failure(site->loader));
-    return dry_run_show(promotion, site->standby->position.target);
+    const struct admin_history_head *last = promotion->is_as_is ? NULL : later_point(promotion);
+    if (admin_loader_rehearse(site->loader, &site->input, last) != ADMIN_LOADER_OK)
+        return last != NULL
+                   ? loss_refuse(admin_loader_failure(site->loader))
+                   : admin_fail("the standby is between two points, so it cannot be promoted: %s",
+                                admin_loader_failure(site->loader));
+    const struct admin_standby_point point =
+        last != NULL ? (struct admin_standby_point){last->number, last->time_ms}
+                     : site->standby->position.target;
+    admin_json_plan(admin_standby_point_json(point));
+    admin_json_plan(json_pack("{s:o}", "settings", settings_settle(promotion, point.number)));
+    return 0;
 }
 
-/* Nothing in the cluster stops two open sites, so the operator must know of a source that still runs. */
+/* The source closes only a moment after the notice, and the standby lacks its writes until then. */
 static void life_warn(struct promotion *promotion, const char *sign)
 {
-    if (promotion->knows_of_life ||
-        memcmp(promotion->newest.cluster, promotion->site.standby->position.source.bytes,
-               WIRE_ID_SIZE) != 0)
+    if (promotion->knows_of_life || promotion->is_drill || !is_of_source(promotion))
         return;
     promotion->knows_of_life = true;
-    admin_harm(ADMIN_ENDS_PROTECTION,
-               "The source seems to be alive: %s. After a promotion both sites take writes, and "
-               "may grant the same lock twice. If the source can be reached, use `standby switch` "
-               "instead, which closes the source first, and loses no write.",
-               sign);
+    admin_harm(
+        ADMIN_ENDS_PROTECTION,
+        "The source seems to be alive: %s. Until it has closed, both sites take writes, and "
+        "may grant the same lock twice. If the source can be reached, use `standby switch` "
+        "instead, which closes the source first, and loses no write. For a test, add --drill.",
+        sign);
 }
 
 static void age_check(struct promotion *promotion)
@@ -194,17 +262,28 @@ static void plan_print(const struct promotion *promotion)
                 admin_standby_point_text(
                     (struct admin_standby_point){newest->number, newest->time_ms}, text),
                 promotion->is_as_is ? "is not loaded" : "is loaded first; --as-is leaves it out");
-    admin_harm(ADMIN_DELETES_DATA,
-               "All later writes of the source are lost. This does not stop the old source or its "
-               "recorder. If they still run, keep clients away from them.");
+    if (promotion->is_drill)
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "This cluster stops being a standby, and the source stays open. Keep the "
+                   "source's clients away from this cluster, since both take writes.");
+    else
+        admin_harm(ADMIN_DELETES_DATA,
+                   "All later writes of the source are lost. The source closes as soon as its "
+                   "recorder reads the archive. Until then, keep clients away from it.");
 }
 
 static int reach(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
-    char text[ADMIN_POINT_TEXT_SIZE];
+    if (archive_check(promotion) != 0)
+        return 1;
     plan_print(promotion);
     age_check(promotion);
+    uint64_t rival = promotion->is_drill ? 0 : promoted_find(promotion);
+    if (rival != 0 && rival != tag_of(site))
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "Another standby of the source was promoted before. This promotion does not "
+                   "close that cluster, and lacks its writes.");
     admin_site_check_trust(site, admin_keys_profile(), NULL /* source_profile */);
     if (admin_is_dry_run && rehearse(promotion) != 0)
         return 1;
@@ -213,6 +292,8 @@ static int reach(struct promotion *promotion)
     uint64_t planned = promotion->newest.number;
     if (site->input.reader != NULL && !admin_site_newest(site, &promotion->newest))
         promotion->newest.number = 0;
+    if (archive_check(promotion) != 0)
+        return 1;
     /* This sign needs no clock, so it also shows a source whose clock is behind. */
     if (promotion->newest.number > planned)
         life_warn(promotion, "it has recorded another point just now");
@@ -225,29 +306,26 @@ static int reach(struct promotion *promotion)
         return 1;
     if (admin_site_reach(site, last) == ADMIN_LOADER_OK)
         return 0;
-    if (!site->standby->is_whole && site->input.reader != NULL)
+    if (site->standby->is_whole && last != NULL)
+        return loss_refuse(admin_loader_failure(site->loader));
+    if (site->input.reader != NULL)
         return admin_fail(
             "the standby has not reached a point, so it is not promoted: %s. Fix that "
             "cause, and try again. --as-is may still work, if no shard has begun with the next "
             "point",
             admin_loader_failure(site->loader));
-    if (!site->standby->is_whole)
-        return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. "
-                          "Try again when the archive can be read, or on the machine that has the "
-                          "spool %s",
-                          admin_loader_failure(site->loader), site->archive_failure,
-                          site->standby->position.spool);
-    admin_harm(ADMIN_DELETES_DATA, "The standby cannot get beyond %s: %s.",
-               admin_standby_point_text(site->standby->position.target, text),
-               admin_loader_failure(site->loader));
-    return !admin_agree("Promote it at that point?");
+    return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. "
+                      "Try again when the archive can be read, or on the machine that has the "
+                      "spool %s",
+                      admin_loader_failure(site->loader), site->archive_failure,
+                      site->standby->position.spool);
 }
 
 static void result_print(struct promotion *promotion, bool was_standby,
                          struct admin_standby_point point)
 {
     char text[ADMIN_POINT_TEXT_SIZE];
-    json_t *settings = point.number != 0 ? settings_show(promotion, point.number) : json_null();
+    json_t *settings = point.number != 0 ? settings_settle(promotion, point.number) : json_null();
     if (admin_is_json) {
         json_t *result = admin_standby_point_json(point);
         json_object_set_new(result, "promoted", json_boolean(was_standby));
@@ -277,11 +355,13 @@ static int promote(struct promotion *promotion)
     const struct cluster_map *map = &site->view.map;
     const struct admin_standby *standby = site->standby;
     if (!cluster_map_is_loading(map)) {
-        source_tell_late(promotion);
+        if (source_tell_late(promotion) != 0)
+            return 1;
         result_print(promotion, false /* was_standby */, (struct admin_standby_point){0});
         return 0;
     }
-    if (!cluster_map_is_standby(map))
+    if (!cluster_map_is_standby(map) ||
+        (cluster_map_is_superseded(map) && !promotion->is_as_is && !promotion->empties))
         return admin_loading_refuse(map->settings.loading, "promoted");
     int code = admin_site_look(site);
     if (code != 0)
@@ -305,15 +385,17 @@ static int promote(struct promotion *promotion)
             admin_loader_failure(site->loader));
     site->phase = admin_is_dry_run ? NULL : "promoting";
     code = loads ? reach(promotion) : open_unloaded(promotion);
-    if (code == 0)
-        code = admin_site_conclude(site, admin_loader_open);
     if (code != 0)
         return code;
-    site->phase = NULL;
-    if (memcmp(promotion->newest.cluster, standby->position.source.bytes, WIRE_ID_SIZE) != 0)
+    damage_pass(promotion);
+    if (!is_of_source(promotion))
         promotion->newest.history = 0;
-    if (loads)
+    /* The notice comes first. If this command dies in between, two closed sites are better than two open ones. */
+    if (loads && !promotion->is_drill)
         source_tell(promotion);
+    if (admin_site_conclude(site, admin_loader_open) != 0)
+        return 1;
+    site->phase = NULL;
     admin_site_delete_spool(site);
     result_print(promotion, true /* was_standby */,
                  loads ? standby->position.target : (struct admin_standby_point){0});
@@ -325,8 +407,10 @@ int admin_standby_promote_main(int argc, char **argv)
     static struct promotion promotion;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
-        {"--as-is", ADMIN_OPTION_FLAG, NULL, "load no later point from the archive",
+        {"--as-is", ADMIN_OPTION_FLAG, NULL, "give up the later points in the archive",
          &promotion.is_as_is, 0, 0},
+        {"--drill", ADMIN_OPTION_FLAG, NULL, "only a test: leave the source open",
+         &promotion.is_drill, 0, 0},
         {"--empty", ADMIN_OPTION_FLAG, NULL, "give the standby up: delete all keys, and open it",
          &promotion.empties, 0, 0},
         ADMIN_STANDBY_ARCHIVE_OPTION(promotion.archive),
@@ -335,9 +419,12 @@ int admin_standby_promote_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin standby promote [OPTIONS]",
         "Makes a standby an ordinary cluster, after its source is lost. It first loads the newest\n"
-        "point, if the archive can be read. The source's writes after that point are lost. While "
+        "point, and refuses if it cannot. The source's writes after that point are lost. While "
         "the\n"
         "source still works, `standby switch` loses nothing.\n"
+        "\n"
+        "It leaves a notice in the archive. When the source's recorder reads that, it closes the\n"
+        "source. With --as-is, this command opens such a source again.\n"
         "\n"
         "`standby follow` may still run, and then exits. You can repeat this command at any time.\n"
         "\n"

@@ -216,6 +216,15 @@ static const char *on_set_users(void *context, struct base_bytes record)
     return admin_backup_users_replace(record, site->view.status.map) == 0 ? NULL : admin_said();
 }
 
+static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
+{
+    static char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_site *site = context;
+    if (!cluster_map_is_standby(&site->view.map))
+        return "another command has promoted the standby";
+    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, text) ? NULL : text;
+}
+
 int admin_site_open(struct admin_site *site, const struct admin_target_options *where)
 {
     struct admin_loader_config config = {.allocator = base_allocator_system(),
@@ -226,7 +235,8 @@ int admin_site_open(struct admin_site *site, const struct admin_target_options *
                                          .send = on_send,
                                          .wait = on_wait,
                                          .set_mark = on_set_mark,
-                                         .set_users = on_set_users};
+                                         .set_users = on_set_users,
+                                         .set_settings = on_set_settings};
     int code = admin_view_open(&site->view, where);
     if (code != 0)
         return code;
@@ -332,12 +342,13 @@ bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_h
     struct admin_history_span span;
     *ret_head = (struct admin_history_head){0};
     site->asked_ms = admin_now_ms();
-    bool is_read =
-        admin_history_read_span(reader, &span) == TORC_OK &&
-        (span.newest == 0 || admin_history_read_head(reader, span.newest, ret_head) == TORC_OK);
+    enum torc_status status = admin_history_read_span(reader, &span);
+    if (status == TORC_OK && span.newest != 0)
+        status = admin_history_read_head(reader, span.newest, ret_head);
+    site->is_newest_damaged = admin_history_is_damage(status);
     bool is_late = admin_now_ms() - site->asked_ms >= ARCHIVE_PATIENCE_MS;
     site->asked_ms = 0;
-    if (is_read)
+    if (status == TORC_OK)
         return true;
     site->archive_failure[0] = '\0';
     if (is_late)
@@ -521,6 +532,13 @@ int admin_site_conclude(struct admin_site *site,
             status = conclude(site->loader);
     }
     return status == ADMIN_LOADER_OK ? 0 : admin_fail("%s", admin_loader_failure(site->loader));
+}
+
+void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, text))
+        admin_print(stderr, "warning: some settings of the source are not copied: %s.\n", text);
 }
 
 /* ---- Points ---- */

@@ -11,6 +11,7 @@
 #include "admin/cli/progress.h"
 #include "admin/cli/wait.h"
 #include "admin/client/view.h"
+#include "admin/data/backup/settings_copy.h"
 #include "admin/services/standby/loader.h"
 
 enum { ADMIN_POINT_TEXT_SIZE = 96 };
@@ -23,6 +24,7 @@ struct admin_site { /* It is large: keep it in static memory, where it begins as
     struct admin_objects *archive;
     char archive_name[ADMIN_POSITION_TEXT_SIZE], spool_name[ADMIN_POSITION_TEXT_SIZE];
     char archive_failure[ADMIN_LOADER_TEXT_SIZE]; /* Why input.reader is NULL. */
+    bool is_newest_damaged; /* The store answers, and only its newest point cannot be read. */
 
     /* The nodes get these once per second. While `phase` is NULL they get nothing. */
     const char *phase, *trouble;
@@ -89,6 +91,10 @@ enum admin_loader_status admin_site_reach(struct admin_site *site,
 /* Takes the standby, and calls a function of the loader. It tries again if a follower gets in between. */
 int admin_site_conclude(struct admin_site *site,
                         enum admin_loader_status (*conclude)(struct admin_loader *loader));
+
+/* For a standby that has just opened. The loader has copied all else, but only now may the limits fall to the
+ * source's. A failure is only a warning, since clients use the cluster already. */
+void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source);
 
 /* Writes "point 81234 of 2026-01-12T14:02:59.120Z", and returns `text`. */
 const char *admin_standby_point_text(struct admin_standby_point point,

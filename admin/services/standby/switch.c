@@ -99,7 +99,8 @@ static int source_check(struct handover *handover)
         return 2;
     const struct cluster_map *map = &site->view.map;
     const char *name = handover->from.name;
-    if (cluster_map_is_loading(map) && map->settings.mark != WIRE_MARK_STANDBY)
+    if (cluster_map_is_superseded(map) ||
+        (cluster_map_is_loading(map) && map->settings.mark != WIRE_MARK_STANDBY))
         return admin_fail("%s cannot hand over: %s", name, cluster_loading_text(map));
     if (map->settings.history.id == 0)
         return admin_fail("%s has no history, so the standby cannot get its last writes", name);
@@ -155,7 +156,7 @@ static int old_archive_check(const struct handover *handover)
     return 0;
 }
 
-/* The last point will have the source's present level and limits, even if no recorder has stored those yet. */
+/* The last point will have the source's present level, even if no recorder has stored that yet. */
 static int last_point_check(struct handover *handover, struct admin_history_head head)
 {
     struct admin_site *site = &handover->to.site;
@@ -163,7 +164,6 @@ static int last_point_check(struct handover *handover, struct admin_history_head
     const struct admin_history_head newest = head;
     head.number++;
     head.feature_level = source->feature_level;
-    head.limits = source->limits;
     if (admin_history_recoveries(head.recovery) != source->recovery.begun)
         return admin_fail("the archive has no point since the recovery of %s. Start its recorder",
                           handover->from.name);
@@ -255,6 +255,14 @@ static void unreachable_warn(const struct end *end)
             end->option, end->name);
 }
 
+static const struct admin_saved_settings *source_settings(const struct handover *handover)
+{
+    static struct admin_saved_settings source;
+    admin_saved_settings_of_map(&handover->from.site.view.map, &source);
+    source.string_size_max = admin_settings_string_size_max(&source);
+    return &source;
+}
+
 static int ask(const struct handover *handover)
 {
     const char *from = handover->from.name, *to = handover->to.name;
@@ -263,11 +271,9 @@ static int ask(const struct handover *handover)
             to);
     if (handover->new_archive != NULL)
         fprintf(out, "The history of %s begins in %s.\n", to, handover->new_archive);
-    static struct admin_saved_settings source;
-    admin_saved_settings_of_map(&handover->from.site.view.map, &source);
-    json_t *settings =
-        admin_settings_compare(&source, &handover->to.site.view.map,
-                               &(struct admin_cluster_name){handover->to.option, to});
+    json_t *settings = admin_settings_compare(
+        source_settings(handover), &handover->to.site.view.map, ADMIN_SETTINGS_MIRROR,
+        &(struct admin_cluster_name){handover->to.option, to});
     admin_settings_print(settings, out);
     admin_site_check_trust(&handover->to.site, handover->to.profile, handover->from.profile);
     admin_json_plan(json_pack("{s:s, s:s, s:o}", "from", from, "to", to, "settings", settings));
@@ -450,6 +456,7 @@ static void source_reopen(struct handover *handover)
         return;
     admin_view_refresh(&source->view);
     if (!cluster_map_is_standby(&source->view.map) ||
+        cluster_map_is_superseded(&source->view.map) ||
         source->view.map.settings.history.id != handover->history || admin_site_reopen(source) != 0)
         return;
     fprintf(stderr, "The switch is given up: %s is open again, and %s stays its standby.\n",
@@ -555,11 +562,12 @@ static int switch_run(struct handover *handover)
         code = enter(to) == NULL || admin_site_conclude(&to->site, admin_loader_open) != 0;
     }
     if (code == 0) {
+        admin_site_mirror(&to->site, source_settings(handover));
         admin_site_delete_spool(&to->site);
         result_print(handover, true /* has_switched */);
         return 0;
     }
-    if (cluster_map_is_standby(source))
+    if (cluster_map_is_standby(source) && !cluster_map_is_superseded(source))
         admin_print(stderr,
                     "%s is closed. Run this command again. Or give the switch up with "
                     "`torc-admin standby promote --as-is %s %s`, unless %s is open.\n",

@@ -103,15 +103,13 @@ def the_index_of_a_database_stays_with_its_number(cluster):
     cluster.admin("index", "remove", "--database", 1, expect=0)
 
 
-def a_restore_names_the_index(source):
+def a_restore_builds_the_index(source):
     target = Cluster()
     try:
         source.admin("backup", source.dir / "backup", expect=0)
         target.create(count=1, shards=1)
         target.client().flushall()
-        commands = target.result("restore", source.dir / "backup", "--yes")["settings"]["commands"]
-        assert commands == [f"torc-admin index add tenant: --nodes {target.at(1)}"], commands
-        subprocess.run(f"{processes.ADMIN.parent}/{commands[0]}", shell=True, check=True)
+        assert target.result("restore", source.dir / "backup", "--yes")["settings"]["commands"] == []
         target.wait_rows(OTHERS + len(WANTED) + 5)
         assert uses_index(target.client())
     finally:
@@ -127,7 +125,7 @@ def the_life_of_an_index(cluster):
     wrong_command_lines_change_nothing(cluster)
     the_index_follows_changes_of_the_cluster(cluster)
     the_index_of_a_database_stays_with_its_number(cluster)
-    a_restore_names_the_index(cluster)
+    a_restore_builds_the_index(cluster)
     cluster.admin("index", "remove", "tenant:", expect=0)
     cluster.wait_rows(0)
     assert not uses_index(client)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Restores and promotions show the source's limits and stored settings, with commands that a shell can run."""
+"""Restores and standbys copy what clients can observe. For other settings, they print commands for a shell."""
 
 import json
 import re
@@ -9,8 +9,9 @@ from tests.cluster.lib import processes
 from tests.cluster.lib.waiting import wait_until
 
 LONG_KEY = "k" * 9000
-CHANGED = {"key_size_max": "8KiB", "rebuild_rate_max": "77MiB", "slowlog-max-len": "777",
-           "notify-keyspace-events": "xE", "index": "prefix a\\x20b: in database 2"}
+COPIED = {"key_size_max": "8KiB", "slowlog-max-len": "777", "notify-keyspace-events": "xE",
+          "index": "prefix a\\x20b: in database 2"}
+KEPT = {"rebuild_rate_max": "77MiB"}
 
 
 class Cluster(processes.Cluster):
@@ -31,9 +32,9 @@ def paste(command):
     subprocess.run(f"{processes.ADMIN.parent}/{command} --yes", shell=True, check=True)
 
 
-def source_values(result):
+def source_values(result, field="differences"):
     assert result["settings"]["known"], result
-    return {found["name"]: found["source"] for found in result["settings"]["differences"]}
+    return {found["name"]: found["source"] for found in result["settings"][field]}
 
 
 def save(source):
@@ -43,6 +44,8 @@ def save(source):
     source.admin("config", "set", "rebuild_rate_max=77MiB", "slowlog-max-len=777", expect=0)
     source.admin("index", "add", "a b:", "--database", 2, expect=0)
     source.client().config_set("notify-keyspace-events", "Ex")
+    source.client().set(LONG_KEY[:6000], "fits")
+    source.admin("backup", source.dir / "earlier", expect=0)
     source.client().set(LONG_KEY, "kept")
     source.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
     source.admin("backup", backup, expect=0)
@@ -51,21 +54,27 @@ def save(source):
     return backup, archive
 
 
-def restores_show_them(target, backup, archive):
-    refusal = target.admin("restore", backup, "--yes", expect=2)[1]
+def a_restore_copies_them(target, backup, archive):
+    refusal = target.admin("restore", backup, "--dry-run", expect=2)[1]
     assert "rebuild_rate_max of the nodes: 77MiB in the source, not stored here" in refusal, refusal
-    paste(re.search("`(torc-admin limits .*?)`", refusal)[1])
-    target.admin("history", "extract", archive, target.dir / "extract", "--at", "latest", expect=0)
-    for words in [backup], [backup, "--missing"], [target.dir / "extract"], [archive, "--at", "latest"]:
-        plan = target.result("restore", *words, "--dry-run")
-        assert plan["dry_run"] and source_values(plan.get("plan", plan)) == CHANGED, plan
-    assert source_values(target.result("restore", backup, "--yes")) == CHANGED
+    assert source_values(target.result("restore", backup, "--missing", "--dry-run")) == COPIED | KEPT
+    result = target.result("restore", backup.parent / "earlier", "--yes")
+    assert (source_values(result, "copied"), source_values(result)) == (COPIED | {"key_size_max": "16KiB"}, KEPT)
     wait_until(target.serves, "the target opens")
-    assert target.client().get(LONG_KEY) == b"kept"
+    assert target.client().get(LONG_KEY[:6000]) == b"fits"
+    assert re.search("`torc-admin limits --key-size-max 9000B", refusal), refusal
 
-
-def a_standby_shows_them(source, target, archive):
     target.client().flushall()
+    target.admin("history", "extract", archive, target.dir / "extract", "--at", "latest", expect=0)
+    for words in [backup], [target.dir / "extract"], [archive, "--at", "latest"]:
+        plan = target.result("restore", *words, "--dry-run")["plan"]
+        assert (source_values(plan, "copied"), source_values(plan)) == ({}, KEPT | {"key_size_max": "8KiB"}), plan
+
+
+def a_standby_copies_them(source, target, archive):
+    target.admin("config", "set", "slowlog-max-len=5", "timeout=99", "--yes", expect=0)
+    target.admin("index", "add", "own:", expect=0)
+    target.client().config_set("notify-keyspace-events", "")
     target.start_service("standby", "follow", archive, "--json")
     target.wait_logged("service", r'"point":\d')
 
@@ -74,17 +83,19 @@ def a_standby_shows_them(source, target, archive):
                              names_cluster=False)
 
     plan = target.result("standby", "promote", "--dry-run")["plan"]
+    assert source_values(plan, "copied") == {"key_size_max": "8KiB"}, "only a lower limit is left to copy"
     wait_until(lambda: switch().get("plan", {}).get("settings") == plan["settings"], "a switch prints the same")
     result = target.result("standby", "promote", "--yes")
-    assert source_values(result) == CHANGED and result["settings"] == plan["settings"], (plan, result)
+    assert source_values(result) == KEPT and result["settings"] == plan["settings"], (plan, result)
 
 
-def the_commands_apply_them(target, backup):
+def the_commands_apply_the_rest(target, backup):
     target.admin("config", "set", "log.level=debug", expect=0)
     again = ["restore", backup, "--missing", "--dry-run"]
+    assert source_values(target.result(*again)) == KEPT | {"log.level": None}
     for command in target.result(*again)["settings"]["commands"]:
         paste(command)
-    assert source_values(target.result(*again)) == {"notify-keyspace-events": "xE"}
+    assert source_values(target.result(*again)) == {}
 
 
 def settings_reach_another_cluster(source):
@@ -94,9 +105,9 @@ def settings_reach_another_cluster(source):
             cluster.create(count=1, shards=1)
         target.client().flushall()
         backup, archive = save(source)
-        restores_show_them(target, backup, archive)
-        a_standby_shows_them(source, target, archive)
-        the_commands_apply_them(target, backup)
+        a_restore_copies_them(target, backup, archive)
+        a_standby_copies_them(source, target, archive)
+        the_commands_apply_the_rest(target, backup)
     finally:
         target.stop(*target.running)
 

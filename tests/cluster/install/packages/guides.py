@@ -245,8 +245,8 @@ def lose_the_first_site(reader, application):
 
 def bring_the_first_site_back(reader, application, lost):
     reader.type("for host in a b c; do ssh $host torc-setup start; done; ssh ops1 systemctl start torc-recorder")
-    wait_until(lambda: is_ready("a"), "the old site would take clients, as the page warns")
-    reader.wait_for("prod", "[standby_promoted]")
+    reader.wait_for("prod", "its own standby was promoted")
+    wait_until(lambda: not is_ready("a"), "the old site takes no clients")
     application.check("x", lost)
     *stopping, following, enabling = steps_under(STANDBY, "1. Turn it into a standby")
     for step in stopping:

@@ -126,15 +126,17 @@ def old_disks_stop_the_standby_and_the_source_learns_of_its_promotion(cluster):
         cluster.wait_logged("recorder", "event=history_forked")
         standby.wait_logged("loader", "back in time.*--accept-recovery 10000")
         assert "back in time" in switch(cluster, standby, "--dry-run").stderr
-        assert "back in time" in standby.admin("standby", "promote", "--dry-run", expect=0)[1]
+        for word in "--dry-run", "--yes":
+            assert "back in time" in standby.admin("standby", "promote", word, expect=1)[1]
         assert standby.status()["standby"]["promotable"]
-        assert standby.run_json(standby.words("standby", "promote", "--yes"))["source_notified"]
+        assert standby.run_json(standby.words("standby", "promote", "--as-is", "--yes"))["source_notified"]
         assert standby.client().get("new") == b"1"
 
         cluster.wait_problem("standby_promoted")
         prometheus.wait_for(("TorcStandbyPromoted", "torc"))
         cluster.check_archive()
-        (cluster.archive / "promoted").unlink()
+        wait_until(lambda: "has closed" in (cluster.archive / "promoted").read_text(), "the source has closed")
+        cluster.admin("standby", "promote", "--as-is", "--yes", expect=0)
         cluster.wait_problem_ends("standby_promoted")
         standby.admin("standby", "promote", "--archive", cluster.archive, "--yes", expect=0)
         cluster.wait_problem("standby_promoted")

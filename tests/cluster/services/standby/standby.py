@@ -208,7 +208,7 @@ def check_silent_store(site):
                    AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret")
         done = subprocess.run([ADMIN, "standby", "promote", "--archive", "s3://lost/prod", "--nodes", site.nodes()],
                               env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
-    assert "Waiting up to" in done.stderr and "no useful answer within" in done.stdout, done
+    assert "Waiting up to" in done.stderr and "no useful answer within" in done.stderr, done
 
 
 def loses_only_what_promote_says(first):
@@ -229,9 +229,10 @@ def loses_only_what_promote_says(first):
             load.wait_for(5)
             first.stop(*first.running)
         first.archive.rename(first.dir / "lost")
-        assert "nothing was changed" in second.admin("standby", "promote", expect=1)[1]
+        assert "--as-is opens" in second.admin("standby", "promote", "--yes", expect=1)[1]
+        assert "nothing was changed" in second.admin("standby", "promote", "--as-is", expect=1)[1]
         check_silent_store(second)
-        result = second.standby("promote", "--yes")
+        result = second.standby("promote", "--as-is", "--yes")
         assert result["promoted"] and result["archive_point"] is None, result
         wait_until(second.is_open, "the router admits clients")
         lost = load.judge(second.client(), at=result["time_ms"] / 1000, slack_s=1)
@@ -246,6 +247,45 @@ def loses_only_what_promote_says(first):
         second.follow(first)
         assert second.wait_exit("follower") == 2
         load.judge(second.client(), at=result["time_ms"] / 1000, slack_s=math.inf)
+
+
+def the_promoted_site_replaces_the_source(first):
+    """No follower runs while the source changes its limits and settings, so the promotion must do all the work."""
+    first.create(count=1, shards=1)
+    first.record()
+    with second_site(shards=1) as second:
+        second.admin("config", "set", "log.level=debug", "timeout=77", "--yes", expect=0)
+        second.follow(first)
+        second.wait_point()
+        second.stop("follower")
+        client = first.client()
+        first.admin("limits", "--value-size-max", "12MiB", "--key-size-max", "8KiB", "--yes", expect=0)
+        wait_until(lambda: not first.error_of("SET", "large", bytes(11 << 20)), "the router has the new limits")
+        first.admin("limits", "--value-size-max", "2MiB", "--request-size-max", "3MiB", "--string-size-max", "5MiB",
+                    "--yes", expect=0)
+        first.admin("config", "set", "databases=32", "redis_version=7.0.1", "--yes", expect=0)
+        first.admin("index", "add", "tenant:", expect=0)
+        client.config_set("notify-keyspace-events", "Ex")
+        script = client.script_load("return 7")
+        now_ms = time.time() * 1000
+        wait_until(lambda: (first.status()["history"]["point_ms"] or 0) > now_ms, "the archive has all that")
+
+        result = second.standby("promote", "--yes")
+        assert [found["name"] for found in result["settings"]["differences"]] == ["log.level"] * 2, result
+        assert second.admin("limits")[1] == first.admin("limits")[1]
+        wait_until(second.is_open, "the router admits clients")
+        client = second.client()
+        assert client.exists("large") and client.evalsha(script, 0) == 7
+        assert "tenant:" in second.admin("index", "list")[1]
+        assert client.config_get("notify-keyspace-events", "databases", "timeout", "redis_version") == {
+            "notify-keyspace-events": "xE", "databases": "32", "timeout": "0", "redis_version": "7.0.1"}
+
+        wait_until(lambda: first.error_of("SET", "lock", 1).startswith("LOADING"), "the old source closes")
+        first.stop("recorder", 1)
+        first.start(1, 1)
+        first.wait_problem("standby_promoted")
+        assert "its standby was promoted" in first.admin("standby", "promote", "--yes", expect=1)[1]
+        assert not first.is_open()
 
 
 def check_paused(site):
@@ -300,8 +340,6 @@ def pauses_for_readers(first):
         del second.places[2]
         assert "only rise" in second.admin("limits", "--key-size-max", "1KiB", "--yes", expect=1)[1]
         first.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
-        wait_until(lambda: "higher limits" in second.log("follower"), "the follower stops")
-        second.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
         digest = hashlib.sha256(b"secret").hexdigest()
         first.admin("user", "set", "reader", "on", f"#{digest}", "~*", "+@read", expect=0)
         second.wait_point()
@@ -370,6 +408,23 @@ def an_interrupted_emptying_leaves_no_point(first):
         wait_until(second.is_open, "the router admits clients")
 
 
+def a_damaged_point_is_given_up_only_on_request(first):
+    first.create(count=1, shards=1)
+    first.record()
+    with second_site(shards=1) as second:
+        second.follow(first)
+        second.wait_point()
+        second.stop("follower")
+        now_ms = time.time() * 1000
+        wait_until(lambda: (first.status()["history"]["point_ms"] or 0) > now_ms, "the archive has a later point")
+        first.stop("recorder", number=signal.SIGTERM)
+        max(path for path in (first.archive / "points").rglob("[0-9]*") if path.is_file()).write_text("damaged")
+        assert "--as-is opens" in second.admin("standby", "promote", "--yes", expect=1)[1]
+        assert second.standby("promote", "--as-is", "--yes")["source_notified"]
+        first.record()
+        wait_until(lambda: not first.is_open(), "the old source closes")
+
+
 def fails_back_without_the_old_warning(first):
     first.create(count=1, shards=1)
     first.record()
@@ -377,15 +432,25 @@ def fails_back_without_the_old_warning(first):
         second.follow(first)
         second.wait_point()
         second.standby("promote", "--yes")
-        first.wait_problem("standby_promoted")
-        first.stop("recorder")
+        wait_until(lambda: not first.is_open(), "the old source closes")
         second.record()
+        first.follow(second)
+        assert first.wait_exit("follower") == 2 and "standby_promoted" in dict(first.problems())
         first.follow(second, "--yes")
         first.wait_point()
-        first.archive = first.dir / "later"
+        assert first.wait_exit("recorder") == 0
         assert run_json(first, *switch_words(second, first))["switched"]
         assert "standby_promoted" not in dict(first.problems())
         assert first.status()["history"]["point"] is None
+
+        # The archive still has the notice, and a drill writes none.
+        first.record()
+        second.follow(first)
+        second.wait_point()
+        assert not second.standby("promote", "--drill", "--yes")["source_notified"]
+        now_ms = time.time() * 1000
+        wait_until(lambda: first.status()["history"]["point_ms"] > now_ms + 2500, "the recorder has read the archive")
+        assert first.is_open() and "standby_promoted" not in dict(first.problems())
 
 
 def gives_way_after_a_pause(first):
@@ -444,7 +509,8 @@ def keeps_long_strings(first):
         assert 3000 < client.ttl("late") <= 3600
 
 
-processes.run(switches_there_and_back, loses_only_what_promote_says,
+processes.run(switches_there_and_back, loses_only_what_promote_says, the_promoted_site_replaces_the_source,
               *processes.if_long(keeps_long_strings, pauses_for_readers, refuses_and_waits, gives_way_after_a_pause,
-                                 an_interrupted_emptying_leaves_no_point, fails_back_without_the_old_warning),
+                                 an_interrupted_emptying_leaves_no_point, fails_back_without_the_old_warning,
+                                 a_damaged_point_is_given_up_only_on_request),
               kind=Site)

@@ -2,7 +2,9 @@
 #include <criterion/criterion.h>
 
 #include "lib/access/roles.h"
+#include "lib/wire/op.h"
 #include "lib/wire/relay.h"
+#include "lib/wire/superseded.h"
 
 /* Only a key that the connection has proved is looked up. */
 Test(access_roles, a_caller_has_the_role_of_its_key)
@@ -25,6 +27,24 @@ Test(access_roles, a_new_type_is_closed)
     for (enum access_role role = ACCESS_ROLE_NONE; role <= ACCESS_ROLE_ADMIN; role++)
         cr_assert_not_null(access_denial(role, &envelope, NULL));
     cr_assert_null(access_denial(ACCESS_ROLE_CLUSTER, &envelope, NULL));
+}
+
+Test(access_roles, a_recorder_closes_a_superseded_cluster_and_changes_no_other_mark)
+{
+    const struct wire_envelope envelope = {.type = WIRE_TYPE_PLACE};
+    char superseded[] = WIRE_SUPERSEDED_SOURCE, standby[] = "standby";
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    for (int flaw = 0; flaw <= 4; flaw++) {
+        change.source = flaw == 1 ? standby : superseded;
+        change.begins = flaw != 2;
+        change.renews = flaw == 3;
+        change.mark = flaw == 4 ? WIRE_MARK_PAUSED : WIRE_MARK_STANDBY;
+        cr_assert_eq(access_denial(ACCESS_ROLE_BACKUP, &envelope, &place.base) == NULL, flaw == 0);
+        cr_assert_not_null(access_denial(ACCESS_ROLE_ROUTER, &envelope, &place.base));
+    }
 }
 
 static bool may_relay(enum access_role role, Torc__Wire__Relay__Step step, const char *channel,

@@ -96,6 +96,7 @@ torc_unit_test(
     name = "settings_test",
     srcs = [
         "archive_settings_test.c",
+        "settings_copy_test.c",
         "settings_test.c",
     ],
     deps = [

@@ -9,12 +9,13 @@ static struct cluster_stored_setting stored[] = {{"log.level", "debug"}, {"metri
 static const struct cluster_map map = {.limits = {4096, 8 << 20, 9 << 20},
                                        .config.lists = {{stored, 2}}};
 static struct admin_saved_settings source;
+static enum admin_settings_way way = ADMIN_SETTINGS_KEEP;
 
 static const char *printed(void)
 {
     static char text[8192];
     FILE *out = fmemopen(text, sizeof(text), "w");
-    json_t *comparison = admin_settings_compare(&source, &map, NULL);
+    json_t *comparison = admin_settings_compare(&source, &map, way, NULL);
     admin_settings_print(comparison, out);
     json_decref(comparison);
     fclose(out);
@@ -42,6 +43,15 @@ Test(admin_settings, the_commands_apply_each_difference_to_the_target)
         "  torc-admin config unset --for nodes metrics --profile new\n"
         "  torc-admin config set --for routers 'words=a b' --profile new\n"
         "For the source's notifications, send a router: CONFIG SET notify-keyspace-events 'xE'\n");
+}
+
+Test(admin_settings, a_copied_setting_needs_no_command)
+{
+    admin_saved_settings_of_map(&map, &source);
+    source.limits.key_size_max = 16384;
+    way = ADMIN_SETTINGS_ADD;
+    cr_assert_str_eq(printed(), "This cluster gets these settings of the source:\n"
+                                "  key_size_max of the cluster: 16KiB in the source, 4KiB here\n");
 }
 
 Test(admin_settings, unknown_settings_are_no_reason_to_unset_any)

@@ -1,6 +1,7 @@
 #include "admin/data/points/lineage.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 #include "ring/cluster/map.h"
 
@@ -14,9 +15,19 @@ Test(admin_history_lineage, a_rewind_outweighs_the_recoveries_that_it_undoes)
 }
 
 /* The two sites may run different versions. */
-Test(admin_history_lineage, the_notice_keeps_its_text)
+Test(admin_history_lineage, the_notice_keeps_its_first_sentence)
 {
-    const struct admin_history_notice notice = admin_history_notice_of(0x0123456789abcdef);
-    cr_assert_str_eq(notice.text,
-                     "A standby was promoted. Its source had history 0123456789abcdef");
+    static const char first[] = "A standby was promoted. Its source had history 0123456789abcdef";
+    const struct admin_history_notice notice = {0x0123456789abcdef, 7, 9};
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    admin_history_notice_write(&notice, &bytes);
+    cr_assert_arr_eq(bytes.data, first, strlen(first));
+    for (size_t size = 0; size <= bytes.size; size++) {
+        const struct admin_history_notice read =
+            admin_history_notice_read(base_bytes_of(bytes.data, size));
+        cr_assert_eq(read.history, size >= strlen(first) ? notice.history : 0);
+        cr_assert(size > strlen(first) || read.standby == 0);
+        cr_assert_eq(read.closed_version, size == bytes.size ? 9 : 0);
+    }
+    base_builder_fini(&bytes);
 }

@@ -37,53 +37,33 @@ Test(admin_saved_settings, a_list_takes_only_what_a_cluster_could_store)
         cr_assert_eq(admin_saved_list_add(&list, "name", "1"), i < CLUSTER_CONFIG_SETTINGS_MAX);
 }
 
-Test(admin_saved_settings, indexes_follow_the_closed_shards)
+/* The notes of older recorders end earlier, and each part that they have must be found all the same. */
+Test(admin_saved_settings, indexes_a_cause_and_the_longest_string_follow_the_closed_shards)
 {
-    static const struct cluster_map map = {.indexes = {1, {{7, 2, "a:"}}}};
-    static struct admin_saved_settings saved;
-    for (size_t closed_size = 0; closed_size <= 8; closed_size += 8) {
-        struct admin_history_state state;
-        admin_history_state_init(&state, base_allocator_system());
-        base_builder_text(&state.notes, "the recorder's own facts");
-        admin_history_settings_write(&map, &state.notes);
-        base_builder_append(&state.notes, base_bytes_of("\1\0\0\0\5\0\0\0", closed_size));
-        admin_history_indexes_write(&map, &state.notes);
-        admin_saved_settings_of_point(&state, &saved);
-        cr_assert(saved.has_stored && saved.indexes.count == 1);
-        cr_assert_eq(wire_indexes_find(&saved.indexes, &map.indexes.list[0]), 0);
-        struct base_bytes rest = admin_history_settings_skip(base_builder_bytes(&state.notes));
-        cr_assert_eq(base_get_le32(rest.data), closed_size / 8);
-        admin_history_state_fini(&state);
-    }
-}
-
-/* With or without closed shards and indexes, the cause changes nothing that other readers find. */
-Test(admin_saved_settings, a_cause_comes_last)
-{
-    static const struct cluster_map maps[] = {{.indexes = {0}}, {.indexes = {1, {{7, 2, "a:"}}}}};
+    static const struct cluster_map map = {.feature_level = CLUSTER_LEVEL_COSTS,
+                                           .settings.string_size_max = 77,
+                                           .indexes = {1, {{7, 2, "a:"}}}};
     static struct admin_saved_settings saved;
     char cause[ADMIN_HISTORY_CAUSE_SIZE];
-    for (size_t i = 0; i < 4; i++) {
-        struct admin_history_state state;
-        admin_history_state_init(&state, base_allocator_system());
-        base_builder_text(&state.notes, "the recorder's own facts");
-        admin_history_settings_write(&maps[i % 2], &state.notes);
-        base_builder_append(&state.notes, base_bytes_of("\1\0\0\0\5\0\0\0", i / 2 * 8));
-        admin_history_indexes_write(&maps[i % 2], &state.notes);
-        admin_history_cause_read(&state, cause);
-        cr_assert_str_empty(cause);
-        admin_history_cause_write("no\nleader", &state.notes);
-        admin_history_cause_read(&state, cause);
-        cr_assert_str_eq(cause, "no?leader");
+    struct admin_history_state state;
+    admin_history_state_init(&state, base_allocator_system());
+    base_builder_text(&state.notes, "the recorder's own facts");
+    admin_history_settings_write(&map, &state.notes);
+    base_builder_append(&state.notes, base_bytes_of("\1\0\0\0\5\0\0\0", 8));
+    size_t closed_end = state.notes.size;
+    admin_history_notes_end(&map, "no\nleader", &state.notes);
+    size_t size = state.notes.size, indexes_end = size - strlen("no\nleader") - 2;
+    cr_assert_eq(base_get_le32(admin_history_settings_skip(base_builder_bytes(&state.notes)).data),
+                 1);
+    for (state.notes.size = closed_end; state.notes.size <= size; state.notes.size++) {
+        size_t end = state.notes.size;
         admin_saved_settings_of_point(&state, &saved);
-        cr_assert(saved.has_stored && saved.indexes.count == i % 2);
-        struct base_bytes rest = admin_history_settings_skip(base_builder_bytes(&state.notes));
-        cr_assert_eq(base_get_le32(rest.data), i / 2);
-        while (state.notes.size-- > 0) {
-            admin_history_cause_read(&state, cause);
-            cr_assert_str_empty(cause);
-        }
-        state.notes.size = 0;
-        admin_history_state_fini(&state);
+        admin_history_cause_read(&state, cause);
+        cr_assert_eq(saved.has_stored, end == closed_end || end >= indexes_end);
+        cr_assert_eq(saved.indexes.count, end >= indexes_end);
+        cr_assert_str_eq(cause, end >= size - 1 ? "no?leader" : "");
+        cr_assert_eq(saved.string_size_max, end == size ? 77 : 0);
     }
+    cr_assert_eq(wire_indexes_find(&saved.indexes, &map.indexes.list[0]), 0);
+    admin_history_state_fini(&state);
 }

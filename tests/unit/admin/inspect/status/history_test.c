@@ -8,6 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/inspect/status/health.h"
 #include "lib/wire/op.h"
+#include "lib/wire/superseded.h"
 
 enum { NODES = 2, INTERVAL_MS = 10000 };
 #define NOW_MS UINT64_C(1767323045000) /* 2026-01-02T03:04:05Z */
@@ -182,6 +183,19 @@ Test(admin_status_history, a_promoted_standby_and_a_point_in_the_future_are_prob
     reports[0].is_superseded = false;
     reports[0].point_ms = NOW_MS + 120001;
     cr_assert_str_eq(judge(), "history_ahead");
+}
+
+/* The map says why the cluster is closed, so that needs neither a recorder nor a history. */
+Test(admin_status_history, a_superseded_cluster_says_why_it_is_closed)
+{
+    char source[] = WIRE_SUPERSEDED_SOURCE;
+    settings.loading = source;
+    settings.mark = WIRE_MARK_STANDBY;
+    reports[0].is_superseded = true;
+    cr_assert_str_eq(judge(), "standby_promoted");
+    settings.history = 0;
+    cr_assert_str_eq(judge(), "standby_promoted");
+    cr_assert_str_eq(shown(), "standby:  closed; its own standby was promoted\n");
 }
 
 /* An old report of a follower says nothing about the source's later writes. */

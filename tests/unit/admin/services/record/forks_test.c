@@ -1,5 +1,6 @@
 /* A recorder starts with a state that is ahead of the cluster, which thus seems to have gone back in time. */
 #include "admin/data/points/lineage.h"
+#include "ring/cluster/settings.h"
 #include "tests/unit/admin/services/record/rig.h"
 
 static struct admin_history_state state;
@@ -81,15 +82,101 @@ Test(recorder_forks, the_count_and_the_time_outlast_a_lost_state)
     cr_assert_eq(rig.state->head.time_ms, rig.config.last_head.time_ms);
 }
 
-Test(recorder_forks, only_the_notice_for_this_history_counts)
+/* ---- The notice of a promotion ---- */
+
+static void notice_put(struct admin_history_notice notice)
 {
-    for (uint64_t other = 0; other <= 1; other++) {
-        const struct admin_history_notice notice =
-            admin_history_notice_of(state.head.history + other);
-        cr_assert_eq(
-            admin_objects_put(rig.objects, ADMIN_HISTORY_PROMOTED, base_bytes_text(notice.text)),
-            ADMIN_OBJECTS_OK);
-        rig_run(5500);
-        cr_assert_eq(trio_status(rig.trio, 1)->tools[0]->is_superseded, other == 0);
-    }
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    admin_history_notice_write(&notice, &bytes);
+    cr_assert_eq(admin_objects_put(rig.objects, ADMIN_HISTORY_PROMOTED, base_builder_bytes(&bytes)),
+                 ADMIN_OBJECTS_OK);
+    base_builder_fini(&bytes);
+}
+
+static bool is_closed(void)
+{
+    return cluster_map_is_superseded(trio_newest_map(rig.trio));
+}
+
+static bool is_reported(void)
+{
+    return trio_status(rig.trio, 1)->tools[0]->is_superseded;
+}
+
+static void cluster_open(void)
+{
+    char source[] = CLUSTER_STANDBY_SOURCE;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.source = source;
+    change.mark = WIRE_MARK_STANDBY;
+    change.settings_version = trio_newest_map(rig.trio)->settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    trio_send(rig.trio, trio_leader(rig.trio, 0), WIRE_TYPE_PLACE, &place.base);
+    trio_run(rig.trio, 50);
+    cr_assert_not(cluster_map_is_loading(trio_newest_map(rig.trio)));
+}
+
+static void level_raise(void)
+{
+    trio_run(rig.trio, 100); /* An answer to the recorder would pass for that to the change. */
+    trio_raise_level(rig.trio, CLUSTER_LEVEL_SAFE);
+    rig_next_point();
+}
+
+Test(recorder_forks, a_notice_only_warns_at_a_low_level_or_if_an_old_tool_wrote_it)
+{
+    notice_put((struct admin_history_notice){.history = state.head.history, .standby = 1});
+    rig_run(3500);
+    cr_assert(is_reported() && !cluster_map_is_loading(trio_newest_map(rig.trio)));
+    notice_put((struct admin_history_notice){.history = state.head.history});
+    rig_run(1500);
+    level_raise();
+    rig_run(3500);
+    cr_assert(is_reported() && !is_closed());
+}
+
+Test(recorder_forks, the_notice_of_another_history_does_not_count)
+{
+    level_raise();
+    notice_put((struct admin_history_notice){.history = state.head.history + 1, .standby = 1});
+    rig_run(3500);
+    cr_assert(!is_reported() && !is_closed());
+}
+
+Test(recorder_forks, each_notice_closes_the_cluster_once)
+{
+    const struct admin_history_notice notice = {.history = state.head.history, .standby = 1};
+    level_raise();
+    notice_put(notice);
+    rig_run(1200);
+    cr_assert(is_closed());
+    rig_expect_model(); /* The archive gets the last writes. */
+    cluster_open();
+    rig_kill_recorder();
+    rig.config.state = NULL;
+    rig_start_recorder();
+    rig_run(3500);
+    cr_assert(!is_reported() && !is_closed());
+
+    /* This time the recorder never sees the map with the mark. */
+    notice_put(notice);
+    for (int ms = 0; ms < 1200 && !is_closed(); ms++)
+        rig_run(1);
+    cr_assert(is_closed());
+    cluster_open();
+    rig_run(3500);
+    cr_assert(!is_reported() && !is_closed());
+}
+
+Test(recorder_forks, old_disks_do_not_undo_the_closing)
+{
+    level_raise();
+    notice_put((struct admin_history_notice){state.head.history, 1, .closed_version = 99});
+    rig_run(2500);
+    cr_assert(is_closed());
+    cluster_open();
+    rig_run(3500);
+    cr_assert_not(is_closed());
 }

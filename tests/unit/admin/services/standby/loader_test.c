@@ -264,15 +264,14 @@ Test(standby_loader, the_operator_must_accept_a_recovery_of_the_source)
     expect_newest();
 }
 
-Test(standby_loader, the_loader_stops_before_higher_limits_or_levels)
+Test(standby_loader, the_loader_raises_limits_and_stops_before_a_higher_level)
 {
     uint64_t before = record(10, 0, 0);
     source->head.limits.key_size_max++;
     (void)record(10, 0, 0);
-    expect_failure(ADMIN_LOADER_FAILED, "higher limits");
-    expect_point(before);
-    world->map.limits.key_size_max++;
+    cr_assert_eq(follow(), ADMIN_LOADER_REPLACED, "%s", admin_loader_failure(world->loader));
     expect_newest();
+    cr_assert_eq(world->map.limits.key_size_max, source->head.limits.key_size_max);
     source->head.feature_level++;
     (void)record(10, 0, 0);
     expect_failure(ADMIN_LOADER_FAILED, "feature level");

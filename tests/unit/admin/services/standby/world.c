@@ -10,6 +10,7 @@
 #include "lib/base/deadline.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
+#include "ring/cluster/codec.h"
 #include "ring/cluster/settings.h"
 #include "lib/collection/head.h"
 #include "ring/token.h"
@@ -201,6 +202,25 @@ static const char *on_set_users(void *context, struct base_bytes record)
     return NULL;
 }
 
+static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
+{
+    struct world *world = context;
+    Torc__Wire__Limits change = cluster_limits_message(&world->map.limits);
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    uint64_t version = world->map.settings.version;
+    if (cluster_limits_cover(&world->map.limits, &source->limits))
+        return NULL;
+    if (source->limits.key_size_max > change.key_size_max)
+        change.key_size_max = source->limits.key_size_max;
+    change.request_size_max =
+        CLUSTER_REQUEST_LIMIT_MAX; /* A trio's is lower than a change may set. */
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
+    place.set_limits = &change;
+    trio_send(world->trio, trio_leader(world->trio, 0), WIRE_TYPE_PLACE, &place.base);
+    world_run(world, MARK_TRY_MS);
+    return world->map.settings.version > version ? NULL : "the limits have not risen";
+}
+
 /* ---- Life ---- */
 
 void world_restart_loader(struct world *world)
@@ -219,7 +239,8 @@ void world_restart_loader(struct world *world)
                                          .send = on_send,
                                          .wait = on_wait,
                                          .set_mark = on_set_mark,
-                                         .set_users = on_set_users};
+                                         .set_users = on_set_users,
+                                         .set_settings = on_set_settings};
     config.seed = base_prng_next(prng);
     config.batch_size = base_prng_range(prng, 1000, 12000);
     config.part_size = base_prng_range(prng, 500, 20000);

@@ -1,0 +1,168 @@
+#include "admin/data/backup/settings_copy.h"
+
+#include <string.h>
+
+#include "admin/cli/limit_options.h"
+#include "admin/configure/config/catalog.h"
+#include "admin/configure/settings/commands.h"
+#include "ring/cluster/codec.h"
+
+/* ---- The plan ---- */
+
+uint32_t admin_settings_string_size_max(const struct admin_saved_settings *settings)
+{
+    return wire_string_size_max(&settings->limits, settings->string_size_max, CLUSTER_LEVEL_COSTS);
+}
+
+static uint32_t limit_plan(uint32_t source, uint32_t own, enum admin_settings_way way)
+{
+    return source > own || (source != 0 && way == ADMIN_SETTINGS_MIRROR) ? source : own;
+}
+
+static void limits_plan(const struct admin_saved_settings *source, enum admin_settings_way way,
+                        struct admin_saved_settings *own)
+{
+    struct wire_limits *limits = &own->limits;
+    limits->key_size_max = limit_plan(source->limits.key_size_max, limits->key_size_max, way);
+    limits->value_size_max = limit_plan(source->limits.value_size_max, limits->value_size_max, way);
+    limits->request_size_max =
+        limit_plan(source->limits.request_size_max, limits->request_size_max, way);
+    /* A default that gives the right length stays, since it follows later changes of value_size_max. */
+    uint32_t string = admin_settings_string_size_max(own);
+    if (source->string_size_max != 0 &&
+        limit_plan(admin_settings_string_size_max(source), string, way) != string)
+        own->string_size_max = source->string_size_max;
+}
+
+static bool travels(const char *name)
+{
+    return admin_config_item(CLUSTER_FOR_NODES, name) == NULL;
+}
+
+static void list_plan(const struct admin_saved_list *source, bool replaces,
+                      struct admin_saved_list *own)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < own->count; i++) {
+        if (!replaces || !travels(own->settings[i].name))
+            own->settings[count++] = own->settings[i];
+    }
+    own->count = count;
+    for (uint32_t i = 0; i < source->count; i++) {
+        const struct cluster_stored_setting *setting = &source->settings[i];
+        if (travels(setting->name) && admin_saved_list_get(own, setting->name) == NULL)
+            (void)admin_saved_list_add(own, setting->name, setting->value);
+    }
+}
+
+void admin_settings_plan(const struct admin_saved_settings *source, const struct cluster_map *map,
+                         enum admin_settings_way way, struct admin_saved_settings *ret_planned)
+{
+    struct wire_indexes *indexes = &ret_planned->indexes;
+    bool replaces = way != ADMIN_SETTINGS_ADD;
+    admin_saved_settings_of_map(map, ret_planned);
+    bool has_chosen_limits = map->settings.string_size_max != 0 ||
+                             memcmp(&map->limits, &admin_limits_preset, sizeof(map->limits)) != 0;
+    if (way != ADMIN_SETTINGS_KEEP && (replaces || !has_chosen_limits))
+        limits_plan(source, way, ret_planned);
+    if (way == ADMIN_SETTINGS_KEEP || !source->has_stored)
+        return;
+    list_plan(&source->lists[CLUSTER_FOR_ROUTERS], replaces,
+              &ret_planned->lists[CLUSTER_FOR_ROUTERS]);
+    if (replaces || map->keyspace_events == 0)
+        ret_planned->keyspace_events = source->keyspace_events;
+    if (replaces)
+        indexes->count = 0;
+    for (uint32_t i = 0; i < source->indexes.count && indexes->count < WIRE_INDEXES_MAX; i++) {
+        if (wire_indexes_find(indexes, &source->indexes.list[i]) == indexes->count)
+            indexes->list[indexes->count++] = source->indexes.list[i];
+    }
+}
+
+/* ---- The changes of the map ---- */
+
+static bool limits_store(const struct admin_saved_settings *planned, struct admin_view *view,
+                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    Torc__Wire__Limits change = cluster_limits_message(&planned->limits);
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.string_size_max = planned->string_size_max;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
+    place.set_limits = &change;
+    return (memcmp(&planned->limits, &view->map.limits, sizeof(planned->limits)) == 0 &&
+            planned->string_size_max == view->map.settings.string_size_max) ||
+           admin_settings_try(view, &place, ret_text);
+}
+
+static bool events_store(uint32_t classes, struct admin_view *view,
+                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    Torc__Wire__SetKeyspaceEvents change = TORC__WIRE__SET_KEYSPACE_EVENTS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.classes = classes;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS;
+    place.set_keyspace_events = &change;
+    return classes == view->map.keyspace_events || admin_settings_try(view, &place, ret_text);
+}
+
+/* Stores the routers' settings that `others` lacks or has with another value, or unsets those that it lacks. */
+static bool list_store(struct admin_saved_list *list, const struct admin_saved_list *others,
+                       bool unsets, struct admin_view *view, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    Torc__Wire__StoredSetting edits[CLUSTER_CONFIG_SETTINGS_MAX];
+    Torc__Wire__StoredSetting *pointers[CLUSTER_CONFIG_SETTINGS_MAX];
+    Torc__Wire__Config change = TORC__WIRE__CONFIG__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const char *other = admin_saved_list_get(others, list->settings[i].name);
+        if (other != NULL && (unsets || strcmp(other, list->settings[i].value) == 0))
+            continue;
+        torc__wire__stored_setting__init(&edits[i]);
+        edits[i].name = list->settings[i].name;
+        edits[i].value = list->settings[i].value;
+        edits[i].unset = unsets;
+        pointers[change.n_routers++] = &edits[i];
+    }
+    change.version = view->map.config.version;
+    change.routers = pointers;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_CONFIG;
+    place.set_config = &change;
+    return change.n_routers == 0 || admin_settings_try(view, &place, ret_text);
+}
+
+/* Adds or removes the indexes that `others` lacks. */
+static bool indexes_store(const struct wire_indexes *indexes, const struct wire_indexes *others,
+                          bool removes, struct admin_view *view,
+                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    for (uint32_t i = 0; i < indexes->count; i++) {
+        uint8_t bytes[WIRE_INDEX_SIZE_MAX];
+        Torc__Wire__SetIndex change = TORC__WIRE__SET_INDEX__INIT;
+        Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+        change.index = (ProtobufCBinaryData){wire_index_write(bytes, &indexes->list[i]), bytes};
+        change.removes = removes;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_INDEX;
+        place.set_index = &change;
+        if (wire_indexes_find(others, &indexes->list[i]) == others->count &&
+            !admin_settings_try(view, &place, ret_text))
+            return false;
+    }
+    return true;
+}
+
+/* Removals come first, since a list may be full. */
+bool admin_settings_copy(const struct admin_saved_settings *source, struct admin_view *view,
+                         enum admin_settings_way way, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    static struct admin_saved_settings own, planned;
+    struct admin_saved_list *before = &own.lists[CLUSTER_FOR_ROUTERS];
+    struct admin_saved_list *after = &planned.lists[CLUSTER_FOR_ROUTERS];
+    admin_saved_settings_of_map(&view->map, &own);
+    admin_settings_plan(source, &view->map, way, &planned);
+    return limits_store(&planned, view, ret_text) &&
+           events_store(planned.keyspace_events, view, ret_text) &&
+           list_store(before, after, true /* unsets */, view, ret_text) &&
+           list_store(after, before, false /* unsets */, view, ret_text) &&
+           indexes_store(&own.indexes, &planned.indexes, true /* removes */, view, ret_text) &&
+           indexes_store(&planned.indexes, &own.indexes, false /* removes */, view, ret_text);
+}

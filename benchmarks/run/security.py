@@ -33,6 +33,7 @@ class Stage(NamedTuple):
 def start_stages(folder: str, port: int, stack: contextlib.ExitStack) -> list[Stage]:
     plain, with_user, secure = (Torc(f"{folder}/{name}", port + 10 * i) for i, name in enumerate(["a", "b", "c"]))
     without_tls = secure.port + 5
+    with_user.settings = ["insecure=true"]
     secure.is_secure, secure.settings = True, [f"resp.listen=127.0.0.1:{without_tls}"]
     for cluster in plain, with_user, secure:
         stack.callback(cluster.stop)

@@ -17,6 +17,23 @@ bool access_change_has_keys(const Torc__Wire__ChangeAccess *change)
     return change->n_add_keys > 0 || change->n_revoke_keys > 0;
 }
 
+bool access_change_has_users(const Torc__Wire__ChangeAccess *change)
+{
+    return change->n_set_users > 0 || change->n_delete_users > 0 || change->deletes_all_users;
+}
+
+bool access_change_stores_user(const struct access_record *record,
+                               const Torc__Wire__ChangeAccess *change)
+{
+    for (size_t i = 0; i < change->n_set_users; i++) {
+        struct access_user user = access_user_read(change->set_users[i]);
+        const struct access_user *stored = access_record_find_user(record, user.name);
+        if (stored == NULL || !base_bytes_equal(stored->rules, user.rules))
+            return true;
+    }
+    return false;
+}
+
 bool access_change_is_unknown(const Torc__Wire__ChangeAccess *change)
 {
     bool is_unknown = change->base.n_unknown_fields > 0;

@@ -29,5 +29,14 @@ enum torc_status access_change_apply(struct access_record *record,
 bool access_change_is_unknown(const Torc__Wire__ChangeAccess *change);
 /* Whether the change adds or revokes a key. */
 bool access_change_has_keys(const Torc__Wire__ChangeAccess *change);
+bool access_change_has_users(const Torc__Wire__ChangeAccess *change);
+/* Why a node that listens without keys refuses to store a user. */
+#define ACCESS_USERS_NEED_KEYS                                                                     \
+    "passwords and users protect nothing while the nodes listen without keys. Turn keys on "       \
+    "(docs/run/by-hand.md, or a new cluster with `torc-admin dev up --secure`), or give every "    \
+    "node the setting `insecure: true`"
+/* Whether the change adds a user to the record, or gives one other rules. */
+bool access_change_stores_user(const struct access_record *record,
+                               const Torc__Wire__ChangeAccess *change);
 
 #endif /* TORC_LIB_ACCESS_CHANGE_H */

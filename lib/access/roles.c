@@ -30,6 +30,8 @@ static bool supersedes(const Torc__Wire__SetLoading *change)
 
 static struct right place_right(const Torc__Wire__Place *place)
 {
+    if (place->order_step != NULL) /* With any change, it would advance an operator's order. */
+        return (struct right){ADMIN, "change the cluster"};
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS)
         return (struct right){ROUTER | ADMIN, "choose keyspace notifications"};
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_HISTORY)

@@ -53,7 +53,22 @@ bool wire_address_window_take(struct wire_address_window *window,
 {
     if (memcmp(&window->storage, &envelope->storage, sizeof(window->storage)) != 0)
         *window = (struct wire_address_window){.storage = envelope->storage};
-    return wire_window_take(&window->window, envelope->incarnation, envelope->number);
+    if (envelope->incarnation >= window->window.incarnation) {
+        window->refused_count = 0;
+        return wire_window_take(&window->window, envelope->incarnation, envelope->number);
+    }
+    bool follows = envelope->incarnation == window->refused_incarnation &&
+                   envelope->number > window->refused_number;
+    window->refused_count = follows ? window->refused_count + 1 : 1;
+    window->refused_incarnation = envelope->incarnation;
+    window->refused_number = envelope->number;
+    if (window->refused_count == WIRE_RETURN_COUNT) {
+        window->window =
+            (struct wire_window){.incarnation = envelope->incarnation, .highest = envelope->number};
+        /* Any number up to this one may have been taken before the later incarnation came. */
+        memset(window->window.seen, 0xff, sizeof(window->window.seen));
+    }
+    return false;
 }
 
 bool wire_envelope_is_for(const struct wire_envelope *envelope, uint32_t node, uint32_t incarnation)

@@ -35,10 +35,18 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
 struct wire_address_window {
     struct wire_id storage;
     struct wire_window window;
+    /* The last message, if it was refused for its incarnation, and how many of that one have come in order. */
+    uint64_t refused_number;
+    uint32_t refused_incarnation, refused_count;
 };
 
+enum { WIRE_RETURN_COUNT = 16 };
+
 /* As wire_window_take. A node that replaces another at the address counts from the beginning, so it starts
- * with an empty window. */
+ * with an empty window.
+ *
+ * The window returns to an earlier incarnation that has sent WIRE_RETURN_COUNT messages in order, with no other
+ * between them. That process runs, and the later incarnation was a start of a copy of its directory. */
 bool wire_address_window_take(struct wire_address_window *window,
                               const struct wire_envelope *envelope);
 

@@ -172,13 +172,6 @@ void wire_paths_heard(struct wire_paths *paths, const struct wire_envelope *answ
     schedule(paths, path);
 }
 
-void wire_paths_note_incarnation(struct wire_paths *paths, const struct wire_envelope *message)
-{
-    struct wire_path *path = find(paths, message->node);
-    if (path != NULL)
-        follow_incarnation(path, message->incarnation);
-}
-
 void wire_paths_greeted(struct wire_paths *paths, const struct wire_envelope *greeting,
                         bool forwards)
 {
@@ -352,12 +345,6 @@ uint32_t wire_paths_proxy(const struct wire_paths *paths, uint32_t node)
 {
     const struct wire_path *path = find(paths, node);
     return path == NULL ? 0 : path->proxy;
-}
-
-uint32_t wire_paths_incarnation(const struct wire_paths *paths, uint32_t node)
-{
-    const struct wire_path *path = find(paths, node);
-    return path == NULL ? 0 : path->incarnation;
 }
 
 bool wire_paths_takes_forward(const struct wire_paths *paths, uint32_t node)

@@ -56,10 +56,6 @@ void wire_paths_heard(struct wire_paths *paths, const struct wire_envelope *answ
 /* Takes the field `forwards` of a node's HELLO or WELCOME. */
 void wire_paths_greeted(struct wire_paths *paths, const struct wire_envelope *greeting,
                         bool forwards);
-/* Call it for a node's message that is no answer. */
-void wire_paths_note_incarnation(struct wire_paths *paths, const struct wire_envelope *message);
-/* Returns the highest incarnation that those three functions have got from the node, or 0. */
-uint32_t wire_paths_incarnation(const struct wire_paths *paths, uint32_t node);
 
 struct wire_probe {
     uint32_t node, proxy;

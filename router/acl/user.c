@@ -382,6 +382,24 @@ static bool covers(const struct acl_user *user, const struct acl_selector *selec
     return false;
 }
 
+bool acl_user_keeps_logins(const struct acl_user *next, const struct acl_user *present)
+{
+    bool has_passwords = !present->needs_no_password;
+    for (size_t i = 0; i < present->passwords.count && has_passwords; i++)
+        has_passwords = acl_list_find(&next->passwords, present->passwords.items[i].word) <
+                        next->passwords.count;
+    return next->is_on && (next->needs_no_password || has_passwords);
+}
+
+bool acl_user_keeps_rights(const struct acl_user *next, const struct acl_user *present)
+{
+    for (size_t i = 0; i < present->selector_count; i++) {
+        if (!covers(next, &present->selectors[i]))
+            return false;
+    }
+    return !next->is_unreadable;
+}
+
 bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *present)
 {
     if (next->is_unreadable) /* A newer router can read it. */

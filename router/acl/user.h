@@ -79,6 +79,10 @@ bool acl_user_admits(const struct acl_user *user, struct base_bytes password);
 bool acl_user_is_open(const struct acl_user *user);
 /* Whether a client that knows no password might do more as `next` than as `present`. */
 bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *present);
+/* Whether every login that `present` admits works for `next` too. */
+bool acl_user_keeps_logins(const struct acl_user *next, const struct acl_user *present);
+/* Whether `next` surely may do all that `present` may. */
+bool acl_user_keeps_rights(const struct acl_user *next, const struct acl_user *present);
 struct acl_verdict acl_user_check(const struct acl_user *user, const struct acl_request *request);
 bool acl_user_has_channel(const struct acl_user *user, struct base_bytes name, bool is_pattern);
 

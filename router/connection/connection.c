@@ -345,10 +345,11 @@ static void actions_make(struct router *router, struct router_connection *connec
     if (killed)
         actions_drop(router, connection->slot);
     else if (!connection->is_writing && connection->output.size > 0 &&
-             connection->held_version == 0 &&
+             connection->held_version == 0 && !router->awaits_lease &&
              (connection->first_call == NULL || !output_waits(router, connection)))
         write_begin(router, connection);
-    bool replied = connection->first_call == NULL && !connection->is_writing;
+    bool replied =
+        connection->first_call == NULL && !connection->is_writing && !router->awaits_lease;
     if (killed || (connection->state == ROUTER_CONNECTION_CLOSING && replied &&
                    connection->held_version == 0)) {
         add_action(router, connection, ROUTER_CLOSE);

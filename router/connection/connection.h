@@ -48,7 +48,7 @@ enum router_wait {
     ROUTER_WAIT_REPORTS,  /* CLIENT TRACKING waits until the shards report changed keys. */
     ROUTER_WAIT_TIME,     /* TIME waits for a read that brings the nodes' time. */
     ROUTER_WAIT_REPLIES,  /* It runs alone, so all earlier calls must end first. */
-    ROUTER_WAIT_LOGIN,    /* A login has just failed, or the router does not know the users yet. */
+    ROUTER_WAIT_LOGIN,    /* A login has just failed, or the router is not sure of the users. */
     ROUTER_WAIT_ROSTER, /* It needs the list of live routers, or would block a router that leaves. */
 };
 
@@ -171,6 +171,8 @@ struct router_connection {
     /* Its user: login.c. */
     enum router_login login;
     struct acl_user *user;    /* The connection holds a reference. NULL: no users are stored. */
+    bool is_expelled;         /* A change of users has closed it. */
+    uint64_t login_us;        /* When it logged in, or came. */
     uint64_t login_by_us;     /* A stranger is closed then. */
     uint64_t paused_until_us; /* After a failed login. */
     uint64_t waits_until_us;  /* The end of ROUTER_WAIT_LOGIN. */
@@ -312,7 +314,8 @@ struct router {
     struct router_list paused; /* Items: the connections that it holds back. */
 
     /* Users: router/command/users/users.h. */
-    bool is_guarded;               /* Users are stored, or may be. So commands are checked. */
+    bool is_guarded;   /* Users are stored, or may be. So commands are checked. */
+    bool awaits_lease; /* On the users. No command runs, and nothing is written to a client. */
     enum router_login first_login; /* A new connection gets it. */
     struct acl_user *default_user; /* NULL: no users are stored, or they are unknown. */
     uint64_t logins_at_us;         /* When router_logins_look has something to do. */

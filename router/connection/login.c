@@ -53,6 +53,7 @@ void router_login_set(struct router *router, struct router_connection *connectio
 
 void router_login_reset(struct router *router, struct router_connection *connection)
 {
+    connection->login_us = router->now_us;
     router_login_set(router, connection, router->first_login, router->default_user);
 }
 

@@ -146,12 +146,13 @@ enum { ROUTER_NO_LEADER = UINT32_MAX };
 
 struct router_replica {
     uint32_t node, peer;
-    /* The highest incarnation in the node's messages. 0: there was no message. */
+    /* The newest incarnation in the node's messages. 0: there was no message. */
     uint32_t incarnation;
-    uint64_t sequence;     /* The number of requests that were sent to that incarnation. */
-    uint64_t credit;       /* `sequence` may rise up to this. */
-    uint64_t write_credit; /* The same for writes that add data. */
-    uint64_t hello_at_us;  /* When the last HELLO was sent. */
+    uint64_t incarnation_us; /* When its first message came. */
+    uint64_t sequence;       /* The number of requests that were sent to that incarnation. */
+    uint64_t credit;         /* `sequence` may rise up to this. */
+    uint64_t write_credit;   /* The same for writes that add data. */
+    uint64_t hello_at_us;    /* When the last HELLO was sent. */
     /* When the newest HELLO was sent that the node has answered. 0: the node is too old to say. */
     uint64_t echo_us;
     uint64_t copied_us; /* When it got copies of stale reads. 0: it has replied since. */
@@ -331,6 +332,17 @@ struct router_users_copy {
     uint32_t fetch_node; /* A node that has a newer record; 0: none is known. */
     size_t fetch_count;  /* Chooses the node otherwise. */
 
+    /* The lease: users_lease.c. */
+    struct router_grant {
+        uint32_t node;
+        uint64_t until_us;
+    } grants[CLUSTER_REPLICAS_MAX]; /* By the place of the voter. */
+    uint64_t lease_until_us;
+    uint64_t asked_us, asked_version; /* The last request. 0: there was none. */
+    uint64_t patient_until_us;        /* Commands wait for a lease until then. */
+    uint64_t obeyed_version; /* No command under way was admitted wrongly by an older one. */
+    bool has_denied_calls;
+
     enum {
         ROUTER_USERS_IDLE,
         ROUTER_USERS_SENDING,
@@ -489,9 +501,6 @@ uint32_t router_courier_peer(struct router_courier *courier, const char *address
 /* Does the same for the address at which a node of the map is reached. */
 uint32_t router_courier_node_peer(struct router_courier *courier,
                                   const struct cluster_map_node *node);
-/* Tells a node which of its incarnations this process has heard (docs/adr/0110-the-handshake-compares-lineage.md). */
-void router_courier_name_incarnation(const struct router_courier *courier, uint32_t node,
-                                     Torc__Wire__Hello *hello);
 const char *router_courier_node_address(const struct router_courier *courier,
                                         const struct cluster_map_node *node);
 
@@ -749,8 +758,6 @@ static inline void router_paths_heard(struct router_courier *courier,
 {
     if (!is_unasked || envelope->payload.size >= WIRE_BULK_SIZE_MIN)
         wire_paths_heard(&courier->paths, envelope);
-    else
-        wire_paths_note_incarnation(&courier->paths, envelope);
 }
 
 void router_paths_follow_map(struct router_courier *courier);
@@ -805,6 +812,24 @@ bool router_users_accept_sender(const struct router_courier *courier,
 bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
                           const ProtobufCMessage *body);
 void router_users_send(struct router_courier *courier);
+
+/* ---- users_lease.c ---- */
+
+void router_users_lease_send(struct router_courier *courier);
+void router_users_lease_take(struct router_courier *courier, uint32_t node, uint64_t granted_us);
+/* Has commands and output wait for a while, if the router has no lease. */
+void router_users_lease_doubt(struct router_courier *courier);
+
+static inline bool router_users_need_lease(const struct router_courier *courier)
+{
+    return courier->config.fetches_users && courier->map != NULL && !courier->choice.stopped &&
+           courier->map->feature_level >= CLUSTER_LEVEL_SAFE;
+}
+
+static inline bool router_users_lack_lease(const struct router_courier *courier)
+{
+    return courier->now_us >= courier->users.lease_until_us && router_users_need_lease(courier);
+}
 
 /* ---- map_exchange.c ---- */
 

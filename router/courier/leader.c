@@ -94,6 +94,7 @@ static bool incarnation_note(struct router_courier *courier, struct router_group
         return false;
     if (incarnation > replica->incarnation) {
         replica->incarnation = incarnation;
+        replica->incarnation_us = courier->now_us;
         replica->sequence = 0;
         replica->credit = replica->write_credit = 0;
         replica->echo_us = 0;
@@ -174,9 +175,21 @@ static void echo_take(const struct router_courier *courier, struct router_group 
         base_delay_note(&group->delay, courier->now_us / 1000, delay_ms);
 }
 
+/* A process that answers a HELLO from after the first message of another is the newer one, whatever its number. The
+ * other has run on a copy of the node's directory, whose starts count too (docs/adr/0110-the-handshake-compares-lineage.md). */
+static void copy_forget(struct router_group *group, const struct wire_envelope *envelope,
+                        const Torc__Wire__Welcome *welcome)
+{
+    uint32_t index = router_group_replica(group, envelope->node);
+    if (index != ROUTER_NO_LEADER && envelope->incarnation < group->replicas[index].incarnation &&
+        welcome->echo_us > group->replicas[index].incarnation_us)
+        group->replicas[index].incarnation = 0;
+}
+
 void router_group_welcome(struct router_courier *courier, struct router_group *group,
                           const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome)
 {
+    copy_forget(group, envelope, welcome);
     uint32_t index = router_group_sender(courier, group, envelope);
     if (index == ROUTER_NO_LEADER)
         return;
@@ -241,7 +254,6 @@ void router_hello_send(struct router_courier *courier, struct router_group *grou
     hello.sends_reports = courier->config.sends_reports;
     hello.key = router_courier_public_key(&courier->config);
     hello.knows_access = router_courier_knows_access(courier);
-    router_courier_name_incarnation(courier, replica->node, &hello);
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     if (group->asked_us == 0 && group->leader != ROUTER_NO_LEADER &&

@@ -151,6 +151,8 @@ Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uin
     head.group = group;
     head.sequence = sequence;
     head.knows_access = router_courier_knows_access(courier);
+    if (courier->users.has_denied_calls || router_users_lack_lease(courier))
+        head.unknown_access_version = courier->users.obeyed_version + 1;
     head.takes_bundles = sends_bundles(courier);
     return head;
 }

@@ -24,7 +24,6 @@ static void probe_send(void *context, const struct wire_probe *probe)
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.sent_us = probe->round;
     hello.sends_reports = courier->config.sends_reports;
-    router_courier_name_incarnation(courier, probe->node, &hello);
     router_outbox_send_probe(courier, probe, &hello);
 }
 

@@ -71,13 +71,3 @@ bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
     return node == NULL ||
            strcmp(router_courier_node_address(courier, node), courier->peers[peer].address) == 0;
 }
-
-void router_courier_name_incarnation(const struct router_courier *courier, uint32_t node,
-                                     Torc__Wire__Hello *hello)
-{
-    const struct cluster_map_node *listed = router_map_node_find(courier->map, node);
-    if (listed == NULL)
-        return;
-    hello->seen_incarnation = wire_paths_incarnation(&courier->paths, node);
-    hello->seen_storage = base_get_le64(listed->storage.bytes);
-}

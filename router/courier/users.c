@@ -23,8 +23,12 @@ uint64_t router_courier_users_serial(const struct router_courier *courier)
 
 void router_users_hear(struct router_courier *courier, uint64_t version)
 {
-    if (version > courier->users.heard_version)
-        courier->users.heard_version = version;
+    if (version <= courier->users.heard_version)
+        return;
+    courier->users.heard_version = version;
+    /* A router that was cut off gets the messages for its subscribers before the record. */
+    if (version > courier->users.record.version)
+        router_users_lease_doubt(courier);
 }
 
 bool router_courier_users_are_denied(const struct router_courier *courier)
@@ -65,7 +69,8 @@ void router_users_forget(struct router_courier *courier)
     access_record_init(&users->record, courier->allocator);
     users->serial += courier->config.fetches_users;
     users->holds_map = users->is_denied = false;
-    users->heard_version = 0;
+    users->heard_version = users->lease_until_us = users->asked_us = 0;
+    memset(users->grants, 0, sizeof(users->grants));
     users->change.deadline_us = 0;
 }
 
@@ -141,7 +146,12 @@ static bool record_take(struct router_courier *courier, const struct wire_envelo
         if (!fits)
             return false;
         users->serial++;
+    } else if (reply->version > users->record.version && reply->version > users->heard_version) {
+        router_users_hear(courier, reply->version); /* The node recalls its lease. */
+        users->fetch_node = envelope->node;
+        users->fetch_at_us = 0;
     }
+    router_users_lease_take(courier, envelope->node, reply->granted_us);
     /* A change that has changed nothing makes no new version. But the answers of a node come in order, so
      * this one is at least as new as its RESULT. */
     bool is_current = users->result.status == TORC_OK && envelope->node == users->leader_node &&
@@ -316,5 +326,6 @@ void router_users_send(struct router_courier *courier)
     if (!courier->config.fetches_users)
         return;
     fetch_turn(courier);
+    router_users_lease_send(courier);
     change_turn(courier);
 }

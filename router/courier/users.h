@@ -27,6 +27,15 @@ uint64_t router_courier_users_serial(const struct router_courier *courier);
  * the result also changes the serial. */
 bool router_courier_users_are_denied(const struct router_courier *courier);
 
+/* No change that the copy lacks is acknowledged before this time. What the router admits from then on is *provisional*.
+ * BASE_NEVER: the feature level has no leases. */
+uint64_t router_courier_users_leased_until_us(const struct router_courier *courier);
+/* Whether the router has no lease, and the nodes have not had their time to grant one. */
+bool router_courier_awaits_lease(const struct router_courier *courier);
+/* Call it in each turn, once the router obeys the copy. `has_denied_calls`: commands are under way that an older copy
+ * has admitted wrongly. Nodes then refuse all requests. */
+void router_courier_obey_users(struct router_courier *courier, bool has_denied_calls);
+
 bool router_courier_holds_map(const struct router_courier *courier);
 /* Only while it does, and when no operation is under way. */
 void router_courier_release_map(struct router_courier *courier);

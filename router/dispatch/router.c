@@ -21,6 +21,7 @@
 #include "router/dispatch/dispatch_int.h"
 #include "router/transaction/check.h"
 #include "router/transaction/scheduler.h"
+#include "router/transaction/state/transaction.h"
 
 static void check_config(const struct router_config *config)
 {
@@ -173,6 +174,7 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
     router->turn_large = 0;
     router->turn_large_delayed = false;
     router_courier_turn(router->courier, now_us);
+    router_users_begin_turn(router);
     if (router->cluster_port != NULL)
         router_roster_turn(router->roster, now_us, unix_us);
     if (router->pause != ROUTER_PAUSE_NOTHING && now_us >= router->pause_until_us)
@@ -180,9 +182,25 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
     router_input_resume(router);
 }
 
+/* A blocked client sends no further command that could be denied, and would still take or read the next element. */
+static void blocked_clients_check(struct router *router)
+{
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->blocking == ROUTER_UNBLOCKED || at->user == NULL)
+            continue;
+        const struct router_transaction *transaction = at->first_call->work;
+        const struct router_statement *statement = &transaction->statements.list[0];
+        const struct router_words words = {statement->command, statement->args,
+                                           statement->arg_count};
+        if (router_guard_judge(router, at->user, &words).denial != ACL_ALLOWED)
+            router_users_expel(router, at, "blocked_command_lost");
+    }
+}
+
 void router_ready(struct router *router, struct router_ready *ret_ready)
 {
-    router_users_turn(router);
+    if (router_users_turn(router))
+        blocked_clients_check(router);
     router->action_count = 0;
     router_idle_sweep(router);
     router_departures_look(router);

@@ -721,6 +721,7 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
                                      .has_key = config->keys != NULL,
                                      .checks_keys = net_keys_guard_listener(config->keys),
                                      .restless_groups_max = 32};
+    node.refuses_users = !node.checks_keys && !config->insecure;
     node.lineage = base_builder_bytes(&host->storage.lineage.lineage);
     node.seen = base_builder_bytes(&host->storage.lineage.seen);
     give_settings(config, &node);

@@ -357,6 +357,7 @@ static uint64_t turn_parts(struct shard_node *node)
         node_addresses_turn(core);
         node_map_turn(core, node_members_change(node->repair));
         node_access_turn(core);
+        node_leases_turn(core);
     }
     node_removed_answers_turn(node->groups);
     node_routers_turn(node->routers);

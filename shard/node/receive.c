@@ -102,8 +102,6 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
     struct node_peer *peer = envelope->node == 0 ? NULL : node_find_peer(core, envelope->node);
     if (envelope->node != 0)
         node_answer_hello(core, peer, envelope, hello, &welcome);
-    else if (access_role_routes(access_caller_role(sender->caller, &core->access.record)))
-        node_hear_incarnation(core, hello);
     if (peer != NULL && welcome.status == TORC_OK)
         node_path_greeted(core, envelope, hello->forwards);
     if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))
@@ -178,7 +176,9 @@ static bool receive_part(struct shard_node *node, const struct node_sender *send
     struct node_replica *replica = node_find_replica(core, part->group);
     if (!has_place || replica == NULL || replica->service == NULL || replica->consensus == NULL ||
         replica->is_damaged || replica->is_stopped || core->greeting ||
-        node_refuses_old_router(core, sender, part->knows_access)) {
+        node_refuses_old_router(core, sender, part->knows_access) ||
+        (part->unknown_access_version != 0 &&
+         part->unknown_access_version <= core->access.record.version)) {
         refuse_request(core, sender->route, part->group);
         return false;
     }
@@ -350,7 +350,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
     else if (envelope->type == WIRE_TYPE_MAP)
         node_handle_map(&node->core, peer->id, (const Torc__Wire__MapReply *)body);
     else if (envelope->type == WIRE_TYPE_ACCESS)
-        node_handle_access(&node->core, (const Torc__Wire__AccessReply *)body, envelope->payload);
+        node_handle_access(&node->core, peer, (const Torc__Wire__AccessReply *)body,
+                           envelope->payload);
     else
         node_handle_result(&node->core, (const Torc__Wire__Result *)body);
     return TORC_OK;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -27,6 +28,7 @@ static const uint8_t access_key[] = {'g', 0, 0, 0, 0, 'k'};
 /* A proposed change that is not applied yet. */
 struct placement_pending {
     uint64_t route, id;
+    bool changes_users;
     uint64_t slot;                     /* The slot in which its entry was proposed. */
     struct base_generation generation; /* The replica led at this generation then. */
 };
@@ -227,7 +229,12 @@ static void add_result(struct shard_placement *placement, struct placement_pendi
 {
     TORC_ASSERT(placement->result_count < SHARD_PLACEMENT_PENDING_MAX);
     placement->results[placement->result_count++] = (struct shard_placement_result){
-        .route = pending.route, .id = pending.id, .status = status, .text = text};
+        .route = pending.route,
+        .id = pending.id,
+        .status = status,
+        .text = text,
+        .users_version =
+            pending.changes_users && status == TORC_OK ? placement->access.version : 0};
 }
 
 /* Adds the result of the pending change that was proposed in this slot. If the applied entry has
@@ -330,7 +337,8 @@ void shard_placement_lead(struct shard_placement *placement)
 
 /* Checks a change before it is proposed. *ret_unknown says what this version of torc does not know
  * about it. NULL: the change may be proposed. TORC_TOO_LARGE, TORC_MALFORMED. */
-static enum torc_status check_place(struct base_bytes bytes, const char **ret_unknown)
+static enum torc_status check_place(struct base_bytes bytes, const char **ret_unknown,
+                                    bool *ret_changes_users)
 {
     bool is_large = bytes.size > SHARD_PLACEMENT_CHANGE_SIZE_MAX;
     if (bytes.size > ACCESS_ENCODED_SIZE_MAX)
@@ -338,10 +346,11 @@ static enum torc_status check_place(struct base_bytes bytes, const char **ret_un
     Torc__Wire__Place *place = torc__wire__place__unpack(NULL, bytes.size, bytes.data);
     if (place == NULL)
         return is_large ? TORC_TOO_LARGE : TORC_MALFORMED;
-    bool fits = !is_large || place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
+    bool is_access = place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
+    *ret_changes_users = is_access && access_change_has_users(place->change_access);
     *ret_unknown = cluster_change_unknown(place);
     torc__wire__place__free_unpacked(place, NULL);
-    return fits ? TORC_OK : TORC_TOO_LARGE;
+    return !is_large || is_access ? TORC_OK : TORC_TOO_LARGE;
 }
 
 static enum torc_status propose(struct shard_placement *placement, struct base_bytes place,
@@ -370,7 +379,7 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
         return TORC_NOT_LEADER;
     if (placement->pending_count + placement->result_count == SHARD_PLACEMENT_PENDING_MAX)
         return TORC_BUSY;
-    enum torc_status status = check_place(place, &unknown);
+    enum torc_status status = check_place(place, &unknown, &pending.changes_users);
     if (status == TORC_OK && unknown != NULL) {
         /* This result needs no write. But if earlier ones still wait for theirs, it waits too,
          * because results are taken in their order. */

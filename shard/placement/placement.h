@@ -61,6 +61,8 @@ struct shard_placement_result {
     uint64_t route, id; /* As given to shard_placement_change. */
     enum torc_status status;
     const char *text; /* For people. Static. */
+    /* Not 0: it was a change of users and has succeeded. This version of the access record has it. */
+    uint64_t users_version;
 };
 
 /* Proposes a change (an encoded Place). TORC_OK: shard_placement_next_result returns the result

@@ -70,7 +70,8 @@
         "and listens without. 2: it dials in both ways, and listens with its key.")                \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
         "Allow addresses that other machines can reach for http.listen, and for listen without "   \
-        "keys. Without keys, whoever reaches listen can read and write everything.")               \
+        "keys. Also allow users and passwords without keys. Without keys, whoever reaches listen " \
+        "can read and write everything.")                                                          \
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "Log lines below this level are left out. The log goes to standard error.",                \
         .names = levels,                                                                           \

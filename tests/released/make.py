@@ -39,7 +39,8 @@ FILL = b"for i = 1, ARGV[2] do redis.call('SET', ARGV[1] .. i, string.rep('x', A
 class Cluster:
     def __init__(self, directory, port):
         self.directory = directory
-        self.run("up", "--detach", "--no-load", "--port", str(port), "--segment-size", str(SEGMENT_SIZE))
+        self.run("up", "--detach", "--no-load", "--port", str(port), "--segment-size", str(SEGMENT_SIZE),
+                 "--set", "insecure=true")  # It stores users without keys.
 
     def run(self, command, *arguments, check=True):
         """Runs `./dev COMMAND` for this cluster, and returns what it prints."""

@@ -160,7 +160,7 @@ static void check_access_keys(const struct released *released)
     CLUSTER_CHECK(!cluster_log_says(&released->cluster, "s1", "event=access_file_damaged"));
     (void)cluster_ask(&released->cluster, output, sizeof(output), (const char *[]){"status", NULL},
                       none);
-    CLUSTER_CHECK(strstr(output, "warning: users are stored") != NULL);
+    CLUSTER_CHECK(strstr(output, "[users_unguarded]") != NULL);
 }
 
 /* The map must have the zones that make.py has set. */

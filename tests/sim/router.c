@@ -576,11 +576,11 @@ static void impersonate_sometimes(struct sim *sim, const struct sim_router *rout
 bool sim_router_receive(struct sim *sim, struct sim_router *router, const struct sim_head *head,
                         const struct wire_envelope *envelope)
 {
-    struct wire_window *window = &router->windows[head->from];
+    struct wire_address_window *window = &router->windows[head->from];
     impersonate_sometimes(sim, router, head->from, envelope);
     if (!admits(sim, router, head->from, envelope) ||
         !wire_envelope_is_for(envelope, 0, router->life) ||
-        !wire_window_take(window, envelope->incarnation, envelope->number)) {
+        !wire_address_window_take(window, envelope)) {
         sim->coverage->messages_refused++;
         return false;
     }

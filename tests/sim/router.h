@@ -57,7 +57,7 @@ struct sim_router {
     struct sim_stream *streams[SIM_CONNECTIONS_MAX]; /* By the router's number of the connection. */
     uint64_t message_number;                         /* The last message has it. */
     uint64_t report_at_us;                           /* A later turn sends a report. */
-    struct wire_window windows[SIM_NODES_MAX];       /* Messages that nodes have sent. */
+    struct wire_address_window windows[SIM_NODES_MAX]; /* Messages that nodes have sent. */
     enum { SIM_ROUTER_SERVES, SIM_ROUTER_LEAVES, SIM_ROUTER_DRAINS } stop; /* See router_stop.c. */
 
     /* A whole router may be slow. A turn then keeps it busy for up to slow_us, and all events wait. */

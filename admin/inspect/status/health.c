@@ -837,6 +837,21 @@ static void loading_judge(const struct admin_status *status, struct admin_health
                          "%s", text);
 }
 
+static void users_judge(const struct admin_status *status, struct admin_health *health)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply == NULL || !reply->has_unguarded_users || !reply->refuses_users)
+            continue;
+        admin_health_add(health, admin_about_cluster(ADMIN_USERS_UNGUARDED),
+                         "users are stored, but nodes listen without keys, so whoever reaches a "
+                         "node's port needs no password. " ADMIN_ADVICE
+                         "Turn keys on (docs/run/by-hand.md), or give every node the setting "
+                         "insecure: true");
+        return;
+    }
+}
+
 static void recovery_judge(const struct admin_status *status, struct admin_health *health)
 {
     if (admin_status_has_unfinished_recovery(status))
@@ -906,6 +921,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     admin_routers_judge(status, ret_health);
     admin_history_judge(status, admin_unix_ms(), ret_health);
     admin_status_trust_judge(status, ret_health);
+    users_judge(status, ret_health);
     admin_notes_add(status, ret_health);
     admin_settings_blame(status, ret_health);
 }

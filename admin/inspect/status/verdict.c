@@ -38,8 +38,9 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
     admin_machines_find(status, &verdict->machines);
     admin_causes_find(&verdict->health, &verdict->machines, &verdict->causes);
     for (size_t i = 0; i < status->count; i++)
-        has_unguarded_users |=
-            status->nodes[i].reply != NULL && status->nodes[i].reply->has_unguarded_users;
+        has_unguarded_users |= status->nodes[i].reply != NULL &&
+                               status->nodes[i].reply->has_unguarded_users &&
+                               !status->nodes[i].reply->refuses_users;
     if (admin_logins_are_locked(status))
         json_array_append_new(verdict->warnings, json_string(ADMIN_LOCKOUT_WARNING));
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)

@@ -36,10 +36,12 @@ bool router_login(struct router_local *local, struct base_bytes name, struct bas
                                              : user == NULL ? "unknown_user"
                                              : user->is_on  ? "wrong_password"
                                                             : "user_off"});
-    if (is_stored && admits)
+    if (is_stored && admits) {
+        local->connection->login_us = router->now_us;
         router_login_set(router, local->connection, ROUTER_LOGIN_DONE, user);
-    else if (is_stored)
+    } else if (is_stored) {
         fail(local, name);
+    }
     if (!admits)
         router_local_fail(local, "WRONGPASS invalid username-password pair or user is disabled.");
     return admits;

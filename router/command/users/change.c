@@ -4,7 +4,7 @@
  *
  * The router applies the rules to its copy of the user, and has the placement group store the result if the
  * record still has the copy's version. If not, it starts again with the newer copy. The changes of one router take
- * turns. The reply comes when this router's copy has the change.
+ * turns. The reply comes when all routers obey the change: the placement group holds its result back until then.
  */
 #include "lib/base/assert.h"
 #include "lib/base/levels.h"
@@ -151,6 +151,17 @@ static bool rules_prepare(const struct router *router, struct router_change *cha
     return true;
 }
 
+/* A change is made on the newest record. If that has taken the right from its client, the change could give it back. */
+static bool is_allowed(const struct router *router, const struct router_call *call)
+{
+    const struct router_connection *connection = call->connection;
+    const struct base_bytes name = base_bytes_text(call->command->name);
+    const struct router_words words = {call->command, &name, 1};
+    return !connection->is_expelled &&
+           (connection->user == NULL ||
+            router_guard_judge(router, connection->user, &words).denial == ACL_ALLOWED);
+}
+
 /* Sends the first change, or ends it. */
 static void attempt(struct router *router, struct router_change *change)
 {
@@ -160,6 +171,8 @@ static void attempt(struct router *router, struct router_change *change)
         fail(router, "error", ROUTER_USERS_UNKNOWN, "");
     } else if (router->now_us >= change->deadline_us) {
         fail_for_time(router);
+    } else if (!is_allowed(router, change->call)) {
+        fail(router, "error", "NOPERM this user has lost the permission to run this command", "");
     } else if (change->sets_events && map->feature_level < CLUSTER_LEVEL_CACHES) {
         fail(router, "error",
              CLUSTER_LEVEL_TEXT("ERR keyspace notifications need feature level ", CACHES,
@@ -307,21 +320,6 @@ enum router_begun router_acl_deluser_begin(struct router *router,
     return ROUTER_BEGUN_REPLIED;
 }
 
-static bool sets(const struct router_words *words, const char *parameter)
-{
-    for (size_t i = 2;
-         (words->command->flags & ROUTER_FLAG_CONFIGURES) != 0 && i < words->arg_count; i += 2) {
-        if (base_word_is(words->args[i], parameter))
-            return true;
-    }
-    return false;
-}
-
-bool router_configures_cluster(const struct router_words *words)
-{
-    return sets(words, "requirepass") || sets(words, ROUTER_KEYSPACE_SETTING);
-}
-
 static enum router_begun setting_fail(struct router *router, struct router_connection *connection,
                                       const char *parameter, const char *flaw)
 {
@@ -360,7 +358,8 @@ enum router_begun router_configure_cluster_begin(struct router *router,
         connection->wait = ROUTER_WAIT_REPLIES;
         return ROUTER_BEGUN_LATER;
     }
-    if (!sets(&(struct router_words){command, resp->args, resp->arg_count}, "requirepass"))
+    if (!router_configures(&(struct router_words){command, resp->args, resp->arg_count},
+                           "requirepass"))
         return events_begin(router, connection, command);
     /* A client that writes back what CONFIG GET has shown would set a password that everybody knows. */
     const char *flaw = resp->arg_count != 4                     ? NOT_ALONE

@@ -5,6 +5,7 @@
 
 #include "router/acl/words.h"
 #include "lib/base/word.h"
+#include "router/command/keyspace.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 
@@ -176,6 +177,22 @@ bool router_guard_needs_users(const struct router_words *words)
             is_login(words));
 }
 
+bool router_configures(const struct router_words *words, const char *parameter)
+{
+    for (size_t i = 2;
+         (words->command->flags & ROUTER_FLAG_CONFIGURES) != 0 && i < words->arg_count; i += 2) {
+        if (base_word_is(words->args[i], parameter))
+            return true;
+    }
+    return false;
+}
+
+bool router_configures_cluster(const struct router_words *words)
+{
+    return router_configures(words, "requirepass") ||
+           router_configures(words, ROUTER_KEYSPACE_SETTING);
+}
+
 bool router_guard_bars_from_multi(const struct router *router, const struct router_words *words)
 {
     return router_configures_cluster(words) || (router_users_are_stored(router) && is_login(words));
@@ -254,6 +271,8 @@ enum router_entry router_guard_enter(struct router *router, struct router_connec
     }
     if (router->now_us < connection->paused_until_us)
         return wait_until(router, connection, connection->paused_until_us);
+    if (router->awaits_lease) /* router_users_turn ends this wait. */
+        return wait_until(router, connection, BASE_NEVER);
     if (command == NULL)
         return ROUTER_ENTERS;
     /* The old users may include one that was deleted, or lack the first password. */

@@ -45,8 +45,9 @@ static void list_make(struct router *router, const struct access_record *record)
 
     struct acl_user *first = router_users_find(router, open.name);
     router->default_user = stored_count > 0 ? first : NULL;
-    router->is_guarded =
-        record == NULL || stored_count > 0 || router_courier_users_are_denied(router->courier);
+    router->awaits_lease = router_courier_awaits_lease(router->courier);
+    router->is_guarded = router->awaits_lease || record == NULL || stored_count > 0 ||
+                         router_courier_users_are_denied(router->courier);
     router->first_login = record == NULL            ? ROUTER_LOGIN_UNDECIDED
                           : acl_user_is_open(first) ? ROUTER_LOGIN_DONE
                                                     : ROUTER_LOGIN_MISSING;
@@ -81,8 +82,10 @@ static bool may_monitor(const struct router *router, const struct router_connect
 }
 
 /* The client whose own command has taken its rights still gets the reply. */
-static void expel(struct router *router, struct router_connection *connection, const char *why)
+void router_users_expel(struct router *router, struct router_connection *connection,
+                        const char *why)
 {
+    connection->is_expelled = true;
     if (connection->state >= ROUTER_CONNECTION_KILLED)
         return;
     router_audit(router, connection,
@@ -95,6 +98,34 @@ static void expel(struct router *router, struct router_connection *connection, c
     router_connection_touch(router, connection);
 }
 
+static bool has_provisional_calls(const struct router *router,
+                                  const struct router_connection *connection)
+{
+    return connection->first_call != NULL &&
+           connection->last_call->started_us >=
+               router_courier_users_leased_until_us(router->courier);
+}
+
+/* A login or command that the router has admitted without a lease may have come after the change was acknowledged. The router keeps no
+ * passwords, so the loss of any password ends such a login. A client that has another one logs in again. */
+static void provisional_check(struct router *router, struct router_connection *connection,
+                              const struct acl_user *old)
+{
+    const struct acl_user *user = router_users_find(router, router_users_name(old));
+    if (user == old || connection->login != ROUTER_LOGIN_DONE)
+        return;
+    bool is_gone =
+        user == NULL || (user->born != old->born && !acl_name_is_default(router_users_name(old)));
+    bool has_calls = has_provisional_calls(router, connection);
+    bool loses_login =
+        is_gone || (connection->login_us >= router_courier_users_leased_until_us(router->courier) &&
+                    !acl_user_keeps_logins(user, old));
+    if (!loses_login && (!has_calls || acl_user_keeps_rights(user, old)))
+        return;
+    router_users_of(router)->has_denied_calls |= has_calls;
+    router_users_expel(router, connection, is_gone ? "user_deleted" : "admitted_too_late");
+}
+
 /* As in Redis, a client stays logged in when its user gets another password or is switched off. */
 static void connection_renew(struct router *router, struct router_connection *connection)
 {
@@ -102,7 +133,7 @@ static void connection_renew(struct router *router, struct router_connection *co
     if (old != NULL && !acl_name_is_default(router_users_name(old))) {
         struct acl_user *user = router_users_find(router, router_users_name(old));
         if (user == NULL || user->born != old->born) {
-            expel(router, connection, "user_deleted");
+            router_users_expel(router, connection, "user_deleted");
             return;
         }
         router_login_set(router, connection, connection->login, user);
@@ -113,9 +144,9 @@ static void connection_renew(struct router *router, struct router_connection *co
     }
     if ((connection->user != old || connection->login == ROUTER_LOGIN_MISSING) &&
         !keeps_subscriptions(connection))
-        expel(router, connection, "channel_lost");
+        router_users_expel(router, connection, "channel_lost");
     if (connection->is_monitor && !may_monitor(router, connection))
-        expel(router, connection, "monitor_lost");
+        router_users_expel(router, connection, "monitor_lost");
     if (connection->wait == ROUTER_WAIT_LOGIN) {
         connection->wait = ROUTER_WAIT_NOTHING;
         router_connection_touch(router, connection);
@@ -124,25 +155,54 @@ static void connection_renew(struct router *router, struct router_connection *co
 
 /* ---- Life and turns ---- */
 
-static void users_take(struct router *router)
+static bool users_take(struct router *router)
 {
     struct router_users *users = router_users_of(router);
-    if (users->serial == router_courier_users_serial(router->courier))
-        return;
+    bool has_waited = router->awaits_lease;
+    if (users->serial == router_courier_users_serial(router->courier) &&
+        has_waited == router_courier_awaits_lease(router->courier))
+        return false;
     users->serial = router_courier_users_serial(router->courier);
+    struct acl_user *old_default =
+        acl_user_hold(router_users_find(router, base_bytes_text(ACL_DEFAULT_NAME)));
     list_make(router, router_courier_users(router->courier));
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        provisional_check(router, at, at->user != NULL ? at->user : old_default);
         connection_renew(router, at);
+        if (has_waited && !router_is_closed(at)) /* Its output has waited. */
+            router_connection_touch(router, at);
+    }
+    acl_user_release(old_default);
+    return true;
 }
 
-void router_users_turn(struct router *router)
+static bool has_expelled_calls(const struct router *router)
 {
-    users_take(router); /* First, so that logins to another cluster with the same id end. */
+    const struct router_connection *at = router->connections;
+    while (at != NULL && (!at->is_expelled || at->first_call == NULL))
+        at = at->next;
+    return at != NULL;
+}
+
+void router_users_begin_turn(struct router *router)
+{
+    if (router_courier_awaits_lease(router->courier))
+        router->awaits_lease = router->is_guarded = true;
+}
+
+bool router_users_turn(struct router *router)
+{
+    struct router_users *users = router_users_of(router);
+    /* First, so that logins to another cluster with the same id end. */
+    bool has_taken = users_take(router);
     if (router_courier_holds_map(router->courier) && router->call_count == 0) {
         router_courier_release_map(router->courier);
-        users_take(router);
+        has_taken |= users_take(router);
     }
+    users->has_denied_calls = users->has_denied_calls && has_expelled_calls(router);
+    router_courier_obey_users(router->courier, users->has_denied_calls);
     router_logins_look(router);
+    return has_taken;
 }
 
 void router_users_init(struct router *router)

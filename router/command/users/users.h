@@ -24,7 +24,8 @@
 enum { ROUTER_DENIALS_MAX = 4096 }; /* The highest acllog-max-len. */
 
 struct router_users {
-    uint64_t serial; /* The courier's, when the list was made. */
+    uint64_t serial;       /* The courier's, when the list was made. */
+    bool has_denied_calls; /* See router_courier_obey_users. */
     /* Ascending by name. It has `default` even if that is not stored. */
     struct acl_user **list;
     size_t count;
@@ -64,8 +65,13 @@ static inline struct base_bytes router_users_name(const struct acl_user *user)
 void router_users_init(struct router *router);
 /* After the connections are freed. */
 void router_users_fini(struct router *router);
-/* Takes new users from the courier. Call it before the turn's commands are settled. */
-void router_users_turn(struct router *router);
+/* Call it before any command of a turn runs: the router may have been stalled past its lease. */
+void router_users_begin_turn(struct router *router);
+/* Takes new users from the courier. Call it before the turn's commands are settled. True: they may have changed. */
+bool router_users_turn(struct router *router);
+/* Closes a client that has lost a right. `why` is for the audit. */
+void router_users_expel(struct router *router, struct router_connection *connection,
+                        const char *why);
 
 /* ---- lookup.c ---- */
 
@@ -117,6 +123,9 @@ bool router_guard_hides_keys(const struct router *router, const struct acl_user 
 /* Whether the command must not run while the users are unknown. Commands on keys need not wait here: the
  * courier sends none of that time (router/courier/users.h). */
 bool router_guard_needs_users(const struct router_words *words);
+/* Whether the command is a CONFIG SET that names the parameter; or one of the whole cluster. */
+bool router_configures(const struct router_words *words, const char *parameter);
+bool router_configures_cluster(const struct router_words *words);
 /* Whether the command must not be in a transaction. A change cannot be part of a commit, and one EXEC could
  * try any number of passwords without a pause. */
 bool router_guard_bars_from_multi(const struct router *router, const struct router_words *words);
@@ -133,8 +142,6 @@ enum router_entry router_guard_enter(struct router *router, struct router_connec
 
 /* ---- change.c ---- */
 
-/* Whether the command is a CONFIG SET that names a parameter of the whole cluster. */
-bool router_configures_cluster(const struct router_words *words);
 router_begin_function router_configure_cluster_begin;
 /* Ends the change under way if it has a result, and begins the next. */
 void router_changes_turn(struct router *router);

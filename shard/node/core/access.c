@@ -15,8 +15,10 @@ enum { ASK_INTERVAL_MS = 100 };
 
 void node_take_access(struct node_core *node, const struct access_record *record)
 {
-    if (record->version > node->access.record.version)
-        access_record_set(&node->access.record, record);
+    if (record->version <= node->access.record.version)
+        return;
+    access_record_set(&node->access.record, record);
+    node_leases_recall(node);
 }
 
 void node_access_stored(struct node_core *node, uint64_t version)
@@ -48,9 +50,10 @@ static void fetch_from(struct node_core *node, uint32_t peer)
     node_send(node, peer, 0, WIRE_TYPE_MAP_REQUEST, &request.base, base_bytes_of(NULL, 0));
 }
 
-void node_handle_access(struct node_core *node, const Torc__Wire__AccessReply *reply,
-                        struct base_bytes payload)
+void node_handle_access(struct node_core *node, struct node_peer *peer,
+                        const Torc__Wire__AccessReply *reply, struct base_bytes payload)
 {
+    peer->obeyed_access_version = reply->obeyed_version;
     if (reply->version <= node->access.record.version || payload.size == 0)
         return;
     struct access_record record;
@@ -123,13 +126,16 @@ void node_handle_access_request(struct node_core *node, const struct node_peer *
                                 uint64_t route, const Torc__Wire__AccessRequest *request)
 {
     struct access_record shown = node->access.record;
-    if (peer != NULL && request->known_version > shown.version) {
+    if (peer != NULL && request->wants_keys && request->known_version > shown.version) {
         fetch_from(node, peer->id);
         return;
     }
     Torc__Wire__AccessReply reply = TORC__WIRE__ACCESS_REPLY__INIT;
     reply.version = shown.version;
     reply.stored_version = node->access.stored_version;
+    if (request->asked_us != 0 && node_lease_grant(node, route, request->known_version))
+        reply.granted_us = request->asked_us;
+    reply.obeyed_version = node_leases_obeyed_version(node);
     struct keyless_list *list = NULL;
     if (request->wants_keys && request->wants_callers) {
         reply.has_key = node->config.has_key;

@@ -65,9 +65,10 @@ struct node_peer {
     /* The same for the connection that the peer has opened. A peer that connects to a wrong address
      * still answers on this node's connection, but none of its replicas is heard. */
     uint64_t reached_ms;
-    uint64_t unanswered_size; /* The payloads that were sent to it since heard_ms. */
-    bool shares_group;        /* The map has a group with replicas on both nodes. */
-    uint64_t share, share_ms; /* From its last pulse, and when that came. */
+    uint64_t unanswered_size;       /* The payloads that were sent to it since heard_ms. */
+    bool shares_group;              /* The map has a group with replicas on both nodes. */
+    uint64_t share, share_ms;       /* From its last pulse, and when that came. */
+    uint64_t obeyed_access_version; /* From its last ACCESS. */
     bool has_queued_pulse;
     Torc__Wire__Pulse queued_pulse; /* It leaves with the outbox. */
 };
@@ -137,6 +138,14 @@ struct node_access {
     uint64_t stored_version;     /* The driver has synced this version to the node's file. */
     uint64_t ask_at_ms; /* While the map names a newer version: the next peer is asked then. */
     uint32_t ask_count;
+
+    /* leases.c */
+    struct node_lease *leases;
+    size_t lease_count, lease_capacity;
+    uint64_t forgotten_until_ms; /* Leases of an earlier start may last until then. */
+    struct node_held_result *held;
+    size_t held_count, held_capacity;
+    uint64_t poll_at_ms;
 };
 
 struct node_stopped { /* A replica that a recovery has stopped. */
@@ -468,8 +477,6 @@ void node_answer_hello(struct node_core *node, struct node_peer *peer,
                        Torc__Wire__Welcome *welcome);
 void node_handle_welcome(struct node_core *node, struct node_peer *peer, uint32_t incarnation,
                          const Torc__Wire__Welcome *welcome);
-/* Takes the highest incarnation of this node that a router has heard. The node may then start again. */
-void node_hear_incarnation(struct node_core *node, const Torc__Wire__Hello *hello);
 
 /* paths.c */
 /* Returns when it is due again. */
@@ -611,8 +618,8 @@ void node_take_access(struct node_core *node, const struct access_record *record
 void node_access_stored(struct node_core *node, uint64_t version);
 /* Tells all peers the version of the node's record. */
 void node_announce_access(struct node_core *node);
-void node_handle_access(struct node_core *node, const Torc__Wire__AccessReply *reply,
-                        struct base_bytes payload);
+void node_handle_access(struct node_core *node, struct node_peer *peer,
+                        const Torc__Wire__AccessReply *reply, struct base_bytes payload);
 /* The sender's role must allow the request. `peer` is NULL unless the sender is one. */
 void node_handle_access_request(struct node_core *node, const struct node_peer *peer,
                                 uint64_t route, const Torc__Wire__AccessRequest *request);
@@ -622,6 +629,20 @@ void node_note_caller(struct node_requester *requester, const struct access_call
 /* Asks a peer for the record, if the map names a newer one and that is due. */
 void node_access_turn(struct node_core *node);
 uint64_t node_access_wake_at(const struct node_core *node);
+
+/* leases.c */
+void node_leases_init(struct node_core *node);
+void node_leases_free(struct node_core *node);
+/* Notes that the router on this route obeys the version. Returns whether the node grants it a lease. */
+bool node_lease_grant(struct node_core *node, uint64_t route, uint64_t version);
+/* Tells the routers with leases that the node has a newer record. */
+void node_leases_recall(struct node_core *node);
+/* See AccessReply.obeyed_version. */
+uint64_t node_leases_obeyed_version(const struct node_core *node);
+/* Sends the result TORC_OK of a change of users, once no router has a lease on a version before `version`. */
+void node_leases_hold_result(struct node_core *node, uint64_t route, uint64_t id, uint64_t version);
+void node_leases_turn(struct node_core *node);
+uint64_t node_leases_wake_at(const struct node_core *node);
 
 /* setup.c */
 /* Reads the stored map, and begins the greeting. node_groups_new sets the callbacks of `turn`. */

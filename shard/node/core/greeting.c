@@ -149,12 +149,6 @@ static void take_first_answer(struct node_core *node, struct node_peer *peer,
     node->has_welcome = true;
 }
 
-static void note_taken(struct node_core *node, uint32_t incarnation)
-{
-    if (incarnation > node->taken_incarnation && incarnation <= NODE_TAKEN_INCARNATION_MAX)
-        node->taken_incarnation = incarnation;
-}
-
 /* The starts of a copy count incarnations too. When the newest directory is put back, the peer would refuse its
  * messages as those of an earlier process. So the node starts again, above the incarnations that the copy has used. */
 static void check_incarnation(struct node_core *node, const Torc__Wire__Welcome *welcome)
@@ -162,18 +156,10 @@ static void check_incarnation(struct node_core *node, const Torc__Wire__Welcome 
     uint32_t seen = welcome->seen_incarnation;
     bool is_other_start =
         welcome->seen_start_id != 0 && welcome->seen_start_id != own_start(node).id;
-    if (seen > node->config.incarnation || (seen == node->config.incarnation && is_other_start))
-        note_taken(node, seen);
-}
-
-/* A router may remember a start of a copy that all peers have missed or forgotten. But this directory could itself be
- * the copy, and only peers can tell. So the node waits for the end of its handshake. */
-void node_hear_incarnation(struct node_core *node, const Torc__Wire__Hello *hello)
-{
-    /* A router of an earlier cluster at the same addresses means another directory. */
-    if (node->works_with_peers && hello->seen_incarnation > node->config.incarnation &&
-        hello->seen_storage == base_get_le64(node->config.storage.bytes))
-        note_taken(node, hello->seen_incarnation);
+    bool is_taken =
+        seen > node->config.incarnation || (seen == node->config.incarnation && is_other_start);
+    if (is_taken && seen > node->taken_incarnation && seen <= NODE_TAKEN_INCARNATION_MAX)
+        node->taken_incarnation = seen;
 }
 
 void node_handle_welcome(struct node_core *node, struct node_peer *peer, uint32_t incarnation,

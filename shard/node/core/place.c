@@ -1,6 +1,7 @@
 /*
  * Asks the placement group for changes of the map, and hands such requests to its replica here.
  */
+#include "lib/access/change.h"
 #include "shard/node/core/core.h"
 
 enum { PLACE_SELF = 0 }; /* The route of changes that this node itself asks for. */
@@ -51,6 +52,16 @@ static const char *recovery_refusal(const struct node_core *node, const Torc__Wi
                : "the leader of shard 0 obeys another run of `torc-admin recover`";
 }
 
+/* A password would only seem to protect the data. Users can still be deleted. */
+static const char *users_refusal(const struct node_core *node, const Torc__Wire__Place *place)
+{
+    if (!node->config.refuses_users ||
+        place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS ||
+        !access_change_stores_user(&node->access.record, place->change_access))
+        return NULL;
+    return ACCESS_USERS_NEED_KEYS;
+}
+
 void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__Place *place)
 {
     struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
@@ -60,6 +71,8 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
         return;
     }
     const char *refusal = recovery_refusal(node, place);
+    if (refusal == NULL)
+        refusal = users_refusal(node, place);
     if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {
         node_send_result(node, route, place->id, TORC_CONDITION, refusal, 0);
         return;

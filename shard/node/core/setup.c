@@ -31,6 +31,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
     node->explanations = base_builder_empty(allocator);
     cluster_map_init(&node->map, allocator);
     access_record_init(&node->access.record, allocator);
+    node_leases_init(node);
     node_level_init(node);
     node_read_map_hint(node);
     if (node->map.version == 0)
@@ -56,6 +57,7 @@ void node_core_fini(struct node_core *node)
     node_fence_free(node);
     node_free_audits(node);
     access_record_fini(&node->access.record);
+    node_leases_free(node);
     cluster_addresses_fini(&node->addresses.known);
     cluster_map_fini(&node->map);
     node_requesters_free(node);
@@ -74,5 +76,5 @@ uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms)
 uint64_t node_core_wake_at(const struct node_core *node)
 {
     return base_earlier(base_earlier(node->map_at_ms, node->requesters.push_at_ms),
-                        node_access_wake_at(node));
+                        base_earlier(node_access_wake_at(node), node_leases_wake_at(node)));
 }

@@ -57,6 +57,7 @@ struct shard_node_config {
     uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
     uint64_t seed;
     bool has_key, checks_keys; /* The node has the cluster key; it listens with it. For tools. */
+    bool refuses_users; /* It listens without keys, and the operator has not accepted that. */
 };
 
 /* Why a node ends, in this process and in every later one, once it knows that it is lost. */

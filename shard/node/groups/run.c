@@ -171,9 +171,13 @@ static void lead(struct node_core *node, struct node_replica *replica)
 static void send_placement_results(struct node_core *node, struct shard_placement *placement)
 {
     struct shard_placement_result result;
-    while (shard_placement_next_result(placement, &result))
-        node_send_result(node, result.route, result.id, result.status, result.text,
-                         shard_placement_leader_node(placement));
+    while (shard_placement_next_result(placement, &result)) {
+        if (result.users_version != 0 && node->map.feature_level >= CLUSTER_LEVEL_SAFE)
+            node_leases_hold_result(node, result.route, result.id, result.users_version);
+        else
+            node_send_result(node, result.route, result.id, result.status, result.text,
+                             shard_placement_leader_node(placement));
+    }
 }
 
 static void run_group(struct node_core *node, struct node_replica *replica)

@@ -439,6 +439,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.access_version = node->access.record.version;
     reply.access_stored_version = node->access.stored_version;
     reply.has_unguarded_users = node->access.record.user_count > 0 && !node->config.checks_keys;
+    reply.refuses_users = node->config.refuses_users && !node->config.has_key;
     reply.hold = node->fence.hold;
     reply.config = (ProtobufCBinaryData){node->config.config_report.size,
                                          (uint8_t *)(uintptr_t)node->config.config_report.data};

@@ -16,6 +16,7 @@ class Cluster(processes.Cluster):
     def __init__(self):
         super().__init__()
         self.settings["memory"] = self.router_settings["memory"] = "512MiB"
+        self.settings["insecure"] = True  # It stores users without keys.
         self.options = {"socket_timeout": 60, "decode_responses": True}
         self.listen = "resp.listen"
 

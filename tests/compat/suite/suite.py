@@ -86,6 +86,7 @@ def cluster(port: int) -> Iterator[None]:
     with tempfile.TemporaryDirectory(prefix="torc-suite-") as directory:
         try:
             run(admin, "dev", "up", "--detach", "--no-load", "--dir", directory, "--port", str(port),
+                "--set", "insecure=true",  # It stores users without keys.
                 "--set", "redis_version=7.0.15")  # The suite is that of Redis 7.0.
             os.environ.update(TORC_ADMIN=str(admin), TORC_DIR=directory)
             yield

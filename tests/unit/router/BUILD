@@ -105,6 +105,7 @@ cc_library(
         "courier/group_test",
         "courier/health_test",
         "courier/lane_test",
+        "courier/leader_test",
         "courier/linger_test",
         "courier/outbox_test",
         "courier/paths_test",

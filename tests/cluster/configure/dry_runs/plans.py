@@ -40,6 +40,7 @@ def dry_runs(cluster):
         stored = admin("user list"), admin("access list")[0]["keys"], admin("limits")
         return stored, {path: path.stat().st_mtime_ns for path in files.rglob("*")}
 
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(count=1, shards=1)
     files.mkdir()
     (files / "users.acl").write_text("user carol on nopass\n")

@@ -22,6 +22,7 @@ class Cluster(processes.Cluster):
     def __init__(self):
         super().__init__()
         self.settings, self.router_settings = {"election_timeout_ms": 2000}, {"request_timeout_ms": 25000}
+        self.settings["insecure"] = True  # It stores users without keys.
         self.archive, self.temp = self.dir / "archive", self.dir / "temp"
         self.temp.mkdir()
         self.env["TMPDIR"] = str(self.temp)

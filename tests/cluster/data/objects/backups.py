@@ -21,6 +21,7 @@ class Cluster(processes.Cluster):
     def __init__(self):
         super().__init__()
         self.settings, self.router_settings = {"election_timeout_ms": 2000}, {"request_timeout_ms": 25000}
+        self.settings["insecure"] = True  # It stores users without keys.
 
     def admin(self, *words, **options):
         return super().admin(*words, *(["--vnodes", 16] if words[0] == "init" else []), **options)

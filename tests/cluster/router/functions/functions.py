@@ -119,6 +119,7 @@ def users(client, at):
 
 
 def code_is_kept(cluster):
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(shards=2)
     first, second = routers(cluster)
     redis = Server(cluster, 202)

@@ -212,6 +212,7 @@ def other_machines_need_a_password(cluster):
     cluster.start_alone(**{"tls-auth-clients": "optional"})
     assert answer() == b"-LOADING"
     cluster.stop("router")
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(count=1, shards=1)
     assert answer() == b"-DENIED" and answer("client") == b"+PONG"
     cluster.wait_logged("router", "event=tls_failed .*another machine")

@@ -120,6 +120,7 @@ def compare(cluster, addresses):
 
 
 def same_as_redis(cluster):
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(count=1)
     compare(cluster, [address(cluster), start_redis(cluster, 201)])
 

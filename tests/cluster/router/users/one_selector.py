@@ -25,6 +25,7 @@ def hears(admin, cluster, rules):
 
 
 def every_reader_hears_of_a_change(cluster):
+    cluster.settings["insecure"] = True
     cluster.create(count=1, shards=1)
     admin = Client(address(cluster))
     for rule in ("+mget", "+hmget", "+@stream", "+zunion", "+getdel", "+bitfield", "+sunionstore", "+get|app:{k}"):
@@ -35,6 +36,7 @@ def every_reader_hears_of_a_change(cluster):
 
 
 def one_selector_allows_all_of_a_sort(cluster):
+    cluster.settings["insecure"] = True
     cluster.create(count=1, shards=1)
     admin = Client(address(cluster))
     assert admin.all(["SET", "private:1", 7], ["RPUSH", "public:ids", 1]) == ["OK", 1]

@@ -20,6 +20,7 @@ def rules_of(cluster, name):
 
 
 def files_mean_what_they_show(cluster):
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(count=1, shards=1)
     file = cluster.dir / "file"
     for number, (encoding, end) in enumerate(FORMS):

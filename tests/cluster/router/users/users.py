@@ -30,9 +30,10 @@ def wait_for_login(at, *login):
 def check_passwords(cluster, first, second):
     admin = Client(first)
     assert admin("CONFIG", "SET", "slowlog-log-slower-than", 0) == "OK"
+    assert Client(second)("GET", "a") is None
     assert admin("CONFIG", "SET", "requirepass", SECRET) == "OK"
     assert Client(first)("GET", "a").startswith("-NOAUTH")
-    wait_until(lambda: str(Client(second)("GET", "a")).startswith("-NOAUTH"), "the other router has the password")
+    assert Client(second)("GET", "a").startswith("-NOAUTH")
     client = Client(second)
     assert client("HELLO", 2).startswith("-NOAUTH") and client("AUTH", SECRET + "x").startswith("-WRONGPASS")
     assert client("AUTH", SECRET, "x").startswith("-WRONGPASS")  # The password in the place of the name.
@@ -113,6 +114,21 @@ def check_audit(cluster):
     cluster.expect_exit("third", 1)
 
 
+def check_stalled_router(cluster, admin, second):
+    """The reply waits for the end of the router's lease. The router then asks the nodes before it runs a command."""
+    assert admin("ACL", "SETUSER", "shop", "on", ">old", "~*", "&*", "+@all") == "OK"
+    writer, waiter, stranger = Client(second, "shop", "old"), Client(second, "shop", "old"), Client(second)
+    waiter.send(["BLPOP", "jobs", 0])
+    wait_until(lambda: "blocked_clients:1" in writer("INFO", "clients"), "the client is blocked")
+    cluster.running[201].send_signal(signal.SIGSTOP)
+    assert admin.all(["ACL", "SETUSER", "shop", "<old", ">new", "-@write"], ["RPUSH", "jobs", "a"]) == ["OK", 1]
+    writer.send(["SET", "late", 1])
+    stranger.send(["AUTH", "shop", "old"])
+    cluster.running[201].send_signal(signal.SIGCONT)
+    assert writer.read().startswith("-NOPERM") and stranger.read().startswith("-WRONGPASS")
+    assert waiter.read() == "CLOSED" and admin("LLEN", "jobs") == 1
+
+
 def check_start_without_group_0(cluster):
     """A stranger writes to a router that has no map yet. Then a single node of three returns, with an old map."""
     wait_until(lambda: b"last" in (cluster.dir / "data1/access").read_bytes(), "node 1 has stored the last user")
@@ -133,6 +149,8 @@ def check_start_without_group_0(cluster):
 
 
 def all_routers_have_the_users(cluster):
+    cluster.settings["insecure"] = True
+    cluster.router_settings["request_timeout_ms"] = 30000
     cluster.create()
     first, second = address(cluster), add_router(cluster, 201, {"audit.file": str(cluster.dir / "audit.log")})
     admin = check_passwords(cluster, first, second)
@@ -140,6 +158,7 @@ def all_routers_have_the_users(cluster):
     check_live_clients(admin, second)
     check_one_commit(cluster, admin, first)
     check_concurrent_changes(admin, second)
+    check_stalled_router(cluster, admin, second)
     check_audit(cluster)
     assert admin("ACL", "SETUSER", "last") == "OK"
     check_start_without_group_0(cluster)
@@ -163,7 +182,28 @@ def check_the_tool(cluster):
     assert list(users_of(cluster)) == ["default", "shop"] and "nopass" not in users_of(cluster)["default"]
 
 
+def users_need_keys(cluster):
+    """A cluster that has users from before still serves them."""
+    cluster.settings["insecure"] = True
+    cluster.create(count=1, shards=1)
+    set_password(cluster, "shop", "on", "+ping")
+    cluster.admin("backup", cluster.dir / "backup", expect=0)
+    cluster.stop(1, number=signal.SIGTERM)
+    del cluster.settings["insecure"]
+    cluster.start(1, 1)
+    cluster.wait_problem("users_unguarded")
+    assert Client(address(cluster), "shop", SECRET)("PING") == "PONG"
+    cluster.admin("user", "delete", "shop", "--yes", expect=0)
+    cluster.wait_problem_ends("users_unguarded")
+    client, remedy = Client(address(cluster)), "insecure: true"
+    assert remedy in client("CONFIG", "SET", "requirepass", SECRET) and remedy in client("ACL", "SETUSER", "u")
+    assert remedy in cluster.admin("user", "set", "default", "resetkeys", "--yes", expect=1)[1]
+    assert client.all(["CONFIG", "SET", "requirepass", ""], ["SET", "kept", 1]) == ["OK", "OK"]
+    assert list(users_of(cluster)) == ["default"]
+
+
 def users_survive_a_restore(cluster):
+    cluster.settings["insecure"] = True
     cluster.create(count=1)
     plain, backup = cluster.dir / "plain", cluster.dir / "backup"
     cluster.admin("backup", plain, expect=0)
@@ -214,4 +254,4 @@ def users_survive_a_restore(cluster):
     assert users_of(cluster) == opened
 
 
-run(all_routers_have_the_users, *if_long(users_survive_a_restore))
+run(all_routers_have_the_users, users_need_keys, *if_long(users_survive_a_restore))

@@ -63,6 +63,7 @@ def contents(client):
 
 def brings_back_a_flushall(cluster):
     """Some keys come from images, and others from changes that wait in the journals for a restarted recorder."""
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create()
     client = cluster.client()
     write_all_kinds(client, "imaged")

@@ -33,6 +33,7 @@ class Site(processes.Cluster):
         super().__init__()
         self.archive = self.dir / "archive"
         self.env["TMPDIR"] = str(self.dir)
+        self.settings["insecure"] = True  # It stores users without keys.
         self.router_settings["http.listen"] = f"{self.net}.201:{self.port}"
 
     def admin(self, *words, **options):

@@ -74,6 +74,27 @@ Test(wire, window_agrees_with_a_plain_table)
     }
 }
 
+static bool address_take(struct wire_address_window *window, uint32_t incarnation, uint64_t number)
+{
+    return wire_address_window_take(
+        window, &(struct wire_envelope){.incarnation = incarnation, .number = number});
+}
+
+/* A copy of a node's directory has used later incarnations. Late messages of a dead process look different. */
+Test(wire, address_window_returns_to_an_incarnation_that_keeps_sending)
+{
+    struct wire_address_window window = {0};
+    uint64_t number = 0;
+    for (uint64_t later = 1; later <= 3; later++) {
+        cr_assert(address_take(&window, 8, later));
+        for (int i = 1; i < WIRE_RETURN_COUNT; i++)
+            cr_assert_not(address_take(&window, 6, ++number));
+    }
+    cr_assert_not(address_take(&window, 6, ++number));
+    cr_assert_not(address_take(&window, 6, number) || address_take(&window, 6, 1));
+    cr_assert(address_take(&window, 6, number + 1));
+}
+
 /* A message is accepted if it names this node and incarnation, or leaves them open. */
 Test(wire, envelope_is_for_the_named_node_and_incarnation)
 {

@@ -599,6 +599,15 @@ Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_
     expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
 }
 
+Test(health, users_without_keys_are_a_problem_unless_the_nodes_are_insecure, .init = set_up)
+{
+    replies[1].has_unguarded_users = true;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    replies[1].refuses_users = true;
+    expect_code("users_unguarded", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
+}
+
 /* A lost node has no replicas that could be drained. */
 Test(health, a_place_on_a_lost_node_is_a_missing_voter, .init = set_up)
 {

@@ -19,7 +19,9 @@ static struct world {
     uint64_t now_us, map_version;
     struct access_record record; /* The node's. */
     char replies[CLIENTS][TEXT_SIZE];
-    bool has_old_map;
+    bool has_old_map, has_leases;
+    uint64_t asked_us;        /* The last request for a lease had it. */
+    uint64_t unknown_version; /* The last request for keys had it. */
     bool closed[CLIENTS];
     size_t sent[WIRE_TYPE_DENIED + 1]; /* How many messages of each type. */
     Torc__Wire__Place *place;          /* The last one. */
@@ -44,6 +46,21 @@ static void end(void)
 
 TestSuite(router_users, .init = begin, .fini = end);
 
+static void lease_note(const struct router_message *message)
+{
+    if (message->type == WIRE_TYPE_ACCESS_REQUEST) {
+        Torc__Wire__AccessRequest *request =
+            torc__wire__access_request__unpack(NULL, message->body.size, message->body.data);
+        world.asked_us = request->asked_us != 0 ? request->asked_us : world.asked_us;
+        torc__wire__access_request__free_unpacked(request, NULL);
+    } else if (message->type == WIRE_TYPE_REQUEST) {
+        Torc__Wire__Request *request =
+            torc__wire__request__unpack(NULL, message->body.size, message->body.data);
+        world.unknown_version = request->unknown_access_version;
+        torc__wire__request__free_unpacked(request, NULL);
+    }
+}
+
 /* Ends the turn, and begins the next one so much later. */
 static void turn(uint64_t time_us)
 {
@@ -53,6 +70,7 @@ static void turn(uint64_t time_us)
     for (size_t i = 0; i < ready.message_count; i++) {
         const struct router_message *message = &ready.messages[i];
         world.sent[message->type]++;
+        lease_note(message);
         if (message->type == WIRE_TYPE_PLACE) {
             torc__wire__place__free_unpacked(world.place, NULL);
             world.place = torc__wire__place__unpack(NULL, message->body.size, message->body.data);
@@ -116,7 +134,7 @@ static void send_map(void)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, 1 /* nodes */, 1 /* shards */, 1 /* vnode bits */);
-    map.feature_level = CLUSTER_LEVEL_ACCESS;
+    map.feature_level = world.has_leases ? CLUSTER_LEVEL_SAFE : CLUSTER_LEVEL_ACCESS;
     map.access_version = world.has_old_map ? 0 : world.record.version;
     reply.access_version = world.record.version;
     map.version = reply.version = ++world.map_version;
@@ -384,4 +402,150 @@ Test(router_users, a_change_without_an_answer_has_an_unknown_outcome)
     pass(1001);
     expect(client, "-UNKNOWN");
     say(client, "ACL SETUSER u\r\n"); /* The router is freed with it. */
+}
+
+/* A stalled router must not let a client undo the loss of its own rights. */
+Test(router_users, a_change_ends_when_its_client_loses_the_right)
+{
+    store("u", "born=1 on nopass +acl");
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "AUTH u x\r\n");
+    expect(client, "+OK");
+    say(client, "ACL SETUSER u +@all\r\n");
+    store("u", "born=1 on nopass +get");
+    answer_place();
+    expect(client, "-NOPERM");
+    cr_assert_eq(world.sent[WIRE_TYPE_PLACE], 1);
+}
+
+Test(router_users, a_blocked_client_is_closed_when_its_user_loses_the_key)
+{
+    store("u", "born=1 on nopass ~* +@all");
+    start();
+    uint32_t loser = small_open(world.router), other = small_open(world.router);
+    say(loser, "AUTH u x\r\nBLPOP a b 0\r\n");
+    say(other, "AUTH u x\r\nBLPOP a 0\r\n");
+    store("u", "born=1 on nopass ~a +@all");
+    send_record(&world.record);
+    cr_assert(world.closed[loser] && !world.closed[other]);
+}
+
+/* ---- Leases ---- */
+
+#define HASH_OF_X "#2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"
+
+static void grant(void)
+{
+    Torc__Wire__AccessReply reply = TORC__WIRE__ACCESS_REPLY__INIT;
+    reply.version = world.record.version;
+    reply.granted_us = world.asked_us;
+    receive(WIRE_TYPE_ACCESS, &reply.base, base_bytes_of(NULL, 0));
+}
+
+static void welcome(void)
+{
+    Torc__Wire__Welcome body = TORC__WIRE__WELCOME__INIT;
+    body.group = body.leader_node = 1;
+    body.clock = body.stamp = UINT64_C(1) << 60;
+    body.credit = 1000;
+    body.request_time_max_ms = 60000;
+    receive(WIRE_TYPE_WELCOME, &body.base, base_bytes_of(NULL, 0));
+}
+
+static uint32_t log_in(const char *line)
+{
+    uint32_t client = small_open(world.router);
+    say(client, line);
+    expect(client, "+OK");
+    return client;
+}
+
+static void start_with_leases(void)
+{
+    world.has_leases = true;
+    start();
+    turn(0);
+}
+
+Test(router_users, a_login_without_a_lease_ends_with_its_password)
+{
+    store("u", "born=1 on " HASH_OF_X " +ping");
+    store("v", "born=2 on " HASH_OF_X " +ping");
+    start_with_leases();
+    uint32_t open = small_open(world.router);
+    say(open, "PING\r\n");
+    pass(990);
+    expect(open, "");
+    pass(20);
+    expect(open, "+PONG");
+    uint32_t loser = log_in("AUTH u x\r\n"), other = log_in("AUTH v x\r\n");
+    store("u", "born=1 on +ping");
+    store("v", "born=2 on " HASH_OF_X " +ping +get");
+    store("default", "on " HASH_OF_X " ~* +@all");
+    send_record(&world.record);
+    cr_assert(world.closed[open] && world.closed[loser] && !world.closed[other]);
+}
+
+Test(router_users, a_lease_confirms_earlier_logins_and_its_loss_makes_nobody_wait)
+{
+    store("u", "born=1 on " HASH_OF_X " +ping");
+    start_with_leases();
+    pass(1100);
+    uint32_t early = log_in("AUTH u x\r\n");
+    grant();
+    pass(2100);
+    uint32_t late = log_in("AUTH u x\r\n");
+    store("u", "born=1 on +ping");
+    send_record(&world.record);
+    cr_assert(!world.closed[early] && world.closed[late]);
+}
+
+Test(router_users, a_stalled_router_asks_before_it_runs_a_command)
+{
+    store("u", "born=1 on nopass +ping");
+    start_with_leases();
+    grant();
+    uint32_t client = log_in("AUTH u x\r\n");
+    turn(UINT64_C(2000) * MS);
+    store("u", "born=1 on nopass");
+    say(client, "PING\r\n");
+    send_record(&world.record);
+    expect(client, "");
+    grant();
+    expect(client, "-NOPERM");
+}
+
+Test(router_users, a_router_that_returns_waits_for_the_record_that_it_has_missed)
+{
+    store("u", "born=1 on nopass +ping");
+    start_with_leases();
+    pass(1100);
+    uint32_t client = log_in("AUTH u x\r\n");
+    store("u", "born=1 on nopass");
+    send_map();
+    say(client, "PING\r\n");
+    send_record(&world.record);
+    grant();
+    expect(client, "-NOPERM");
+}
+
+/* The write waits in a router that is cut off. It must not run when the nodes can be reached again. */
+Test(router_users, nodes_are_to_refuse_a_write_that_was_admitted_too_late)
+{
+    store("u", "born=1 on nopass ~* +set");
+    start_with_leases();
+    pass(1100);
+    uint32_t client = log_in("AUTH u x\r\n");
+    say(client, "SET a b\r\n");
+    store("u", "born=1 on nopass ~* +get");
+    send_record(&world.record);
+    grant();
+    welcome();
+    cr_assert(world.closed[client]);
+    cr_assert_eq(world.unknown_version, world.record.version);
+    pass(1100);
+    say(small_open(world.router), "GET a\r\n");
+    welcome();
+    cr_assert_eq(world.unknown_version, 0);
 }

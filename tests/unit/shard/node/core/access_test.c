@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "lib/access/codec.h"
+#include "lib/access/lease.h"
 #include "lib/base/prng.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
@@ -128,6 +129,7 @@ static const struct row {
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x03\x12\x01x"), "a"},        /* revoke_keys */
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x04\x1a\x00\x20\x01"), "a"}, /* add_keys, and users */
     {WIRE_TYPE_PLACE, BODY("\x92\x02\x00"), "ab"},                /* set_history */
+    {WIRE_TYPE_PLACE, BODY("\x92\x02\x00\xa2\x02\x00"), "a"},     /* and order_step */
     {WIRE_TYPE_INIT, BODY(""), "a"},
     {WIRE_TYPE_BACKUP, BODY(""), "ab"},
     {WIRE_TYPE_BACKUP, BODY("\x18\x03"), "ab"},                    /* READ */
@@ -183,19 +185,18 @@ Test(node_access, every_role_with_every_type)
         cr_assert_neq(give(1, 0, rows[i].type, rows[i].body), TORC_DENIED);
 }
 
-/* A node starts again if a HELLO names a later incarnation. */
-Test(node_access, a_client_cannot_restart_a_node)
+/* Routers of version 0.23.2 name an incarnation and a storage id in the fields 300 and 301. */
+Test(node_access, no_hello_of_a_caller_restarts_a_node)
 {
-    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
-    hello.seen_incarnation = 100;
-    hello.seen_storage = base_get_le64(trio_map(trio)->nodes[0].storage.bytes);
+    uint8_t body[] = {0xe0, 0x12, 100, 0xe9, 0x12, 0, 0, 0, 0, 0, 0, 0, 0};
+    memcpy(body + 5, trio_map(trio)->nodes[0].storage.bytes, 8);
     trio_run(trio, 2000);
-    trio_call_as(trio, &callers[ACCESS_ROLE_CLIENT]);
-    cr_assert_not_null(trio_hello(trio, 1, &hello));
-    cr_assert_not(trio_skip_incarnations(trio, 1));
-    trio_call_as(trio, &callers[ACCESS_ROLE_ROUTER]);
-    (void)trio_hello(trio, 1, &hello);
-    cr_assert(trio_skip_incarnations(trio, 1));
+    for (enum access_role role = ACCESS_ROLE_CLIENT; role <= ACCESS_ROLE_ROUTER; role++) {
+        trio_call_as(trio, &callers[role]);
+        cr_assert_eq(give(1, 0, WIRE_TYPE_HELLO, base_bytes_of(body, sizeof(body))), TORC_OK);
+        trio_run(trio, 10);
+        cr_assert_not(trio_skip_incarnations(trio, 1));
+    }
 }
 
 /* A known key learns why it is refused. An unknown key gets nothing. */
@@ -309,6 +310,87 @@ Test(node_access_level, the_file_alone_keeps_old_routers_out, .fini = tear_down)
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.group = 1;
     cr_assert_eq(trio_hello(trio, 1, &hello)->status, TORC_UNSUPPORTED);
+}
+
+/* ---- Leases ---- */
+
+/* Returns whether the node grants a lease on this version. */
+static bool ask_lease(uint32_t id, uint64_t version)
+{
+    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    request.known_version = version;
+    request.asked_us = 7;
+    trio_send(trio, id, WIRE_TYPE_ACCESS_REQUEST, &request.base);
+    trio_run(trio, 2);
+    struct base_bytes body = trio_take_message(trio)->body;
+    Torc__Wire__AccessReply *reply = torc__wire__access_reply__unpack(NULL, body.size, body.data);
+    bool grants = reply->granted_us == request.asked_us;
+    torc__wire__access_reply__free_unpacked(reply, NULL);
+    return grants;
+}
+
+static void serve_with_leases(void)
+{
+    serve_at(CLUSTER_LEVEL_SAFE);
+    trio_run(trio, 3000);
+    for (uint32_t id = 1; id <= TRIO_NODES; id++)
+        cr_assert(ask_lease(id, 0));
+}
+
+TestSuite(node_leases, .init = serve_with_leases, .fini = tear_down);
+
+static bool is_answered_after(uint64_t ms)
+{
+    uint64_t id = trio_result(trio)->id;
+    trio_run(trio, ms);
+    return trio_result(trio)->id != id && trio_result(trio)->status == TORC_OK;
+}
+
+Test(node_leases, a_change_of_users_waits_until_the_router_has_told_a_majority)
+{
+    cr_assert_eq(set_user("ann"), TORC_TIMEOUT);
+    cr_assert_not(ask_lease(1, 0));
+    cr_assert(ask_lease(1, 1));
+    cr_assert_not(is_answered_after(100));
+    cr_assert(ask_lease(2, 1));
+    trio_run(trio, 20);
+    cr_assert(trio_result(trio)->id > 1000 && trio_result(trio)->status == TORC_OK);
+}
+
+Test(node_leases, a_silent_router_delays_a_change_until_its_lease_has_expired)
+{
+    cr_assert_eq(set_user("ann"), TORC_TIMEOUT);
+    cr_assert_not(is_answered_after(ACCESS_LEASE_MS));
+    cr_assert(is_answered_after(ACCESS_LEASE_HOLD_MS - ACCESS_LEASE_MS));
+}
+
+Test(node_leases, a_restart_ends_no_lease)
+{
+    for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+        if (id == trio_leader(trio, 0))
+            continue;
+        trio_kill(trio, id);
+        trio_start(trio, id);
+        trio_run(trio, 400);
+    }
+    cr_assert_eq(set_user("ann"), TORC_TIMEOUT);
+    cr_assert_not(is_answered_after(ACCESS_LEASE_MS / 2));
+    cr_assert(is_answered_after(ACCESS_LEASE_MS));
+}
+
+Test(node_leases, a_node_refuses_what_was_admitted_without_a_lease_on_older_users)
+{
+    cr_assert_eq(add_key(ACCESS_ROLE_ADMIN), TORC_OK);
+    uint32_t leader = trio_leader(trio, 1);
+    for (uint64_t unknown = 1; unknown <= 2; unknown++) {
+        uint8_t body[32];
+        Torc__Wire__Request request = TORC__WIRE__REQUEST__INIT;
+        request.group = 1;
+        request.unknown_access_version = unknown;
+        size_t size = torc__wire__request__pack(&request, body);
+        cr_assert_eq(give(leader, 0, WIRE_TYPE_REQUEST, base_bytes_of(body, size)), TORC_OK);
+        cr_assert_eq(shard_node_counters(trio_node(trio, leader))->request_messages, unknown - 1);
+    }
 }
 
 /* ---- The record ---- */

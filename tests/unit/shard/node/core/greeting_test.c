@@ -257,38 +257,6 @@ Test(greeting, the_newest_directory_runs_after_its_copy)
     }
 }
 
-static bool skips_for_router(struct trio *trio, uint32_t seen_incarnation, uint64_t seen_storage)
-{
-    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
-    hello.seen_incarnation = seen_incarnation;
-    hello.seen_storage = seen_storage;
-    trio_send(trio, OLD, WIRE_TYPE_HELLO, &hello.base);
-    trio_run(trio, 10);
-    return trio_skip_incarnations(trio, OLD);
-}
-
-/* Only a router has heard the starts of a copy. It would ignore the node until the node had started as often. */
-Test(greeting, the_newest_directory_passes_the_incarnations_that_a_router_has_heard)
-{
-    struct trio *trio = write_without_third(CLUSTER_CONSENSUS_PAXOS, false);
-    uint64_t storage = base_get_le64(trio_map(trio)->nodes[OLD - 1].storage.bytes);
-    trio_isolate(trio, OLD, true);
-    restart(trio, OLD);
-    trio_run(trio, 5000);
-    uint32_t own = trio_status(trio, OLD)->incarnation;
-    cr_assert_not(skips_for_router(trio, own + 2, storage), "no peer has accepted the node's log");
-    trio_isolate(trio, OLD, false);
-    trio_run(trio, 5000);
-    cr_assert_not(skips_for_router(trio, own, storage));
-    cr_assert_not(skips_for_router(trio, UINT32_MAX, storage));
-    cr_assert_not(skips_for_router(trio, own + 2, storage + 1),
-                  "the router means another directory");
-    cr_assert(skips_for_router(trio, own + 2, storage));
-    cr_assert_eq(trio_status(trio, OLD)->incarnation, own + 3);
-    expect_accepted(trio);
-    trio_free(trio);
-}
-
 /* INTACT gets the HELLO of a start that has found an empty log, and has the incarnation of OLD's running process. */
 static void greet_as_copy(struct trio *trio)
 {

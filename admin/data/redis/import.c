@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "admin/data/backup/handle.h"
 #include "admin/data/backup/writer.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/progress.h"
@@ -14,10 +15,11 @@
 #include "lib/base/hash.h"
 #include "ring/token.h"
 
-enum { MIB = 1 << 20 };
+enum { MIB = 1 << 20, FLUSH_TIMEOUT_MS = 30000 };
 
 struct import {
     const struct admin_import_wish *wish;
+    const struct admin_import_server *server; /* Or NULL. */
     /* Not NULL: the cluster keeps expired keys, since the source will delete them. */
     const struct admin_import_follower *follower;
     struct admin_excluded excluded;
@@ -268,9 +270,10 @@ static int clients_exclude(struct import *import, bool resumes)
     if (admin_loading_set(import->wish->view, import->source, true /* begins */) != 0 ||
         !admin_writer_count(import->writer, &count))
         return 1;
-    if (count > 0 && !import->wish->overwrite && !resumes)
+    if (count > 0 && !resumes &&
+        (!import->wish->overwrite || admin_mark_is_of_snapshot(import->source)))
         code = admin_fail("clients have written keys meanwhile, so nothing was imported. Import "
-                          "into an empty cluster, or add --overwrite");
+                          "into an empty cluster, or run it again with --overwrite");
     else if (limits->key_size_max != import->holdings.key_size_max ||
              limits->value_size_max != import->holdings.value_size_max)
         code = admin_fail("the cluster's limits have changed meanwhile, so nothing was imported; "
@@ -280,53 +283,113 @@ static int clients_exclude(struct import *import, bool resumes)
     return code;
 }
 
-/* `*count` is the number of the cluster's keys, before and afterwards. */
-static int fill(struct import *import, uint64_t *count)
+/* Deletes the keys of an earlier snapshot, since the server may have deleted some of them meanwhile. */
+static bool keys_delete(const struct import *import)
+{
+    const struct torc_bytes word = torc_bytes("FLUSHALL", strlen("FLUSHALL"));
+    struct torc *torc =
+        admin_handle_open(&import->wish->view->map, true /* is_loader */, FLUSH_TIMEOUT_MS);
+    if (torc == NULL)
+        return false;
+    struct torc_reply *reply =
+        torc_command(torc, (struct torc_words){&word, 1}, NULL /* options */);
+    const enum torc_status status = torc_reply_status(reply);
+    if (status != TORC_OK)
+        admin_fail("the earlier keys cannot be deleted: %s", torc_status_text(status));
+    torc_reply_free(reply);
+    torc_close(torc);
+    return status == TORC_OK;
+}
+
+static int server_check(const struct import *import, enum admin_import_stage stage)
+{
+    const struct admin_import_server *server = import->server;
+    const char *mark = import->wish->view->map.settings.loading;
+    const char *doubt = server != NULL ? server->doubt(server->context, stage) : NULL;
+    if (doubt == NULL)
+        return 0;
+    if (stage == ADMIN_IMPORT_OPENED) {
+        admin_fail("the cluster has opened just now, but %s. Find that client", doubt);
+        return ADMIN_EXIT_WRITTEN_AFTERWARDS;
+    }
+    return admin_fail(
+        "%s. %s run this command again, or add --trial to accept a copy that lacks writes", doubt,
+        admin_mark_is_of_snapshot(mark) ? "The cluster stays closed. Stop the writers and"
+        : mark[0] == '\0'               ? "Nothing was imported. Stop the writers and"
+                          : "The cluster stays closed. Stop the writers, open it with `torc-admin "
+                            "loading end`, and");
+}
+
+/* Names the mark and the harms, and asks. */
+static int agree(struct import *import, uint64_t count)
 {
     char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct cluster_map *map = &import->wish->view->map;
-    const struct admin_holdings *holdings = &import->holdings;
-    bool resumes = cluster_map_is_loading(map);
+    const bool resumes = cluster_map_is_loading(map);
+    if (admin_mark_is_of_snapshot(map->settings.loading))
+        memcpy(import->source, map->settings.loading, sizeof(import->source));
+    else if (import->server != NULL && count == 0 && !resumes)
+        snprintf(import->source, sizeof(import->source), ADMIN_MARK_OF_SNAPSHOT "%.100s",
+                 import->server->name);
     if (resumes && strcmp(map->settings.loading, import->source) != 0)
         return admin_loading_refuse(map->settings.loading, "imported");
     fprintf(admin_out(), "%s keys go into cluster %s, which has %s%s.\n",
-            admin_count(holdings->keys, keys),
+            admin_count(import->holdings.keys, keys),
             admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
-            *count == 0 ? "none" : admin_count(*count, number),
-            resumes ? " after an interrupted import of these files" : "");
-    if (*count > 0 && !resumes)
+            count == 0 ? "none" : admin_count(count, number),
+            resumes ? " after an interrupted import" : "");
+    if (count > 0 && admin_mark_is_of_snapshot(import->source))
+        admin_harm(ADMIN_DELETES_DATA, "The keys that the cluster has so far are deleted.");
+    if (count > 0 && !resumes)
         admin_harm(ADMIN_DELETES_DATA, "Keys that the files have too lose their present values.");
-    if (holdings->libraries > 0)
+    if (import->holdings.libraries > 0)
         fputs("The functions of the files replace those of the cluster.\n", admin_out());
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Clients get the error LOADING until the import has ended.");
-    if (!admin_agree("Import them?") || clients_exclude(import, resumes) != 0)
+    return !admin_agree("Import them?");
+}
+
+/* `*count` is the number of the cluster's keys, before and afterwards. */
+static int fill(struct import *import, uint64_t *count)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    const struct admin_holdings *holdings = &import->holdings;
+    const bool resumes = cluster_map_is_loading(&import->wish->view->map);
+    /* A snapshot that is stale already must not close a cluster that serves other keys. An empty one closes, so that
+     * no application takes it for the copy. */
+    const bool serves = *count > 0 && !resumes;
+    if (agree(import, *count) != 0 ||
+        (serves && server_check(import, ADMIN_IMPORT_BEFORE_KEYS) != 0) ||
+        clients_exclude(import, resumes) != 0 ||
+        (!serves && server_check(import, ADMIN_IMPORT_BEFORE_KEYS) != 0))
         return 1;
-    if (!libraries_write(import) || !keys_write(import) ||
+    if ((resumes && admin_mark_is_of_snapshot(import->source) && !keys_delete(import)) ||
+        !libraries_write(import) || !keys_write(import) ||
         !admin_writer_count(import->writer, count))
         return admin_fail("the import is not complete; run it again");
     if (*count < holdings->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; run it again",
                           admin_count(*count, number));
+    if (server_check(import, ADMIN_IMPORT_AFTER_KEYS) != 0)
+        return 1;
     if (admin_loading_set(import->wish->view, import->source, false /* begins */) != 0)
         return admin_fail("all keys are imported, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
     if (!admin_is_json)
         printf("Imported. The cluster has %s keys%s.\n", admin_count(*count, number),
                *count < holdings->keys ? "; the others have expired" : "");
-    return 0;
+    return server_check(import, ADMIN_IMPORT_OPENED);
 }
 
-int admin_import_files(struct admin_import_wish *wish,
-                       int (*fetch)(void *context, struct admin_import_wish *wish), void *context)
+int admin_import_files(struct admin_import_wish *wish, const struct admin_import_server *server)
 {
     static struct import import;
     uint64_t count = 0;
-    import = (struct import){.wish = wish};
+    import = (struct import){.wish = wish, .server = server};
     admin_libraries_init(&import.libraries, wish->space.allocator);
     int code = wish->only_checks ? 0 : target_check(&import, &count);
-    if (code == 0 && fetch != NULL)
-        code = fetch(context, wish);
+    if (code == 0 && server != NULL)
+        code = server->fetch(server->context, wish);
     if (code == 0)
         code = survey(&import);
     if (code == 0 && !wish->only_checks)

@@ -11,6 +11,8 @@
 #include "admin/data/redis/exclusions.h"
 #include "admin/data/redis/records.h"
 
+enum { ADMIN_EXIT_WRITTEN_AFTERWARDS = 3 }; /* The cluster is open, and may lack a write. */
+
 struct admin_import_wish {
     bool overwrite, skips, only_checks;
     struct admin_view *view;
@@ -20,10 +22,21 @@ struct admin_import_wish {
     struct admin_exclusions exclusions;
 };
 
-/* Sets the loading mark, writes the files' keys, and ends the mark. Unless `fetch` is NULL, it provides the files
- * once the cluster is known to be fit. */
-int admin_import_files(struct admin_import_wish *wish,
-                       int (*fetch)(void *context, struct admin_import_wish *wish), void *context);
+enum admin_import_stage { ADMIN_IMPORT_BEFORE_KEYS, ADMIN_IMPORT_AFTER_KEYS, ADMIN_IMPORT_OPENED };
+
+/* A server that gives the files. */
+struct admin_import_server {
+    const char *name;
+    int (*fetch)(
+        void *context,
+        struct admin_import_wish *wish); /* Is called once the cluster is known to be fit. */
+    /* Returns NULL, or why the files may lack a write that the server has acknowledged. */
+    const char *(*doubt)(void *context, enum admin_import_stage stage);
+    void *context;
+};
+
+/* Sets the loading mark, writes the files' keys, and ends the mark. `server` is NULL if the wish has its files. */
+int admin_import_files(struct admin_import_wish *wish, const struct admin_import_server *server);
 
 struct admin_import_follower {
     bool takes_functions; /* Only the functions of the first file can count. */

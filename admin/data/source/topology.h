@@ -1,5 +1,5 @@
 /*
- * admin/data/source/topology -- checks for `import --finish` that no other server than the source takes writes, and that
+ * admin/data/source/topology -- checks for `import` that no other server than the source takes writes, and that
  * a pause will not make Sentinel promote one. It prints a warning about what it cannot check.
  */
 #ifndef TORC_ADMIN_DATA_SOURCE_TOPOLOGY_H

@@ -7,6 +7,7 @@
 #include "admin/client/name_wait.h"
 #include "admin/data/backup/spool.h"
 #include "admin/data/source/fetch.h"
+#include "admin/services/follow/quiet.h"
 #include "admin/services/follow/wish.h"
 
 enum {
@@ -26,6 +27,7 @@ struct command {
     struct admin_texts patterns, databases;
     struct admin_rdb files[FILES_MAX];
     struct admin_source_snapshot snapshots[FILES_MAX];
+    struct admin_quiet quiet;
 };
 
 static const struct admin_usage usage = {
@@ -44,6 +46,7 @@ static const struct admin_usage usage = {
     "\n"
     "Without --follow, it imports one snapshot of the address, or RDB files. For a Redis Cluster,\n"
     "name any node, or one file of each primary. --follow stops if a slot migrates.\n"
+    "If the address is written after its snapshot, the cluster stays closed, except with --trial.\n"
     "\n"
     "If the source forbids PSYNC, or with --scan, it copies the keys with SCAN, and compares the\n"
     "two sides at the end. --follow then copies the keys that keyspace notifications name again.\n"
@@ -53,7 +56,7 @@ static const struct admin_usage usage = {
     "  1  something did not work, or the answer was not yes; it says what was done\n"
     "  2  the command line is wrong, or the data is damaged or has what torc cannot take, and\n"
     "     no key was written\n"
-    "  3  --finish has opened the cluster, but the source was written or failed over just then\n"
+    "  3  the cluster has opened, but the source was written or failed over just then\n"
     "\n"
     "Fields of --json: files (path, bytes, rdb_version, server, server_version, saved,\n"
     "has_checksum), importable (keys), types, databases, expiring, expired, libraries,\n"
@@ -100,6 +103,8 @@ static int options_check(struct command *command, size_t count, size_t address_c
                             "no file");
     if ((wish->scans || wish->throttle != 0) && (command->finishes || address_count == 0))
         return admin_refuse("--scan and --throttle take an address, and do not belong to --finish");
+    if (wish->is_trial && (command->follows || command->finishes || address_count == 0))
+        return admin_refuse("--trial takes an address, and neither --follow nor --finish");
     if (command->follows && wish->spool == NULL && !wish->scans)
         return admin_refuse("--follow needs --spool DIR, a directory on a local disk for the "
                             "snapshot and for the writes that the cluster does not have yet. With "
@@ -141,6 +146,10 @@ static int exclusions_read(struct command *command)
 static int snapshots_fetch(void *context, struct admin_import_wish *import)
 {
     struct command *command = context;
+    if (!import->only_checks && !command->wish.is_trial &&
+        !admin_quiet_begin(&command->quiet, &command->wish.source))
+        return admin_fail("%s. Nothing was imported; --trial accepts a copy that may lack writes",
+                          command->quiet.error);
     int code = admin_source_fetch(&command->wish.source, import->space.dir, command->snapshots,
                                   &import->file_count);
     for (size_t i = 0; i < import->file_count; i++) {
@@ -151,12 +160,25 @@ static int snapshots_fetch(void *context, struct admin_import_wish *import)
     return code;
 }
 
+static const char *snapshots_doubt(void *context, enum admin_import_stage stage)
+{
+    struct command *command = context;
+    struct admin_quiet *quiet = &command->quiet;
+    if (command->wish.is_trial ||
+        (stage == ADMIN_IMPORT_AFTER_KEYS ? admin_quiet_confirm(quiet) : admin_quiet_holds(quiet)))
+        return NULL;
+    /* Once the cluster is open, the operator may shut the source down. */
+    return stage != ADMIN_IMPORT_OPENED || quiet->is_written ? quiet->error : NULL;
+}
+
 static int address_import(struct command *command)
 {
     struct admin_follow_wish *wish = &command->wish;
+    const struct admin_import_server server = {wish->source.name, snapshots_fetch, snapshots_doubt,
+                                               command};
     int code = admin_follow_way_choose(wish);
     if (code != 0 || !wish->scans)
-        return code != 0 ? code : admin_import_files(&wish->import, snapshots_fetch, command);
+        return code != 0 ? code : admin_import_files(&wish->import, &server);
     if (wish->import.overwrite || wish->import.skips)
         return admin_refuse(
             "a scan must give the cluster exactly the source's keys, so it takes "
@@ -184,7 +206,7 @@ static int run(struct command *command, char **words, size_t count, bool has_add
         code = command->finishes  ? admin_follow_finish(wish)
                : command->follows ? admin_follow_run(wish)
                : has_address      ? address_import(command)
-                                  : admin_import_files(import, NULL /* fetch */, NULL);
+                                  : admin_import_files(import, NULL /* server */);
     admin_view_close(&command->view);
     return code;
 }
@@ -207,6 +229,8 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
          &wish->scans, 0, 0},
         {"--throttle", ADMIN_OPTION_RATE, "RATE", "a scan reads at most so much (32MiB/s)",
          &wish->throttle, THROTTLE_MIN, INT64_MAX},
+        {"--trial", ADMIN_OPTION_FLAG, NULL,
+         "open the cluster although the source is still written", &wish->is_trial, 0, 0},
         {"--finish", ADMIN_OPTION_FLAG, NULL, "wait for the last write, and open the cluster",
          &command->finishes, 0, 0},
         {"--pause-writers", ADMIN_OPTION_DURATION, "DURATION",
@@ -259,6 +283,7 @@ int admin_import_main(int argc, char **argv)
         code = run(&command, argv + 1, count, address_count > 0);
     for (size_t i = 0; i < import->file_count; i++)
         admin_rdb_close(&command.files[i]);
+    admin_quiet_close(&command.quiet);
     admin_source_close(&command.wish.source);
     return code;
 }

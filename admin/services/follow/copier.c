@@ -5,7 +5,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/services/follow/applier.h"
 #include "admin/services/follow/copier_int.h"
@@ -46,7 +48,8 @@ static void disconnect(struct copier_primary *primary)
 static enum admin_follow_outcome copy_discard(struct copier_primary *primary, const char *reason)
 {
     struct copier *copier = primary->copier;
-    if (state_of(primary) == ADMIN_COPY_IS_STALE)
+    if (state_of(primary) == ADMIN_COPY_IS_STALE ||
+        (copier->follower->wish->is_trial && copier->has_passed))
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
     if (copier->follower->wish->is_alone && copier->has_passed) {
@@ -414,6 +417,21 @@ static enum admin_follow_outcome position_take(struct copier *copier)
     return admin_copier_commit(copier, NULL /* torn */);
 }
 
+static int trial_end(struct admin_follow_site *site)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    uint64_t keys;
+    admin_view_refresh(site->view);
+    if (!admin_follow_site_count_keys(site, &keys) ||
+        (admin_follow_is_marked(site->view) && !admin_follow_site_open_cluster(site)))
+        return admin_fail("%s. Run this command again", site->trouble);
+    fprintf(admin_out(), "Imported. The cluster has %s keys, which were not compared.\n",
+            admin_count(keys, number));
+    if (admin_is_json)
+        admin_json_print(json_pack("{s:o, s:n}", "keys", admin_json_number(true, keys), "error"));
+    return 0;
+}
+
 /* A save of the source changes its stamp, and only a further round can show that it has changed nothing else. */
 static enum admin_follow_outcome alone_run(struct copier *copier)
 {
@@ -424,7 +442,8 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
             return outcome;
         if (state_count(copier, ADMIN_COPY_IS_WHOLE) < copier->next.count)
             continue;
-        const int code = admin_follow_finish(follower->wish);
+        const int code = follower->wish->is_trial ? trial_end(copier->site)
+                                                  : admin_follow_finish(follower->wish);
         if (code != ADMIN_FINISH_BEHIND) {
             follower->code = code;
             return ADMIN_FOLLOW_DONE;

@@ -26,7 +26,6 @@ enum {
     APPROACHES_MAX = 20,
     TRIES_MAX = 3,
     PROMOTION_NEWS_MS = 500, /* The follower reports a promoted replica within about this time. */
-    EXIT_WRITTEN_AFTERWARDS = 3,
 };
 
 /* ---- The follower ---- */
@@ -285,7 +284,7 @@ static int cluster_open(struct finish *finish)
                : 0;
 }
 
-/* Returns EXIT_WRITTEN_AFTERWARDS if the open cluster may lack a write. */
+/* Returns ADMIN_EXIT_WRITTEN_AFTERWARDS if the open cluster may lack a write. */
 static int last_check(struct finish *finish)
 {
     char error[ADMIN_SOURCE_ERROR_SIZE];
@@ -297,13 +296,13 @@ static int last_check(struct finish *finish)
             admin_fail("the cluster is open, but a client has written to %s just now, and the "
                        "cluster may lack that write. Find that client",
                        primary->source.name);
-            return EXIT_WRITTEN_AFTERWARDS;
+            return ADMIN_EXIT_WRITTEN_AFTERWARDS;
         }
     }
     if (admin_finish_servers_are_steady(finish, error))
         return 0;
     admin_fail("the cluster is open, but may lack writes from now on: %s", error);
-    return EXIT_WRITTEN_AFTERWARDS;
+    return ADMIN_EXIT_WRITTEN_AFTERWARDS;
 }
 
 static bool has_database(const struct finish *finish, size_t database)

@@ -184,24 +184,14 @@ def checks(rig):
     source = rig.source("--repl-backlog-size", "16kb", "--client-output-buffer-limit", "replica 100kb 0 0")
     settings = source("CONFIG", "GET", "*")
     assert rig.findings() == {}
-    done, advice = threading.Event(), {}
-
-    def write():
-        client = Client(address(cluster, SOURCE))
-        while not done.wait(0.01):
-            client("SET", "busy", 50000 * "x")
+    advice = {}
 
     def sees_writes():
         advice.update(rig.findings())
         return advice.keys() == {"backlog", "output_buffer"}
 
-    writer = threading.Thread(target=write)
-    writer.start()
-    try:
+    with written(source, ["SET", "busy", 50000 * "x"]):
         wait_until(sees_writes, "the checks see the writes")
-    finally:
-        done.set()
-        writer.join()
     assert sorted(source("CONFIG", "GET", "*")) == sorted(settings) and info(source)["sync_full"] == "0"
     do(source, (shlex.split(advice[code].partition("Run on the source: ")[2]) for code in ("backlog", "output_buffer")))
     assert int(info(source)["repl_backlog_size"]) > 1 << 20
@@ -441,6 +431,67 @@ def full_disk(rig):
     rig.conclude(source)
 
 
+@contextlib.contextmanager
+def written(server, *commands):
+    done = threading.Event()
+
+    def write():
+        client = Client(address(server.cluster, server.place))
+        while not done.wait(0.01):
+            client.all(*commands)  # Redis refuses a SAVE during a snapshot.
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        yield
+    finally:
+        done.set()
+        writer.join()
+
+
+def written_source(rig):
+    """A snapshot counts only if no client writes afterwards. Saves and expiries are no writes."""
+    cluster, source = rig.cluster, rig.source("--repl-diskless-sync", "no")
+    plain = ["import", source_address(cluster), "--yes"]
+    with written(source, ["INCR", "count"], ["SAVE"]):
+        assert "still being written" in rig.admin(*plain, expect=1) and is_closed(cluster)
+        rig.admin(*plain, "--trial", expect=0)
+        assert "Nothing was imported" in rig.admin(*plain, "--overwrite", expect=1) and not is_closed(cluster)
+        assert rig.torc("FLUSHALL") == "OK"
+        assert admin_json(cluster, *plain, "--scan", "--trial")["keys"] == 1 and rig.torc("FLUSHALL") == "OK"
+
+    # One deletion comes when the cluster has the snapshot. On a stalled machine the import may end first.
+    replica = rig.server(202, "--replicaof", *address(cluster, SOURCE), "--replica-announce-ip", address(cluster, 202)[0])
+    wait_until(lambda: info(replica)["master_link_status"] == "up", "the replica follows")
+    of_replica = ["import", source_address(cluster, 202), "--yes"]
+    listener = Client(address(cluster, SOURCE))
+    listener("SUBSCRIBE", "news")  # Each check of the servers now looks for Sentinels.
+    searches = calls(source, "pubsub|numsub")
+    with subprocess.Popen(admin_words(cluster, *of_replica), stderr=subprocess.PIPE, text=True) as late:
+        wait_until(lambda: calls(source, "pubsub|numsub") >= searches + 2, "the import looks for Sentinels again")
+        late.send_signal(signal.SIGSTOP)
+        was_closed = is_closed(cluster)
+        do(source, [["DEL", "count"]])
+        late.send_signal(signal.SIGCONT)
+        told = late.communicate()[1]
+    print("the late write has met the exit status", late.returncode)
+    assert not was_closed or (late.returncode in (1, 3) and "still being written" in told), told
+    assert is_closed(cluster) or rig.torc("FLUSHALL") == "OK"
+
+    do(source, [["SET", "last", 1], ["HSET", "timed", *(i for i in range(600) for _ in "fv")]])
+    for i in range(300):
+        source.all(["SET", f"brief{i}", i, "PX", 10 * i + 10], ["HPEXPIRE", "timed", 10 * i + 10, "FIELDS", 1, i])
+    with written(source, ["GET", "brief200"], ["HLEN", "timed"]):
+        rig.admin(*of_replica, expect=0)
+    assert rig.torc("MGET", "count", "last") == [None, "1"] and rig.torc("FLUSHALL") == "OK"
+    with written(source, ["SAVE"]):
+        rig.admin(*plain, expect=0)
+
+    assert rig.torc("FLUSHALL") == "OK"
+    do(source, [["ACL", "SETUSER", "default", "-info"]])
+    assert "only a primary can confirm" in rig.admin(*of_replica, expect=1) and not is_closed(cluster)
+
+
 def snapshots(rig):
     """Without --follow: one server, also over IPv6, and then a Redis Cluster."""
     cluster, whole = rig.cluster, rig.source()
@@ -472,6 +523,9 @@ def snapshots(rig):
     do(servers[0], [["CLUSTER", "SETSLOT", 0, "MIGRATING", servers[2]("CLUSTER", "MYID")]])
     assert "migrating" in rig.admin("import", where, "--yes", expect=1) and not is_closed(cluster)
     do(servers[0], [["CLUSTER", "SETSLOT", 0, "STABLE"]])
+    with written(servers[2], ["SET", "foo", 1]):
+        assert "still being written" in rig.admin("import", where, "--yes", expect=1) and is_closed(cluster)
+    do(servers[2], [["DEL", "foo"]])
     told = admin_json(cluster, "import", where, "--yes")
     assert told["keys"] == 600 and len(told["files"]) == 3, told
     rig.compare(whole)
@@ -490,8 +544,8 @@ def case_of(program, cases):
 
 def main():
     cases = [logins, checks, unknown_command, lost_connections, failovers, waiting_writers, full_spool, full_disk,
-             snapshots]
-    usual = cases if "TORC_TEST_LONG" in os.environ or IS_LONG else [logins, checks, snapshots]
+             written_source, snapshots]
+    usual = cases if "TORC_TEST_LONG" in os.environ or IS_LONG else [logins, checks, written_source, snapshots]
     chosen = [case for case in cases if case.__name__ in sys.argv[1:]] or usual
     del sys.argv[1:]
     newer = [path for path in os.environ.get("TORC_REDIS_SERVERS", "").split(":") if path]

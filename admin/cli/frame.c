@@ -32,7 +32,7 @@ bool admin_is_dry_run, admin_has_yes, admin_is_json;
 
 static unsigned declared = ADMIN_HARMS | ADMIN_PLANS;
 static bool has_harm; /* The command has named one that nobody has agreed to yet. */
-static bool has_stopped;
+static bool has_agreed, has_stopped;
 static char cluster_where[PATH_MAX], cluster_id[2 * ADMIN_AGREE_ID_SIZE + 1];
 
 /* ---- The traits ---- */
@@ -185,6 +185,12 @@ bool admin_agree(const char *question)
         admin_fail("nothing was changed");
         return false;
     }
+    has_agreed |= has_harm;
     has_harm = false;
     return true;
+}
+
+bool admin_has_agreed(void)
+{
+    return has_agreed;
 }

@@ -69,6 +69,8 @@ void admin_harm_of_moves(void);
 
 /* The gate. False: the command must change nothing, and return 1. It has printed the reason. */
 bool admin_agree(const char *question);
+/* Whether a gate has let a harm pass. */
+bool admin_has_agreed(void);
 /* The gate of a change that does no harm. True: this is a dry run, and the command must return 1. */
 bool admin_dry_run_stops(void);
 bool admin_dry_run_has_stopped(void);

@@ -6,6 +6,7 @@
 #include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
@@ -141,10 +142,14 @@ static int ask(struct replacement *job)
     admin_run_load(&job->dev, &run);
     if (admin_process_runs(run.supervisor, NULL) && check_cluster(job) != 0)
         return 1;
-    admin_harm(ADMIN_ENDS_PROTECTION,
-               "%s becomes the empty node %u, and its shards have one replica less until the other "
-               "nodes have filled it. Its old data is then deleted.",
-               job->name, job->new_id);
+    char dir[PATH_MAX];
+    admin_dev_path(&job->dev, job->index, "", dir);
+    if (access(dir, F_OK) == 0) /* Otherwise the node has lost its replicas already. */
+        admin_harm(
+            ADMIN_ENDS_PROTECTION,
+            "%s becomes the empty node %u, and its shards have one replica less until the other "
+            "nodes have filled it. Its old data is then deleted.",
+            job->name, job->new_id);
     admin_json_plan(
         json_pack("{s:s, s:I}", "process", job->name, "node_then", (json_int_t)job->new_id));
     return !admin_agree("Replace the node?");

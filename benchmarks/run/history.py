@@ -43,7 +43,7 @@ def recording(folder: str, archive: str) -> Iterator[Process]:
         yield recorder
     finally:
         recorder.end()
-    run([ADMIN, "history", "stop", "--dir", folder])
+    run([ADMIN, "history", "stop", "--yes", "--dir", folder])
     shutil.rmtree(archive)
 
 

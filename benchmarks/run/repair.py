@@ -44,7 +44,7 @@ class Rebuild(Filled):
 
     def replace(self) -> float:
         """Returns the seconds from the order until all new replicas vote and the old ones are out."""
-        said = admin(self.torc, "dev", "replace", "s3", "--json")
+        said = admin(self.torc, "dev", "replace", "s3", "--yes", "--json")
         return float(json.loads(said.splitlines()[-1])["elapsed_ms"] / 1000)
 
     def copy(self) -> Found:

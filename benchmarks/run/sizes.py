@@ -207,7 +207,7 @@ def large_values(cluster: Cluster) -> Found:
 def rebuild(cluster: Cluster) -> Found:
     cluster.load("fill")
     cluster.mix()
-    cluster.beside_clients("dev", "replace", "s3")
+    cluster.beside_clients("dev", "replace", "s3", "--yes")
     return cluster.note_peaks()
 
 

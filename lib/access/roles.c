@@ -102,7 +102,7 @@ static struct right right_of(const struct wire_envelope *envelope, const Protobu
         if (((const Torc__Wire__StatusRequest *)body)->reserve_stop_ms != 0 ||
             ((const Torc__Wire__StatusRequest *)body)->withdraw_stop)
             return (struct right){ADMIN, "reserve the stop of a node"};
-        return (struct right){VIEWER | BACKUP | ADMIN, "read the status of nodes"};
+        return (struct right){ROUTER | VIEWER | BACKUP | ADMIN, "read the status of nodes"};
     case WIRE_TYPE_PLACE:
         return place_right((const Torc__Wire__Place *)body);
     case WIRE_TYPE_INIT:

@@ -262,7 +262,7 @@ def store_access(cluster: Cluster, port: int) -> tuple[list[list[str]], dict[str
         public = hashlib.sha256(role.encode()).hexdigest()  # This key has no known secret half.
         cluster.admin("access", "add", role, "--role", role.replace("revoked", "admin"), "--public-key", public)
         keys.append([role, public])
-    cluster.admin("access", "revoke", keys.pop()[0])
+    cluster.admin("access", "revoke", keys.pop()[0], "--yes")
     users = {"ann": "first password", "bob": "second password"}
     for name, password in users.items():
         rules = [b"on", b">" + password.encode(), b"~key:*", b"&news", b"+@read", b"(%W~own:* +set)"]

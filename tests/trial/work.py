@@ -35,7 +35,7 @@ def order_growth(site: Site, zone: int, throttle: str) -> None:
 def retire(site: Site, machine: Machine) -> None:
     with site.machines_lock:
         site.machines.remove(machine)
-    machine.end_processes("stop")
+    machine.end_processes("stop", "--yes")
     machine.erase()
     path, edited = site.profile / "cluster.yaml", site.profile / "cluster.edited"
     edited.write_text(re.sub(rf"  - tcp://{re.escape(machine.before_port)}:\d+\n", "", path.read_text()))
@@ -49,7 +49,7 @@ def forgets_router(site: Site, machine: Machine) -> bool:
     """The command fails while a node does not answer, or while the router's silence is too short."""
     if any(router["peer"] == machine.address for router in site.status().get("routers", [])):
         try:
-            site.admin("router", "forget", machine.address)
+            site.admin("router", "forget", machine.address, "--yes")
         except Failure:
             time.sleep(1)
             return False
@@ -91,7 +91,7 @@ def cancel(world: World, step: Step) -> Iterator[None]:
 def restart_machines(site: Site) -> None:
     for machine in site.machines:
         site.admin("ok-to-stop", machine.address, "--wait", "--reserve")
-        machine.end_processes("restart")
+        machine.end_processes("restart", "--yes")  # A fault may have begun since the check.
 
 
 def restart(world: World, _: Step) -> Iterator[None]:

@@ -272,9 +272,7 @@ int admin_access_revoke_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin access revoke NAME [OPTIONS]",
         "Has the nodes refuse an access key, also on connections that are open, and waits until\n"
-        "each node has stored that. On a terminal, it first names the routers that use the key, "
-        "and\n"
-        "asks.\n"
+        "each node has stored that. It first names the routers that use the key.\n"
         "\n"
         "Exit status:\n"
         "  0  the key is revoked, and all nodes have confirmed it\n"

@@ -89,8 +89,8 @@ int admin_user_set_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
         "Creates a user of Redis clients, or adds rules to it, as ACL SETUSER does. Put -- before\n"
-        "the rules if one begins with a minus. All routers follow within 2 s. On a terminal, it\n"
-        "asks before clients lose their login or some of their rights.\n"
+        "the rules if one begins with a minus. All routers follow within 2 s. It needs a yes\n"
+        "before clients lose their login or some of their rights.\n"
         "\n"
         "Exit status: 0, done; 1, something did not work, or the answer was not yes; 2, a rule is\n"
         "wrong, and nothing was done.\n"
@@ -144,8 +144,7 @@ int admin_user_delete_main(int argc, char **argv)
     static struct admin_users users;
     static const struct admin_usage usage = {
         "torc-admin user delete NAME [OPTIONS]",
-        "Deletes a user of Redis clients. All routers close its connections within 2 s. On a\n"
-        "terminal, it asks first.\n"
+        "Deletes a user of Redis clients. All routers close its connections within 2 s.\n"
         "\n"
         "Exit status: 0, the user does not exist now; 1, something did not work, or the answer "
         "was\n"

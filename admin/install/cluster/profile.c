@@ -500,13 +500,13 @@ static int make(struct profile *profile, const char *dir, uint64_t days)
     return code;
 }
 
-/* Prints the commands that take an invite to the hosts. */
+/* Prints the commands that take an invite to the hosts. A host names the same harms again, and has no terminal. */
 static void print_setups(const struct profile *profile, const char *dir)
 {
     for (size_t i = 0; i < profile->cluster.seed_count; i++) {
         char host[NET_ADDRESS_HOST_SIZE];
         admin_host_of(profile->cluster.seeds[i], host);
-        printf("  ssh %s sudo torc-setup <", host);
+        printf("  ssh %s sudo torc-setup %s<", host, admin_has_agreed() ? "--yes " : "");
         admin_word_write(dir, stdout);
         printf("/invite\n");
     }
@@ -846,7 +846,7 @@ int admin_cluster_invite_main(int argc, char **argv)
         "cluster.yaml,\n"
         "cluster.key, router.key, tls.crt or tls.key in DIR.\n\n"
         "It refuses files with which no router could serve. If the change can lock clients or\n"
-        "nodes out, as another CA does, it asks on a terminal, and warns otherwise.\n",
+        "nodes out, as another CA does, it needs a yes, and so does torc-setup.\n",
         "  torc-admin cluster invite --profile prod\n", 0, 0};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

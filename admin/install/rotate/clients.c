@@ -84,7 +84,7 @@ static void advise_to_install(const struct admin_rotate *rotation)
 {
     if (!admin_certificates_rotate(rotation))
         return;
-    admin_rotate_print_install(rotation, false /* restarts */);
+    admin_rotate_print_install(rotation, "--yes " /* The CA changes. */, false /* restarts */);
     advise_on_other_sites(rotation);
 }
 

@@ -161,7 +161,7 @@ static int add_new(struct admin_rotate *rotation)
 
 static void advise_of_cluster_file(const struct admin_rotate *rotation)
 {
-    admin_rotate_print_install(rotation, false /* restarts */);
+    admin_rotate_print_install(rotation, "" /* options */, false /* restarts */);
     fprintf(rotation->out, "libtorc programs and other operators need the new %s/cluster.yaml.\n",
             rotation->folder.profile);
 }
@@ -189,7 +189,7 @@ static int switch_to_new(struct admin_rotate *rotation)
 
 static void advise_restart(const struct admin_rotate *rotation)
 {
-    admin_rotate_print_install(rotation, true /* restarts */);
+    admin_rotate_print_install(rotation, "" /* options */, true /* restarts */);
 }
 
 /* ---- Step 3 ---- */

@@ -96,12 +96,13 @@ static void print_loop(const struct admin_rotate *rotation)
     fputs("; do ssh $host sudo torc-setup ", rotation->out);
 }
 
-void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts)
+void admin_rotate_print_install(const struct admin_rotate *rotation, const char *options,
+                                bool restarts)
 {
     fprintf(rotation->out, "Install the new invite on every machine%s:\n",
             restarts ? ", and then restart one after the other" : "");
     print_loop(rotation);
-    fputc('<', rotation->out);
+    fprintf(rotation->out, "%s<", options);
     admin_word_write(rotation->folder.profile, rotation->out);
     fputs("/invite; done\n", rotation->out);
     if (restarts) {

@@ -63,6 +63,7 @@ bool admin_rotate_has_router(const struct admin_rotate *rotation,
 void admin_rotate_need_routers(struct admin_rotate *rotation);
 
 /* Prints the commands that install the invite on all hosts, and that restart them if `restarts`. */
-void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts);
+void admin_rotate_print_install(const struct admin_rotate *rotation, const char *options,
+                                bool restarts);
 
 #endif /* TORC_ADMIN_INSTALL_ROTATE_ROTATION_H */

@@ -213,12 +213,8 @@ int admin_setup_guard(const struct admin_setup_machine *machine,
     }
     if (stop.count == 0)
         return 0;
-    if (access(admin_setup_path(key_file, "%s/cluster.key", machine->etc), F_OK) != 0) {
-        if (guard->waits)
-            printf("note: a machine without nodes cannot ask whether another router serves; "
-                   "`torc-admin ok-to-stop` can\n");
-        return 0;
-    }
+    if (access(admin_setup_path(key_file, "%s/cluster.key", machine->etc), F_OK) != 0)
+        admin_setup_path(key_file, "%s/router.key", machine->etc); /* The machine has no nodes. */
     /* The calls start threads. This process must have none, since it forks the servers. */
     fflush(stdout);
     pid_t pid = fork();

@@ -20,7 +20,7 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
 
 /*
  * Sets the outcomes, and changes nothing. Refuses keys that would cut this machine's nodes off, and a certificate
- * with which routers could not serve. On a terminal, asks before it locks clients out.
+ * with which routers could not serve. Needs a yes before it locks clients out.
  */
 int admin_setup_keys_plan(const struct admin_setup_machine *machine,
                           const struct admin_setup_writer *writer,

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/hosts.h"
 #include "admin/install/setup/host.h"
@@ -81,9 +82,12 @@ int admin_setup_wishes_read(const char *path, struct admin_setup_wishes *ret_wis
     while (count < sizeof(words) / sizeof(words[0]) &&
            (words[count] = strtok_r(count == 1 ? text : NULL, "\r\n", &rest)) != NULL)
         count++;
-    if (admin_options_read(&usage, options, ADMIN_SETUP_OPTIONS, (int)count, words, &none) >= 0)
-        return admin_refuse("%s is damaged; delete it, and give all options again", path);
-    return 0;
+    const bool has_yes = admin_has_yes; /* Reading options forgets the --yes of the command line. */
+    const int code =
+        admin_options_read(&usage, options, ADMIN_SETUP_OPTIONS, (int)count, words, &none);
+    admin_has_yes = has_yes;
+    return code < 0 ? 0
+                    : admin_refuse("%s is damaged; delete it, and give all options again", path);
 }
 
 void admin_setup_wishes_write(const struct admin_setup_wishes *wishes, struct base_builder *out)

@@ -88,7 +88,7 @@ proc load_users {overrides} {
     exec $::env(TORC_ADMIN) user load - --yes --dir $::env(TORC_DIR) << [join $lines \n]
     set client [redis $::host $::port]
     while {[catch {$client auth $marker any}]} {}
-    exec -ignorestderr $::env(TORC_ADMIN) user delete $marker --dir $::env(TORC_DIR)
+    exec -ignorestderr $::env(TORC_ADMIN) user delete $marker --yes --dir $::env(TORC_DIR)
     while {![catch {$client hello}]} {after 10}
     $client close
 }

@@ -148,13 +148,13 @@ def keys_and_users_go_back(cluster):
     cluster.create_keyed()
     cluster.password = "c0ffee" * 8
     (cluster.dir / "password").write_text(cluster.password)
-    cluster.says("user", "set", "default", "resetpass", "--password-file", cluster.dir / "password")
+    cluster.says("user", "set", "default", "--yes", "resetpass", "--password-file", cluster.dir / "password")
     for name in "viewer", "leaked":
         cluster.says("access", "add", name, "--role", "viewer", "--file", cluster.keys / f"{name}.key")
     wait_until(cluster.serves, "the router knows the password")
     with Writers(cluster) as writers:
         cluster.stop(1)
-        cluster.says("access", "revoke", "leaked", expect=3)
+        cluster.says("access", "revoke", "leaked", "--yes", expect=3)
         cluster.wipe(2, 3)
         disaster_ms = now_ms()
         cluster.start(1, 1)
@@ -166,7 +166,7 @@ def keys_and_users_go_back(cluster):
         assert "leaked" in said and cluster.password not in said
         writers.go_on()
     writers.check(report, disaster_ms)
-    cluster.says("access", "revoke", "leaked")
+    cluster.says("access", "revoke", "leaked", "--yes")
     with cluster.using(cluster.keys / "leaked.key"):
         cluster.says("status", expect=1)
     cluster.says("user", "set", "later", "on", "nopass", "+@all", "~*")

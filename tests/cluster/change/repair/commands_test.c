@@ -58,12 +58,12 @@ static void wiped_nodes_are_replaced(void)
     shell_admin(0, "replica replace 0 3 --yes");
     /* The router has heard the second life of node 4 at this address, and must listen to the new node. */
     read_from(4);
-    shell_admin(0, "dev replace s4");
+    shell_admin(0, "dev replace s4 --yes");
     read_from(5);
     cluster_down(&cluster);
     shell(0, "rm -r '%s/s3'", cluster.dir);
     SHELL_SAYS(shell_admin(1, "dev up --detach --no-load"), "dev replace s3");
-    shell_admin(0, "dev replace 3");
+    shell_admin(0, "dev replace 3 --yes");
     shell_await("status", "is healthy");
     cluster_signal(&cluster, "s2", SIGKILL); /* Only the two new nodes are left. */
 }

@@ -33,7 +33,7 @@ def one_snapshot_is_enough(cluster):
     cluster.start(4, 4)
     cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
     # The copy would take over five minutes, so it outlasts the writes on a slow machine too.
-    cluster.admin("config", "set", "rebuild_rate_max=64KiB", expect=0)
+    cluster.admin("config", "set", "rebuild_rate_max=64KiB", "--yes", expect=0)
     cluster.admin("replica", "replace", 1, 3, "--to", 4, "--yes", "--detach", expect=0)
     wait_until(lambda: senders(cluster), "the copy begins")
     write(cluster, 4 * LOG_MIB)

@@ -64,7 +64,7 @@ int main(void)
     write_keys(2000);
 
     /* The new node gets its replicas by snapshots, and then a majority needs them. */
-    shell_admin(0, "dev replace s3");
+    shell_admin(0, "dev replace s3 --yes");
     cluster_signal(&cluster, "s1", SIGKILL);
     workload_wait(workload, STEP_OPS, WAIT_MS);
     read_keys(2000);

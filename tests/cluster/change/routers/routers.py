@@ -63,7 +63,7 @@ def routers_come_and_go(cluster):
     cluster.wait_states(r1="serving", r2="stopped")
     wait_until(cluster.is_healthy, "a stopped router is no problem")
     cluster.admin("router", "forget", "--dry-run", expect=0)
-    forgotten = json.loads(cluster.admin("router", "forget", "kv.test:6379", "--json", expect=0)[1])
+    forgotten = json.loads(cluster.admin("router", "forget", "kv.test:6379", "--json", "--yes", expect=0)[1])
     assert [router["id"] for router in forgotten["routers"]] == ["r2"] and not forgotten["expects_none"]
     cluster.wait_states(r1="serving")
 
@@ -72,7 +72,7 @@ def routers_come_and_go(cluster):
     cluster.start(1, 1)
     cluster.wait_problem("no_router")
     cluster.admin("status", "--check", expect=1)
-    cluster.admin("router", "forget", expect=0)
+    cluster.admin("router", "forget", "--yes", expect=0)
     cluster.wait_problem_ends("no_router")
 
 
@@ -99,7 +99,7 @@ def a_revoked_key_and_an_old_certificate_are_problems(cluster):
     cluster.wait_problem_ends("certificate_expiring")
 
     wait_until(lambda: readiness()[0] == 200, "the router is ready")
-    cluster.admin("access", "revoke", "router", expect=0)
+    cluster.admin("access", "revoke", "router", "--yes", expect=0)
     cluster.wait_problem("router_refused")
     cluster.wait_problem("no_router")
     wait_until(lambda: readiness()[0] == 503, "the router is not ready")

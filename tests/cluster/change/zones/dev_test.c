@@ -39,7 +39,7 @@ int main(void)
     cluster_down(&cluster);
     SHELL_SAYS(shell_admin(2, "dev up --zones 2"), "made with --zones 3");
     cluster_up(&cluster);
-    shell_admin(0, "dev replace s4");
+    shell_admin(0, "dev replace s4 --yes");
     expect_zones("\nzone z1: nodes 1, 5\n");
 
     /* Warnings leave the health as it is. */

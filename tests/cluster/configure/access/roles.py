@@ -133,14 +133,14 @@ def a_revoked_key_stays_out(cluster):
     add(cluster, "client", "viewer", "admin")
     with Caller(cluster, "client") as client:
         assert client.call("put") == "TORC_OK"
-        assert access(cluster, "revoke", "client")[0] in (0, 3)
+        assert access(cluster, "revoke", "client", "--yes")[0] in (0, 3)
         wait_confirmed(cluster)
         assert client.call("get", 500) != "TORC_OK"
 
     # Node 3 misses the revocation, and node 2 cannot store it.
     cluster.stop("router", 3)
     (cluster.dir / "data2/access.new").mkdir()
-    code, revoked = access(cluster, "revoke", "viewer")
+    code, revoked = access(cluster, "revoke", "viewer", "--yes")
     assert code == 3 and {2, 3} <= set(revoked["unconfirmed_nodes"]), revoked
     cluster.wait_logged(2, "event=access_not_stored .*Is a directory")
     wait_told(cluster, "viewer", REFUSED, "status", node=2)
@@ -176,7 +176,7 @@ def a_backup_key_records_and_changes_no_data(cluster):
         cluster.running["recorder"] = subprocess.Popen(words, env=cluster.env, stderr=subprocess.DEVNULL)
         wait_until(lambda: newest().get("newest"), "a point is complete")
         cluster.admin("backup", cluster.dir / "backup", expect=0)
-        cluster.admin("history", "stop", expect=0)
+        cluster.admin("history", "stop", "--yes", expect=0)
     for words in ["verify"], ["shard", "add", "--yes"]:
         wait_told(cluster, "backup", "has the role backup, which may not", *words)
     with Caller(cluster, "backup") as caller:

@@ -85,7 +85,7 @@ def check_router(cluster):
     # redis-py hides an error that arrives before its first command, and says that the connection is not ready.
     with socket.create_connection((f"{cluster.net}.200", cluster.port), timeout=30) as refused:
         assert b"max number of clients" in refused.recv(100) and client.ping()
-    assert "warning" in config(cluster, "set", "clients_max=500", "timeout=1")  # A doubtful value stops no script.
+    assert "warning" in config(cluster, "set", "clients_max=500", "timeout=1", "--yes")
     with socket.create_connection((f"{cluster.net}.200", cluster.port), timeout=30) as idle:
         assert idle.recv(100) == b""
     config(cluster, "unset", "timeout", "client_output_max", "redis_version")
@@ -98,7 +98,7 @@ def check_nodes(cluster):
         assert "node 2 runs without it" in config(cluster, "set", "metrics=on", "rebuild_rate_max=3MiB", expect=1)
     wait_until(lambda: all(metrics(cluster, place) for place in (1, 2, 3, 200)), "all serve metrics")
     assert re.search(r'"rebuild_rate_max": ?3145728', cluster.admin("status", "--json")[1])
-    config(cluster, "set", "replace_after=0s")
+    config(cluster, "set", "replace_after=0s", "--yes")
     wait_until(lambda: "replace_after is 0" in cluster.admin("rehearse", "--lose", 1)[1], "no node would be replaced")
 
     # Full disks must not keep the operator from taking back the value that made them full.

@@ -105,7 +105,7 @@ def an_index_finds_few_keys_among_many(cluster):
     medians = {what: time_listing(what, [next(tenants) for _ in range(5)], listing)
                for what, listing in listings.items()}
     dbsize_seconds = time_dbsize(client)
-    cluster.admin("index", "remove", "tenant:", expect=0)
+    cluster.admin("index", "remove", "--yes", "tenant:", expect=0)
     measure(cluster, "the removal", KEYS, lambda: wait_until(lambda: rows() == 0, "the rows are gone", 1200, 1))
     assert max(medians.values()) < SECONDS_MAX, medians
     assert dbsize_seconds < DBSIZE_SECONDS_MAX, dbsize_seconds

@@ -94,13 +94,13 @@ def the_index_follows_changes_of_the_cluster(cluster):
 def the_index_of_a_database_stays_with_its_number(cluster):
     cluster.database(1).mset({"a": 1, "b": 2})
     cluster.database(2).set("c", 3)
-    assert "overlaps the index of prefix tenant:" in cluster.admin("index", "add", "--database", 1, expect=0)[1]
+    assert "overlaps the index of prefix tenant:" in cluster.admin("index", "add", "--database", 1, "--yes", expect=0)[1]
     cluster.wait_rows(OTHERS + len(WANTED) + 5 + 2)
     cluster.client().swapdb(1, 2)
     assert cluster.database(1).keys() == [b"c"]
     cluster.wait_rows(OTHERS + len(WANTED) + 5 + 1)
     assert cluster.database(1).keys() == [b"c"]
-    cluster.admin("index", "remove", "--database", 1, expect=0)
+    cluster.admin("index", "remove", "--yes", "--database", 1, expect=0)
 
 
 def a_restore_builds_the_index(source):
@@ -126,7 +126,7 @@ def the_life_of_an_index(cluster):
     the_index_follows_changes_of_the_cluster(cluster)
     the_index_of_a_database_stays_with_its_number(cluster)
     a_restore_builds_the_index(cluster)
-    cluster.admin("index", "remove", "tenant:", expect=0)
+    cluster.admin("index", "remove", "tenant:", "--yes", expect=0)
     cluster.wait_rows(0)
     assert not uses_index(client)
     cluster.admin("verify", expect=0)

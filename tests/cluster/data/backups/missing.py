@@ -124,6 +124,7 @@ def undoes_flushall(cluster):
     wait_until(lambda: len(seen["ends"]) > 1 or seen["error"], "the application sees the list")
     stop.set()
     thread.join()
+    assert dry.pop("harms")[0]["kind"] == "deletes_data"
     assert {**dry, "dry_run": False} == done
     assert done["restored"] == USERS + RACES + len(expected), done
     assert (done["exists"], done["functions"]) == (3, "restored"), done

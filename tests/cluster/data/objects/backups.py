@@ -99,7 +99,7 @@ def real_server(cluster):
         if not IS_LONG:  # failing_server rotates backups too.
             return
         cluster.client().flushall()
-        made = [cluster.backup(BUCKET + "/kept", "--keep", 2) for _ in range(4)]
+        made = [cluster.backup(BUCKET + "/kept", "--keep", 2, "--yes") for _ in range(4)]
         assert [one["deleted"] for one in made] == [[], [], [made[0]["name"]], [made[1]["name"]]], made
         assert "holds 2 backups" in cluster.run("restore", BUCKET + "/kept", expect=2)[1]
 
@@ -200,8 +200,8 @@ def writers_race(cluster, store):
     with held_backup(cluster, store, BUCKET + "/race", expect=1):
         made = cluster.backup(BUCKET + "/race")
     assert cluster.backup(BUCKET + "/race", "--check")["folder"] == made["folder"]
-    with held_backup(cluster, store, BUCKET + "/both", "--keep", 1, expect=0):
-        made = cluster.backup(BUCKET + "/both", "--keep", 1)
+    with held_backup(cluster, store, BUCKET + "/both", "--keep", 1, "--yes", expect=0):
+        made = cluster.backup(BUCKET + "/both", "--keep", 1, "--yes")
     cluster.backup(f"{BUCKET}/both/{made['name']}", "--check")
     store.objects.clear()
 
@@ -210,12 +210,12 @@ def rotation_cleans_up(cluster, store):
     abandoned = "kept/000001-20200101T000000Z/0123456789abcdef/users.torc"
     foreign = "kept/000002-20200101T000000Z/notes"
     store.objects.update({abandoned: b"x", foreign: b"x"})
-    first = cluster.backup(BUCKET + "/kept/", "--keep", 1)
+    first = cluster.backup(BUCKET + "/kept/", "--keep", 1, "--yes")
     assert first["name"].startswith("000003-") and abandoned not in store.objects
     with meeting(store, "DELETE", "users.torc", deny):
-        assert cluster.backup(BUCKET + "/kept", "--keep", 1, expect=3)["deleted"] == []
+        assert cluster.backup(BUCKET + "/kept", "--keep", 1, "--yes", expect=3)["deleted"] == []
     assert "is being deleted" in cluster.run("restore", f"{BUCKET}/kept/{first['name']}", expect=2)[1]
-    last = cluster.backup(BUCKET + "/kept", "--keep", 1)
+    last = cluster.backup(BUCKET + "/kept", "--keep", 1, "--yes")
     assert [key for key in store.objects if last["name"] not in key] == [foreign]
 
 
@@ -230,8 +230,8 @@ def stores_are_tested_first(cluster, store):
     store.keeps_conditions = False
     for store.knows_conditions, text in (True, "ignores"), (False, "not implement"):
         store.objects = {"plain/000001-20200101T000000Z/0123456789abcdef/users.torc": b"x"}
-        assert f"{text} the condition" in cluster.run("backup", BUCKET + "/plain", "--keep", 1)[1]
-        name = cluster.backup(BUCKET + "/plain", "--keep", 1)["name"]
+        assert f"{text} the condition" in cluster.run("backup", BUCKET + "/plain", "--keep", 1, "--yes")[1]
+        name = cluster.backup(BUCKET + "/plain", "--keep", 1, "--yes")["name"]
         assert all(name in key for key in store.objects), list(store.objects)
         cluster.backup(f"{BUCKET}/plain/{name}", "--check")
     store.keeps_conditions = store.knows_conditions = True
@@ -244,7 +244,7 @@ def bad_locations_are_refused(cluster):
         assert "s3://BUCKET/PREFIX" in cluster.backup(place, "--metrics-file", metrics, expect=2)["error"]
         cluster.run("restore", place, expect=2)
     assert not metrics.exists()
-    for more in ([], ["--keep", 1]):  # After status 1 a service tries again.
+    for more in ([], ["--keep", 1, "--yes"]):  # After status 1 a service tries again.
         assert "Create the bucket" in cluster.backup("s3://no-bucket/x", *more, expect=1)["error"]
     assert "--temp-dir" in cluster.backup(BUCKET + "/x", "--temp-dir", cluster.dir / "missing", expect=2)["error"]
 
@@ -255,7 +255,7 @@ def ctrl_c_ends_the_first_request(cluster, store):
     config.write_text(f"[default]\ncredential_process = touch {began}; sleep 100; true\n")
     cluster.env = {name: value for name, value in usual.items() if "ACCESS_KEY" not in name}
     cluster.env["AWS_CONFIG_FILE"] = str(config)
-    for words, status in ([], 1), (["--keep", 2], -signal.SIGTERM), (["--check"], -signal.SIGTERM):
+    for words, status in ([], 1), (["--keep", 2, "--yes"], -signal.SIGTERM), (["--check"], -signal.SIGTERM):
         tool = cluster.begin("backup", BUCKET + "/hangs", *words)
         wait_until(began.exists, "credential_process runs")
         if words == ["--check"]:

@@ -47,7 +47,7 @@ def bad_exports(cluster):
     assert "exists" in admin_json(cluster, "export", backup, file, expect=2)["error"]
     keys = (backup / "keys.torc").read_bytes()
     (backup / "keys.torc").write_bytes(keys[:-1] + bytes([keys[-1] ^ 1]))
-    assert "is damaged" in admin_json(cluster, "export", backup, file, "--overwrite", expect=2)["error"]
+    assert "is damaged" in admin_json(cluster, "export", backup, file, "--overwrite", "--yes", expect=2)["error"]
     assert file.read_text() == "older" and list(cluster.dir.glob("export.rdb*")) == [file]
 
 

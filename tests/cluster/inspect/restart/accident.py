@@ -47,7 +47,7 @@ class Cluster(processes.Cluster):
 
     def set_password(self, user, password, *rules):
         (self.dir / "secret").write_text(password)
-        self.tool("user", "set", user, "--password-file", "secret", "--", *rules)
+        self.tool("user", "set", user, "--yes", "--password-file", "secret", "--", *rules)
 
 
 def deletions_are_audited(cluster):
@@ -82,19 +82,19 @@ def export_asks_before_it_overwrites(cluster, backup):
     words = [processes.ADMIN, "export", backup, "dump.rdb", "--overwrite"]
     assert subprocess.run(words, cwd=cluster.dir, stdin=theirs, stderr=theirs).returncode == 1
     assert (cluster.dir / "dump.rdb").read_text() == "older"
-    cluster.tool(*words[1:])
+    cluster.tool(*words[1:], "--yes")
 
 
 def all_data_is_deleted(cluster):
     cluster.create()
     cluster.set_password("default", "earlier")
     assert "REDISCLI_AUTH" not in cluster.tool("init", "--yes").stdout
-    large = json.loads(cluster.tool("backup", "all", "--keep", "1", "--json").stdout)["name"]
+    large = json.loads(cluster.tool("backup", "all", "--keep", "1", "--yes", "--json").stdout)["name"]
     cluster.set_password("default", cluster.password)
     wait_until(lambda: cluster.admits(cluster.password), "the router has the profile's password")
     deletions_are_audited(cluster)
 
-    done = cluster.tool("backup", "all", "--keep", "1", "--json")
+    done = cluster.tool("backup", "all", "--keep", "1", "--yes", "--json")
     assert json.loads(done.stdout)["spared"] == [large] and f"{large} stays" in done.stderr
     for words in ["restore", "all", "--yes"], ["export", "all", "dump.rdb"]:
         assert f"all/{large}  40 keys" in cluster.tool(*words, expect=2).stderr

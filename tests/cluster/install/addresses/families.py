@@ -39,7 +39,7 @@ def a_new_machine_serves_both():
         assert f" addr={shown}:" in info and f" laddr={shown}:{RESP_PORT} " in info, info
     wait_until(lambda: "serving" in admin("status", "--json", expect=None), "the router has reported")
     assert "::ffff:" not in admin("status", "--json", expect=None) + Path("db/node-1.log").read_text()
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
 
 
 def an_old_machine_stays_on_ipv4():
@@ -49,26 +49,26 @@ def an_old_machine_stays_on_ipv4():
     assert "--listen=*\n" in Path("db/.setup/options").read_text()
     assert f"listen: 'tcp://*:{NODE_PORT}'" in Path("db/node-1.yaml").read_text()
     expect_families(FOUR)
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
     setup("db", "prod/invite", "--routers", 2)
     expect_families(FOUR)
     assert not listens(SIX, CLUSTER_PORT + 1)
 
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
     os.unlink("db/.setup/options")
     setup("db", "prod/invite", *OPTIONS, "--routers", 2, "--force")
     expect_families(FOUR)
 
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
     for path in Path("db").glob("*-?.yaml"):
         path.write_text(re.sub(r"\*(?=:\d)", "0.0.0.0", path.read_text()))
     setup("db", "start")
     expect_families(FOUR)
 
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
     setup("db", "prod/invite", "--listen", "::")
     expect_families(FOUR, SIX)
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
 
 
 def a_kernel_without_ipv6_serves_ipv4():
@@ -77,7 +77,7 @@ def a_kernel_without_ipv6_serves_ipv4():
     assert "[::]" in Path("db/node-1.yaml").read_text()
     expect_families(FOUR)
     expect(client(FOUR, name="db")("SET", "k", "v"), "OK")
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
 
 
 def a_name_of_both_families_finds_a_node_of_ipv6():
@@ -86,7 +86,7 @@ def a_name_of_both_families_finds_a_node_of_ipv6():
     expect_families(SIX)
     expect(client(SIX, name="db")("SET", "k", "v"), "OK")
     assert json.loads(admin("node", "list", "--json"))
-    setup("db", "stop")
+    setup("db", "stop", "--yes")
 
 
 main(a_new_machine_serves_both, a_kernel_without_ipv6_serves_ipv4,

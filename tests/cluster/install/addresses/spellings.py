@@ -53,7 +53,7 @@ def create():
                      "--routers", int(ip != D), "--memory", "512MiB", "--cluster-port", CLUSTER_PORT)
         assert f"grow 'tcp://[{ip}]:7401' " in said, "the advice can be pasted"
         # The machines share 127.0.0.1, so their ports for /metrics would collide.
-        setup(ip[-1], "stop")
+        setup(ip[-1], "stop", "--yes")
         for path in Path(ip[-1]).glob("*-1.yaml"):
             path.write_text(re.sub(r"http.listen: .*\n", "", path.read_text()))
     for ip in SIXES:
@@ -121,7 +121,7 @@ def a_cluster_with_only_ipv6():
     check_data()
     check_commands()
     for ip in SIXES:
-        setup(ip[-1], "stop")
+        setup(ip[-1], "stop", "--yes")
 
 
 def settings_and_libtorc():

@@ -30,16 +30,16 @@ def harm_is_asked_about_on_a_terminal(site):
     assert "Deleted" in site.type("torc-admin user delete ops --profile prod")
 
 
-def scripts_are_not_asked(site):
+def scripts_give_a_yes(site):
     site.run("torc-admin access add job --role reader --file job.key --profile prod\n"
-             "torc-admin user set ops on --profile prod; torc-admin user set ops off --profile prod")
-    assert "is revoked" in site.run("torc-admin access revoke job --profile prod")
-    assert "Deleted" in site.run("torc-admin user delete ops --profile prod")
+             "torc-admin user set ops on --profile prod; torc-admin user set ops off --yes --profile prod")
+    assert "is revoked" in site.run("torc-admin access revoke job --yes --profile prod")
+    assert "Deleted" in site.run("torc-admin user delete ops --yes --profile prod")
 
 
 def a_lockout_is_warned_of(site):
     def user_set(rules):
-        return site.run(f"torc-admin user set --profile prod -- {rules}")
+        return site.run(f"torc-admin user set --yes --profile prod -- {rules}")
 
     def warns():
         return any("no user can log in" in warning for warning in site.admin("status")["warnings"])
@@ -52,7 +52,7 @@ def a_lockout_is_warned_of(site):
     # A viewer may not read users, whatever the name of its file.
     site.run("mkdir view; torc-admin access add view --role viewer --file view/admin.key --profile prod")
     site.run("torc-admin status --profile prod --key-file view/admin.key")
-    assert "warning: Each operator" in site.run("torc-admin access revoke view --profile prod")
+    assert "warning: Each operator" in site.run("torc-admin access revoke view --yes --profile prod")
 
     user_set("app on nopass '~*' +get")
     wait_until(lambda: not warns(), "another user works")
@@ -62,7 +62,7 @@ def a_lockout_is_warned_of(site):
         user_set(f"app {cure}")
         wait_until(lambda: not warns(), f"status is quiet after {cure}")
     assert "warning" not in user_set("default on")
-    site.run("torc-admin user delete app --profile prod")
+    site.run("torc-admin user delete app --yes --profile prod")
     wait_until(lambda: site.admits("a", **site.secrets()), "the router admits `default` again")
 
 
@@ -124,5 +124,5 @@ def a_report_is_made_without_a_majority(site):
     assert [node["answers"] for node in report["status"]["nodes"]].count(False) == 2
 
 
-machines.run(harm_is_asked_about_on_a_terminal, scripts_are_not_asked, a_lockout_is_warned_of,
+machines.run(harm_is_asked_about_on_a_terminal, scripts_give_a_yes, a_lockout_is_warned_of,
              a_report_has_no_secrets, a_report_is_made_without_a_majority)

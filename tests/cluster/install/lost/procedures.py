@@ -99,8 +99,8 @@ def steps_that_are_left_out(site):
         wait_until(lambda: text in (said := site.run(f"{ROTATE} --patience 0", expect=3)) or print(said), text)
         assert (site.dir / "prod/invite").read_bytes() == invite
 
-    def invite(hosts):
-        site.run(f"for host in {hosts}; do ssh $host sudo torc-setup <prod/invite; done")
+    def invite(hosts, options=""):
+        site.run(f"for host in {hosts}; do ssh $host sudo torc-setup {options} <prod/invite; done")
 
     load, c = Load(site, "abc"), f"{site.hosts['c']}:{site.port}"
     site.run("torc-admin cluster rotate keys --profile prod", expect=1)
@@ -132,9 +132,9 @@ def steps_that_are_left_out(site):
     site.run(clients)
     load.give(**site.secrets())
     site.run(f"{clients} --finish")
-    invite("a b")
+    invite("a b", "--yes")
     assert f"{site.hosts['c']}:{site.port + 10} still has another" in site.run(f"{clients} --patience 2", expect=3)
-    invite("c")
+    invite("c", "--yes")
     site.run(clients)
     load.check()
 

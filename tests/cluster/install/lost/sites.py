@@ -182,10 +182,10 @@ def the_advice_repairs_an_older_pair(site):
 
     # The second site can replace the common CA, and the first one must then follow.
     rotate = "torc-admin cluster rotate clients --yes --profile dr"
-    said = site.run(f"{rotate}\n{rotate} --finish\nssh b sudo torc-setup <dr/invite\n{rotate}")
+    said = site.run(f"{rotate}\n{rotate} --finish\nssh b sudo torc-setup --yes <dr/invite\n{rotate}")
     fix = "`torc-admin cluster cert --profile prod --standby-of dr`"
     assert fix in said and fix in site.distrust("prod")[0]
-    site.type(fix.strip("`") + "\nssh a sudo torc-setup <prod/invite")
+    site.type(fix.strip("`") + "\nssh a sudo torc-setup --yes <prod/invite")
     wait_until(lambda: not site.distrust("prod"), "the first site has the new CA")
 
 

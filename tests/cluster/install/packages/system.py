@@ -35,7 +35,7 @@ apt-get install --yes --no-install-recommends ./old/*.deb
 SET_UP = """
 mkdir -p /run/systemd/system
 torc-admin cluster new prod --hosts 10.0.0.1
-torc-setup --nodes 3 --data /srv/disk-1 <prod/invite
+torc-setup --nodes 3 --data /srv/disk-1 --yes <prod/invite
 [[ $(cd /etc/systemd/system/multi-user.target.wants; echo torc-*) == "$(echo torc-{node@{1,2,3},router@1}.service)" ]]
 grep -x 'ReadWritePaths="-/srv/disk-1"' /etc/systemd/system/torc-node@1.service.d/torc-setup.conf
 said=$(systemd-analyze verify --man=no torc-node@1.service 2>&1 || ! command -v systemd-analyze)
@@ -57,7 +57,7 @@ unset -f systemctl
 for _ in {1..120}; do [[ $(torc-admin status --profile prod) != *"restorable from"* ]] || break; sleep 1; done
 torc-admin history check $(line ReadWritePaths | cut -c2-)
 runuser -u nobody -- test ! -r /var/backups/torc-history -a ! -r /etc/torc/recorder.env
-torc-admin history stop --profile prod
+torc-admin history stop --yes --profile prod
 wait $recorder
 """
 
@@ -113,7 +113,7 @@ unharmed
 [[ $(kept) == "$before" && ! -e /usr/bin/torc-shard && ! -e /lib/systemd/system/torc-node@.service ]]
 
 dpkg --install new/*.deb
-torc-setup restart
+torc-setup restart --yes
 torc-setup status
 for pid in $pids; do [[ ! -e /proc/$pid/exe ]]; done
 for _ in {1..60}; do [[ $(client GET greeting) != hello ]] || exit 0; sleep 1; done

@@ -140,7 +140,7 @@ def start_router(machine):
     machine.admin("access", "add", "router", "--role", "router", "--file", etc / "router.key")
     (etc / "password").write_text("a password\n")
     (etc / "password").chmod(0o600)
-    machine.admin("user", "set", "default", "--password-file", etc / "password")
+    machine.admin("user", "set", "default", "--yes", "--password-file", etc / "password")
     run("openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=torc", "-keyout", etc / "tls.key",
         "-out", etc / "tls.crt", "-addext", f"subjectAltName=IP:{host}")
     (machine.root / "var/log" / machine.unit("torc-router@1")["LogsDirectory"]).mkdir(parents=True)

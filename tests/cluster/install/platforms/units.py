@@ -165,13 +165,13 @@ def check_promotion(source, standby):
     """A write reaches the standby after both boots. Services whose work is done stay down."""
     standby(CONNECT)
     source.wait("[[ $(client SET greeting again) == OK ]]")
-    standby.wait("""torc-admin standby pause --profile prod
+    standby.wait("""torc-admin standby pause --yes --profile prod
         value=$(client GET greeting || true)
-        torc-admin standby resume --profile prod
+        torc-admin standby resume --yes --profile prod
         [[ $value == again ]]""")
     standby("torc-admin standby promote --profile prod --yes")
     standby.wait("[[ $(property torc-standby ActiveState) == inactive && $(client GET greeting) == again ]]")
-    source("torc-admin history stop --profile prod")
+    source("torc-admin history stop --yes --profile prod")
     source.wait("[[ $(property torc-recorder ActiveState) == inactive ]]")
 
 

@@ -117,13 +117,13 @@ def check_rotation_in_the_wrong_order():
     listing = Path("prod/cluster.yaml")
     only_old = listing.read_text()
 
-    def publish(text, **options):
+    def publish(text, *words, **options):
         listing.write_text(text)
-        return admin("cluster", "invite", **options)
+        return admin("cluster", "invite", *words, **options)
 
     os.rename("prod/next.key", "prod/cluster.key")
     assert "no longer lists" in publish(only_old.replace(old, new), answer="no", expect=1)
-    assert "warning" in publish(only_old.replace(old, new))
+    assert "torc-setup --yes <" in publish(only_old.replace(old, new), "--yes")
     assert "would be cut off" in invite("a", expect=2)
     publish(f"{only_old}  - {new}\n")
     invite("a")
@@ -134,7 +134,7 @@ def check_rotation_in_the_wrong_order():
 
 
 def check_start_on_an_empty_disk():
-    setup("a", "stop")
+    setup("a", "stop", "--yes")
     data = next(path for path in Path("a").rglob("node-1") if path.is_dir())
     data.rename("unmounted")
     data.mkdir()
@@ -149,6 +149,13 @@ def check_unresolved_host():
     assert "does not resolve" in admin("cluster", "cert", "--hosts", "x" * 64)  # Too long to ask a name server.
 
 
+def check_a_machine_without_nodes():
+    setup("b", "prod/invite-router", "--host", HOSTS["b"], "--resp-port", RESP_PORT, "--memory", "512MiB")
+    wait_until(lambda: f"{HOSTS['b']}:{RESP_PORT}" in router_addresses(), "the new router is listed", 120)
+    setup("a", "stop", "router-1", "--yes")
+    assert "Redis clients would have none" in setup("b", "stop", expect=1)
+
+
 def one_machine():
     set_up("a")
     check_refusals_change_nothing()
@@ -157,10 +164,12 @@ def one_machine():
     check_rotation_in_the_wrong_order()
     admin("init", "--yes")
     before = pids("a")
-    assert "Waiting would not help" in setup("a", "restart", "--wait", expect=1) and pids("a") == before
-    assert "warning" in setup("a", "restart") and not set(pids("a")) & set(before)
+    for words in ["restart", "--wait"], ["restart"], ["stop"]:
+        assert "with --yes" in setup("a", *words, expect=1) and pids("a") == before
+    assert "warning" in setup("a", "restart", "--yes") and not set(pids("a")) & set(before)
     check_start_on_an_empty_disk()
     check_unresolved_host()
+    check_a_machine_without_nodes()
 
 
 def router_addresses():
@@ -177,6 +186,7 @@ def three_machines():
     before = pids("a")
     said = setup("a", "restart", answer="no", expect=1)
     assert "Restart them anyway?" in said and "Cluster: " in said
+    assert "with --yes" in setup("a", "stop", expect=1)
     assert "nothing was stopped" in setup("a", "stop", "--wait", "--timeout", 1, expect=1) and pids("a") == before
     setup("c", "start")
     assert "warning" not in setup("a", "restart", "--wait") and not set(pids("a")) & set(before)
@@ -233,5 +243,6 @@ with tempfile.TemporaryDirectory(dir=os.environ["TEST_TMPDIR"]) as folder:
         {case.__name__: case for case in (one_machine, three_machines, added_node, large_machines)}[sys.argv[1]]()
     finally:
         for machine in filter(os.path.exists, HOSTS):
-            Path(machine, "cluster.key").unlink(missing_ok=True)  # Without it, the stop asks no node.
-            setup(machine, "stop", expect=None)
+            for key in "cluster.key", "router.key":  # Without them, the stop asks no node.
+                Path(machine, key).unlink(missing_ok=True)
+            setup(machine, "stop", "--yes", expect=None)

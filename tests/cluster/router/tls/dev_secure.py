@@ -79,7 +79,7 @@ def commands_find_their_key():
 
 
 def nodes_are_added_and_replaced():
-    dev("replace", "s3")
+    dev("replace", "s3", "--yes")
     cluster, address = json.loads((DIR / "cluster.json").read_text())["cluster"], f"tcp://127.0.0.1:{PORT + 4}"
     subprocess.run([SHARD, "format", "--dir", SCRATCH / "new", "--cluster", cluster, "--node", "9",
                     "--segment-size", str(20 << 20)], check=True)

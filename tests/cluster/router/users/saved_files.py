@@ -28,15 +28,15 @@ def files_mean_what_they_show(cluster):
         cluster.admin("user", "load", file, "--yes", expect=0)
         assert {hash_of(PASSWORD), "+get"} <= set(rules_of(cluster, f"u{number}")), encoding
         file.write_bytes(f"{PASSWORD}{number}{end}".encode(encoding))
-        said = cluster.admin("user", "set", "default", "--password-file", file, expect=0)[1]
+        said = cluster.admin("user", "set", "default", "--yes", "--password-file", file, expect=0)[1]
         assert hash_of(f"{PASSWORD}{number}") in rules_of(cluster, "default"), encoding
         assert ("byte order mark" in said) == (encoding != "utf-8"), said
 
     file.write_text("secret \n")
-    assert "with a blank" in cluster.admin("user", "set", "default", "--password-file", file, expect=0)[1]
+    assert "with a blank" in cluster.admin("user", "set", "default", "--yes", "--password-file", file, expect=0)[1]
     assert hash_of("secret ") in rules_of(cluster, "default")
     file.write_bytes("secret".encode("utf-16")[:-1])
-    assert "UTF-16" in cluster.admin("user", "set", "default", "--password-file", file, expect=2)[1]
+    assert "UTF-16" in cluster.admin("user", "set", "default", "--yes", "--password-file", file, expect=2)[1]
 
 
 run(files_mean_what_they_show)

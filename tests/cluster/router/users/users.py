@@ -14,7 +14,7 @@ SECRET = "s3cret-word"
 
 def set_password(cluster, name, *rules):
     (cluster.dir / "password").write_text(SECRET + "\n")
-    cluster.admin("user", "set", name, *rules, "--password-file", cluster.dir / "password", expect=0)
+    cluster.admin("user", "set", name, *rules, "--password-file", cluster.dir / "password", "--yes", expect=0)
 
 
 def users_of(cluster):
@@ -178,7 +178,7 @@ def check_the_tool(cluster):
     file.write_text(file.read_text().replace("shop off", "spare off"))
     cluster.admin("user", "load", file, "--yes", expect=0)
     assert old.read() == "CLOSED" and shop("SET", "shop:1", "kept") == "OK" and shop("KEYS", "*").startswith("-NOPERM")
-    cluster.admin("user", "delete", "spare", expect=0)
+    cluster.admin("user", "delete", "spare", "--yes", expect=0)
     assert list(users_of(cluster)) == ["default", "shop"] and "nopass" not in users_of(cluster)["default"]
 
 
@@ -242,14 +242,14 @@ def users_survive_a_restore(cluster):
     assert users_of(cluster) == mine and "nopass" not in mine["default"]
 
     # The same holds if other rules make that user open. An open cluster takes the user.
-    cluster.admin("user", "set", "default", "nopass", "sanitize-payload", "resetchannels", expect=0)
+    cluster.admin("user", "set", "default", "nopass", "sanitize-payload", "resetchannels", "--yes", expect=0)
     opened = users_of(cluster)
     cluster.admin("backup", cluster.dir / "flagged", expect=0)
     set_password(cluster, "default")
     mine = users_of(cluster)
     assert "default stays" in cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)[1]
     assert users_of(cluster) == mine
-    cluster.admin("user", "set", "default", "nopass", "allchannels", expect=0)
+    cluster.admin("user", "set", "default", "nopass", "allchannels", "--yes", expect=0)
     cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)
     assert users_of(cluster) == opened
 

@@ -53,7 +53,7 @@ def coincidences(cluster, program):
     cluster.stop("follower")
     write(source, "waiting")
     command = cluster.running["finish"] = subprocess.Popen(
-        admin_words(cluster, "import", "--finish", "--pause-writers", "1h"), stderr=subprocess.PIPE, text=True)
+        admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--yes"), stderr=subprocess.PIPE, text=True)
     print(command.stderr.readline())
     do(replica, [["CLUSTER", "FAILOVER", "TAKEOVER"], ["INCR", "a"]])
     source.primaries[2] = replica
@@ -69,7 +69,7 @@ def coincidences(cluster, program):
     error = subprocess.run(command.args, capture_output=True, text=True).stderr
     assert error.count("may stay paused") == 1 and "takes writes again" in error, error
     do(replica, [["ACL", "SETUSER", "default", "+@all"], ["CLIENT", "UNPAUSE"], ["FUNCTION", "FLUSH"]])
-    assert finish(cluster, "--pause-writers", "1h")["keys"] == source.assert_same()
+    assert finish(cluster, "--pause-writers", "1h", "--yes")["keys"] == source.assert_same()
 
 
 run(*for_each_server(coincidences))

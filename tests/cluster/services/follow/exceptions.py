@@ -49,7 +49,7 @@ def exclusions(cluster, program):
 
     # The paused source counts this key, and does not list it.
     do(source, [["DEBUG", "SET-ACTIVE-EXPIRE", 0], ["SET", "blob:expired", 1, "PX", 1]])
-    told = finish(cluster, "--pause-writers", "1h", "--sample", 100000)
+    told = finish(cluster, "--pause-writers", "1h", "--yes", "--sample", 100000)
     assert (told["keys"], told["sampled"], told["excluded"]["count"]) == (3002, 3002, 5), told
     assert {key["name"] for key in told["excluded"]["examples"]} == {"huge", "blob:small", "blob:far", "copy"}, told
     assert "sync_full:1\r" in source("INFO", "stats")
@@ -189,7 +189,7 @@ def suspects_that_expire(cluster, program):
     do(source, [["RPUSH", "pair", "a", "b"], *(["SORT", "pair", "ALPHA", "STORE", i] for i in range(5000))])
     wait_caught_up(cluster)
     do(source, (["PEXPIRE", i, 1000 + i] for i in range(5000)))
-    print(finish(cluster, "--pause-writers", "1h"))
+    print(finish(cluster, "--pause-writers", "1h", "--yes"))
     do(source, [["CLIENT", "UNPAUSE"]])
     wait_until(lambda: source("KEYS", "*") == ["pair"], "the keys have expired")
     assert_same(cluster, source, program)

@@ -11,7 +11,7 @@ from tests.cluster.lib.talk import Client, address, pairs
 from tests.cluster.lib.waiting import wait_until
 
 REPLICA, SENTINEL = 202, 203
-PAUSE = ["--pause-writers", "1h"]
+PAUSE = ["--pause-writers", "1h", "--yes"]
 
 
 def start(cluster):

@@ -76,13 +76,13 @@ def failovers(cluster, program):
 
     last = source.primaries[2]
     do(last, [["FUNCTION", "LOAD", LIBRARY.format("lone")]])
-    assert 'library "lone"' in refusal(cluster, "--pause-writers", "1h")
+    assert 'library "lone"' in refusal(cluster, "--pause-writers", "1h", "--yes")
     do(last, [["FUNCTION", "DELETE", "lone"], ["EVAL", UNSENT, 1, "a", 1]])
     assert "keys, and the source" in refusal(cluster)
     do(last, [["SET", "a", 1], ["EVAL", UNSENT, 1, "a", 2]])
     assert 'key "a"' in refusal(cluster, "--sample", 100000)
     do(last, [["DEL", "a"]])
-    assert finish(cluster, "--pause-writers", "1h")["keys"] == source.assert_same()
+    assert finish(cluster, "--pause-writers", "1h", "--yes")["keys"] == source.assert_same()
     wait_until(lambda: torc("FCALL", "early", 0) == torc("FCALL", "late", 0) == 7, "the cluster has the functions")
     assert not list((cluster.dir / "spool").iterdir())
     for server, key in zip(source.primaries, "bca"):

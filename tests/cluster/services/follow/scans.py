@@ -231,7 +231,7 @@ def silent_changes(cluster):
 
     wait_until(has_warned, "the follower waits for the writers to stop")
     do(source, [["INCR", "count"]])
-    finish(cluster, "--pause-writers", "1h")
+    finish(cluster, "--pause-writers", "1h", "--yes")
     do(source, [["CLIENT", "UNPAUSE"]])
     assert_same(cluster, source)
 

@@ -85,7 +85,7 @@ def differences(cluster, source):
     for change, text, undo in [(["SET", "unsent", 1], "keys, and the source", ["DEL", "unsent"]),
                                (["SET", "tiny", "b"], 'key "tiny" in database 4', ["SET", "tiny", "a"])]:
         do(source, [["SELECT", 4], ["SET", "tiny", "a"], ["EVAL", UNSENT, 0, *change]])
-        assert text in error_of(cluster, "import", "--finish", "--pause-writers", "1h") and is_closed(cluster)
+        assert text in error_of(cluster, "import", "--finish", "--pause-writers", "1h", "--yes") and is_closed(cluster)
         do(source, [["EVAL", UNSENT, 0, *undo], ["SELECT", 0]])  # The pause has ended.
     # One key among several batches differs.
     writes = ["SET"], ["RPUSH"], ["SADD"], ["ZADD", 1], ["HSET", "field"], ["XADD", "1-1", "field"]
@@ -110,7 +110,7 @@ def the_source_is_spared(cluster, source):
     reader, writer = os.pipe()
     os.close(reader)
     do(source, [["CONFIG", "RESETSTAT"]])
-    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--sample", 1000000)
+    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--yes", "--sample", 1000000)
     assert subprocess.run(words, stderr=writer).returncode == 1
     os.close(writer)
     assert "cmdstat_client|unpause:calls=1," in source("INFO", "commandstats")
@@ -152,10 +152,10 @@ def writers(cluster, source, torc):
     threading.Thread(target=write, daemon=True).start()
     wait_until(lambda: acknowledged[0] > 0, "the writer runs")
     dry = ["import", "--finish", "--dry-run"]
-    assert admin_json(cluster, *dry, "--pause-writers", "1h")["plan"]["pause_ms"] == 3600000
+    assert admin_json(cluster, *dry, "--pause-writers", "1h", "--yes")["plan"]["pause_ms"] == 3600000
     assert "still being written" in error_of(cluster, "import", "--finish") and is_closed(cluster)
     # The command that comes too late must not end the pause of the other one.
-    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--json")
+    words = admin_words(cluster, "import", "--finish", "--pause-writers", "1h", "--yes", "--json")
     both = []
     for _ in range(2):
         both.append(subprocess.Popen(words, stdout=subprocess.PIPE))

@@ -126,7 +126,7 @@ def runs_as_a_service(cluster):
         assert option in cluster.admin("history", "record", archive, option, value, expect=2)[1]
     cluster.admin("history", "record", cluster.dir / "no/parent", expect=2)
 
-    warning, brace, rest = cluster.admin("history", "stop", "--json")[1].partition("{")
+    warning, brace, rest = cluster.admin("history", "stop", "--json", "--yes")[1].partition("{")
     stopped = json.loads(brace + rest)
     assert warning.startswith("warning: The history in")
     assert stopped["stopped"] and "/archive" in stopped["archive"]

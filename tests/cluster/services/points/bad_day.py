@@ -174,7 +174,7 @@ def the_history_outlasts_a_recovery_to_an_earlier_map(cluster):
     plan = cluster.run_json(cluster.words(*words))["plan"]
     assert "history" in cluster.admin(*words, "--apply", plan, "--yes", expect=0)[1]
     cluster.wait_point()
-    cluster.admin("history", "stop", expect=0)
+    cluster.admin("history", "stop", "--yes", expect=0)
     cluster.expect_exit("recorder", 0)
 
 

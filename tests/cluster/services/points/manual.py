@@ -135,7 +135,7 @@ def the_page_works():
 
 
 def a_stopped_history_stays_off():
-    shell("./dev admin -- history stop")
+    shell("./dev admin -- history stop --yes")
     wait_until(lambda: "h1 stays down" in (SCRATCH / ".torc/supervisor.log").read_text(), "--respawn spares h1")
     shell("./dev down && ./dev up --detach")
     assert history() is None and recorder() is None

@@ -55,11 +55,11 @@ def damaged_point(cluster, standby):
 
 
 def pause(standby):
-    standby.admin("standby", "pause", expect=0)
+    standby.admin("standby", "pause", "--yes", expect=0)
     status = standby.status()
     assert status["standby"]["paused"] and "standby resume" in status["notes"][0], status
     wait_until(lambda: watched.scrape(standby.http(1))["torc_standby_paused"] == 1, "the metric shows the pause")
-    standby.admin("standby", "resume", expect=0)
+    standby.admin("standby", "resume", "--yes", expect=0)
 
 
 def dead_tools(cluster, standby, prometheus):
@@ -116,7 +116,7 @@ def faults_are_shown(cluster):
         dashboard_has_the_ages(prometheus)
         consoles_show_both(cluster, standby)
 
-    cluster.admin("history", "stop", expect=0)
+    cluster.admin("history", "stop", "--yes", expect=0)
     cluster.expect_exit("recorder", 0)
     assert cluster.status()["history"] is None
     wait_until(lambda: watched.scrape(cluster.http(1))["torc_journal_bytes"] == 0, "the journals are gone")

@@ -314,8 +314,8 @@ def pauses_for_readers(first):
             second.wait_point()
             wait_until(lambda: "standby" in second.error_of("GET", "k"), "the router knows the mark")
             assert not second.is_ready()
-            result = second.standby("pause")
-            assert second.standby("pause") == result
+            result = second.standby("pause", "--yes")
+            assert second.standby("pause", "--yes") == result
             check_paused(second)
             load.judge(second.client(), at=result["time_ms"] / 1000, slack_s=1)
 
@@ -325,7 +325,7 @@ def pauses_for_readers(first):
             raw = tracker._sock.makefile("rb")
             while raw.readline().strip() != value:
                 continue
-            assert second.standby("resume")["resumed"]
+            assert second.standby("resume", "--yes")["resumed"]
             while raw.readline().strip() != b"invalidate":
                 continue
 
@@ -383,7 +383,7 @@ def refuses_and_waits(first):
         assert "nearly full" in said and "when the archive can be read" not in said, said
         second.admin("config", "unset", "state.free_size_min", "--yes", expect=0)
         second.wait_point()
-        second.standby("pause")
+        second.standby("pause", "--yes")
         wait_until(lambda: not second.error_of("GET", "own"), "clients may read")
         assert second.client().mget("own", "key1") == [None, b"1"]
         second.standby("promote", "--empty", "--yes")
@@ -461,11 +461,11 @@ def gives_way_after_a_pause(first):
     with second_site(shards=1) as second:
         second.follow(first)
         second.wait_point()
-        second.standby("pause")
+        second.standby("pause", "--yes")
         wait_until(lambda: second.lines()[-1]["phase"] == "paused", "the follower knows of the pause")
         second.running["follower"].send_signal(signal.SIGSTOP)
         before = len(second.lines())
-        second.standby("resume")
+        second.standby("resume", "--yes")
         second.start_tool("other", "standby", "follow", first.archive, "--json", "--spool", first.dir)
         wait_until(lambda: '"following"' in second.log("other"), "the other loader has the standby")
         second.running["follower"].send_signal(signal.SIGCONT)
@@ -476,11 +476,11 @@ def gives_way_after_a_pause(first):
         def phases():
             return sorted(re.findall(r'"phase":"([^"]*)"', second.log(name))[-1] for name in both)
         both = ("follower", "other")
-        second.standby("pause")
+        second.standby("pause", "--yes")
         wait_until(lambda: phases() == ["paused", "paused"], "both know of the pause")
         for name in both:
             second.running[name].send_signal(signal.SIGSTOP)
-        second.standby("resume")
+        second.standby("resume", "--yes")
         before = second.map_version()
         time.sleep(1)  # Each asks for the map once a second.
         for name in both:

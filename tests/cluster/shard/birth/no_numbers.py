@@ -138,12 +138,12 @@ def machines_join(cluster):
     text = cluster.init("1a 2a 3a", "--yes", "--timeout=1", expect=1)
     assert f"{cluster.address('3b')} (from the setting host_ports) does not answer" in text, text
     cluster.boot("3b", host_ports=ports)
-    text = cluster.init("1a 2a 3a", expect=1)
-    assert f"4 machine2 - {cluster.address('2b')}" in text and "--yes" in text, text
+    text = cluster.init("1a 2a 3a", "--dry-run")
+    assert f"4 machine2 - {cluster.address('2b')}" in text, text
     assert cluster.number("1a") == 0
 
     cluster.start_router(cluster.addresses())
-    assert "6 nodes have the initial configuration: 6 shards of 3 replicas" in cluster.init("1a 2a 3a", "--yes")
+    assert "6 nodes have the initial configuration: 6 shards of 3 replicas" in cluster.init("1a 2a 3a")
     cluster.wait_logged("2b", "event=numbered node=4 ")
     wait_until(cluster.serves, "the cluster serves")
     assert "6 nodes have the initial configuration" in cluster.init("3b 1a 2a")  # Nothing changes, so it does not ask.

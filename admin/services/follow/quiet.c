@@ -59,7 +59,7 @@ static bool look_take(struct admin_quiet *quiet, const struct admin_source *serv
         look->counts.server = base_hash(admin_source_info_text(info, "run_id"));
         /* Where the count of changes is hidden, the counts of commands must decide, as after a save. */
         if (admin_source_info_text(info, "rdb_changes_since_last_save").size == 0)
-            look->counts.saved = admin_now_ms();
+            look->counts.saved = ++quiet->look_count;
     }
     admin_source_link_close(link);
     return has_info;

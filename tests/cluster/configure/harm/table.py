@@ -101,7 +101,7 @@ def documented():
 
 
 def check(line, *kinds, names=""):
-    """The dry run, the answer no and a script must change nothing. Otherwise the runs after them would find no harm left."""
+    """The dry run, the answer no and a script must change nothing, or the next run would find no harm left."""
     command = next(command for command in COMMANDS if f"{line} ".startswith(f"{command} "))
     dry = admin(f"{line} --dry-run --yes --json")
     harms, warnings = json.loads(dry.stdout)["harms"], warnings_in(dry.stderr)

@@ -94,7 +94,8 @@ def the_index_follows_changes_of_the_cluster(cluster):
 def the_index_of_a_database_stays_with_its_number(cluster):
     cluster.database(1).mset({"a": 1, "b": 2})
     cluster.database(2).set("c", 3)
-    assert "overlaps the index of prefix tenant:" in cluster.admin("index", "add", "--database", 1, "--yes", expect=0)[1]
+    said = cluster.admin("index", "add", "--database", 1, "--yes", expect=0)[1]
+    assert "overlaps the index of prefix tenant:" in said
     cluster.wait_rows(OTHERS + len(WANTED) + 5 + 2)
     cluster.client().swapdb(1, 2)
     assert cluster.database(1).keys() == [b"c"]

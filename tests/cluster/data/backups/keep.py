@@ -29,7 +29,8 @@ class Backups:
         clock.unlink(missing_ok=True)  # An earlier run may still use it.
         clock.write_bytes(struct.pack("q", clock_error_s))
         env = dict(self.cluster.env, LD_PRELOAD=library("wrong_clock"), TORC_TEST_CLOCK=str(clock))
-        words = [processes.ADMIN, "backup", self.dir, "--keep", "2", "--yes", "--json", "--nodes", self.cluster.at(1), *more]
+        words = [processes.ADMIN, "backup", self.dir, "--keep", "2", "--yes", "--json",
+                 "--nodes", self.cluster.at(1), *more]
         words += [] if "--metrics-file" in more else ["--metrics-file", self.metrics]
         return subprocess.Popen(words, env=env, stdout=subprocess.PIPE)
 

@@ -461,7 +461,8 @@ def written_source(rig):
         assert admin_json(cluster, *plain, "--scan", "--trial")["keys"] == 1 and rig.torc("FLUSHALL") == "OK"
 
     # One deletion comes when the cluster has the snapshot. On a stalled machine the import may end first.
-    replica = rig.server(202, "--replicaof", *address(cluster, SOURCE), "--replica-announce-ip", address(cluster, 202)[0])
+    replica = rig.server(202, "--replicaof", *address(cluster, SOURCE),
+                         "--replica-announce-ip", address(cluster, 202)[0])
     wait_until(lambda: info(replica)["master_link_status"] == "up", "the replica follows")
     of_replica = ["import", source_address(cluster, 202), "--yes"]
     listener = Client(address(cluster, SOURCE))

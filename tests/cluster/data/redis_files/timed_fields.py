@@ -106,7 +106,8 @@ def all_ways_keep_expiries(cluster):
         assert "--for valkey" in admin_json(cluster, "export", backup, file, *words, expect=2)["error"]
         assert not file.exists()
     for server, version in (("8.8", 12), ("valkey", 80)):
-        assert admin_json(cluster, "export", backup, file, "--for", server, "--overwrite", "--yes")["rdb_version"] == version
+        told = admin_json(cluster, "export", backup, file, "--for", server, "--overwrite", "--yes")
+        assert told["rdb_version"] == version
         assert admin_json(cluster, "import", file, "--check")["hashes_with_expiring_fields"] == 4
         assert refill(cluster, torc, "import", file)["keys"] == len(HASHES)
         assert_filled(torc)

@@ -10,6 +10,7 @@ torc_unit_test(
         "lag_test.c",
         "position_test.c",
         "primaries_test.c",
+        "quiet_test.c",
         "reporter_test.c",
         "sample_test.c",
         "scope_test.c",

@@ -24,7 +24,8 @@ uint64_t ring_token(struct base_bytes key, unsigned vnode_bits)
     if (base_key_is_marked(key)) {
         struct base_key read = base_key_read(key);
         if (read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_PAGE ||
-            read.kind == BASE_KEY_STAGE || read.kind == BASE_KEY_FLUSH)
+            read.kind == BASE_KEY_STAGE || read.kind == BASE_KEY_FLUSH ||
+            read.kind == BASE_KEY_PATTERN)
             return base_key_token(key);
         key = read.name;
     }

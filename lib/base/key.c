@@ -1,6 +1,7 @@
 #include "lib/base/key.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/glob.h"
 
 struct base_key base_key_read(struct base_bytes key)
 {
@@ -19,6 +20,8 @@ struct base_key base_key_read(struct base_bytes key)
         return (struct base_key){BASE_KEY_PAGE, 0, key};
     if (base_key_is_flush(key))
         return (struct base_key){BASE_KEY_FLUSH, 0, key};
+    if (base_key_is_pattern(key))
+        return (struct base_key){BASE_KEY_PATTERN, 0, key};
     if (letter == 's' && database == 0 && key.size == BASE_KEY_STAGE_SIZE)
         return (struct base_key){BASE_KEY_STAGE, 0, key};
     bool table = letter == 't' && database == 0 && key.size == BASE_KEY_TABLE_SIZE;
@@ -85,8 +88,50 @@ struct base_bytes base_key_stage_write(uint8_t at[BASE_KEY_STAGE_SIZE], uint64_t
     return key;
 }
 
+struct base_bytes base_key_pattern_write(uint8_t *at, uint64_t token, struct base_pattern pattern)
+{
+    TORC_ASSERT(pattern.database <= BASE_ALL_DATABASES);
+    TORC_ASSERT(pattern.glob.size > 0 && pattern.glob.size <= BASE_KEY_GLOB_MAX);
+    (void)base_key_table_write(at, token);
+    head_write(at, pattern.database == BASE_ALL_DATABASES ? 'G' : 'g', (uint8_t)pattern.database);
+    memcpy(at + BASE_KEY_TABLE_SIZE, pattern.glob.data, pattern.glob.size);
+    return base_bytes_of(at, BASE_KEY_TABLE_SIZE + pattern.glob.size);
+}
+
+struct base_pattern base_key_pattern(struct base_bytes key)
+{
+    TORC_ASSERT(base_key_is_pattern(key));
+    return (struct base_pattern){
+        key.data[BASE_KEY_MARK_SIZE] == 'G' ? BASE_ALL_DATABASES : key.data[BASE_KEY_MARK_SIZE + 1],
+        base_bytes_of(key.data + BASE_KEY_TABLE_SIZE, key.size - BASE_KEY_TABLE_SIZE)};
+}
+
+/* Only the literal beginnings are compared, so `*a` and `*b` count as overlapping. */
+static bool globs_may_overlap(struct base_bytes a, struct base_bytes b)
+{
+    uint8_t a_prefix[BASE_KEY_GLOB_MAX], b_prefix[BASE_KEY_GLOB_MAX];
+    bool is_whole;
+    TORC_ASSERT(a.size <= BASE_KEY_GLOB_MAX && b.size <= BASE_KEY_GLOB_MAX);
+    size_t a_size = base_glob_prefix(a, a_prefix, &is_whole);
+    size_t b_size = base_glob_prefix(b, b_prefix, &is_whole);
+    return memcmp(a_prefix, b_prefix, a_size < b_size ? a_size : b_size) == 0;
+}
+
+bool base_pattern_meets(struct base_pattern pattern, struct base_bytes key)
+{
+    const struct base_key read = base_key_read(key);
+    bool is_in_all = pattern.database == BASE_ALL_DATABASES;
+    if (read.kind != BASE_KEY_PATTERN)
+        return read.kind == BASE_KEY_NAMED && (is_in_all || pattern.database == read.database) &&
+               base_glob_match(pattern.glob, read.name);
+    const struct base_pattern other = base_key_pattern(key);
+    return (is_in_all || other.database == BASE_ALL_DATABASES ||
+            other.database == pattern.database) &&
+           globs_may_overlap(pattern.glob, other.glob);
+}
+
 uint64_t base_key_token(struct base_bytes key)
 {
-    TORC_ASSERT(key.size == BASE_KEY_TABLE_SIZE || key.size == BASE_KEY_PAGE_SIZE);
+    TORC_ASSERT(key.size >= BASE_KEY_TABLE_SIZE);
     return (uint64_t)base_get_le16(key.data + BASE_KEY_HEAD_SIZE) << 48;
 }

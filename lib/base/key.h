@@ -8,6 +8,8 @@
  *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/locks/stages.h)
  *     mark 'f' u8 database, u16 top of a token      the mark of a flush (shard/machine/format/flush_marks.h)
  *     mark 'F' 0, the same                          the mark of a flush of all databases
+ *     mark 'g' u8 database, u16 top of a token, glob  a pattern, which long transactions lock (shard/machine/locks/patterns.c)
+ *     mark 'G' 0, the same                            a pattern in all databases
  *     mark 'c' 0, name                code: a script, or the functions (router/transaction/code/catalog.h)
  *
  * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
@@ -31,6 +33,8 @@ enum {
     BASE_KEY_TABLE_SIZE = BASE_KEY_HEAD_SIZE + 2,
     BASE_KEY_PAGE_SIZE = BASE_KEY_TABLE_SIZE + 16,
     BASE_KEY_STAGE_SIZE = BASE_KEY_PAGE_SIZE,
+    BASE_KEY_GLOB_MAX = 256, /* A shard matches each written key against the locked patterns. */
+    BASE_KEY_PATTERN_SIZE_MAX = BASE_KEY_TABLE_SIZE + BASE_KEY_GLOB_MAX,
     BASE_DATABASES_MAX = 256,
     BASE_ALL_DATABASES = BASE_DATABASES_MAX, /* In the place of a database's number. */
 };
@@ -42,6 +46,7 @@ enum base_key_kind {
     BASE_KEY_STAGE,
     BASE_KEY_CODE,
     BASE_KEY_FLUSH,
+    BASE_KEY_PATTERN,
     BASE_KEY_INVALID
 };
 
@@ -58,6 +63,12 @@ static inline bool base_key_is_marked(struct base_bytes key)
 }
 
 struct base_key base_key_read(struct base_bytes key);
+
+/* Whether keys of this kind have rows. The others only name something in a request. */
+static inline bool base_key_kind_is_stored(enum base_key_kind kind)
+{
+    return kind != BASE_KEY_STAGE && kind != BASE_KEY_PATTERN && kind != BASE_KEY_INVALID;
+}
 
 /* Returns how many bytes stand before the name: 0 or BASE_KEY_HEAD_SIZE. */
 static inline size_t base_key_head_size(uint8_t database, struct base_bytes name)
@@ -133,7 +144,29 @@ static inline bool base_key_is_code(struct base_bytes key)
 /* The name of the row with all libraries of functions, in the form of router/rdb/library.h. */
 #define BASE_KEY_FUNCTIONS "{code}functions"
 
-/* The token of a table, the mark of a flush, a page or a stage. */
+/* The keys of a database whose names match a glob (glob.h). */
+struct base_pattern {
+    uint16_t database; /* Or BASE_ALL_DATABASES. */
+    struct base_bytes glob;
+};
+
+/* The token only chooses the shard that gets the key. The glob has 1 to BASE_KEY_GLOB_MAX bytes. */
+struct base_bytes base_key_pattern_write(uint8_t *at, uint64_t token, struct base_pattern pattern);
+/* Borrows the glob from the key. */
+struct base_pattern base_key_pattern(struct base_bytes key);
+
+static inline bool base_key_is_pattern(struct base_bytes key)
+{
+    return key.size > BASE_KEY_TABLE_SIZE && key.size <= BASE_KEY_PATTERN_SIZE_MAX &&
+           base_key_is_marked(key) &&
+           (key.data[BASE_KEY_MARK_SIZE] == 'g' ||
+            (key.data[BASE_KEY_MARK_SIZE] == 'G' && key.data[BASE_KEY_MARK_SIZE + 1] == 0));
+}
+
+/* Whether the key is one of the pattern's keys. If it is a pattern too: whether the two may have a key in common. */
+bool base_pattern_meets(struct base_pattern pattern, struct base_bytes key);
+
+/* The token of a table, the mark of a flush, a page, a stage or a pattern. */
 uint64_t base_key_token(struct base_bytes key);
 
 #endif /* TORC_LIB_BASE_KEY_H */

@@ -63,7 +63,7 @@
 /* From this one on, a command costs its answer: shards count the keys of each database, flush at one instant, filter
  * and index names, and let commands on a part of a string touch only that part. */
 #define CLUSTER_LEVEL_COSTS 23
-/* The level of version 0.24. It may still grow, until that version is released. */
+/* From this one on, transactions lock the patterns whose keys they list (shard/machine/locks/patterns.c). */
 #define CLUSTER_LEVEL_SAFE 24
 
 /* A string literal with a level's number in it: CLUSTER_LEVEL_TEXT("zones need level ", PLACES, ""). The levels are

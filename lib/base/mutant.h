@@ -179,6 +179,10 @@
     X(SWAP_BETWEEN_PARTS, "a transaction commits with parts from before and after a swap")         \
     X(RESERVED_FOR_EVER, "a reservation does not end by itself")                                   \
     X(WALK_PASSES_PREPARED, "a walk does not wait for transactions that were prepared")            \
+    X(PATTERN_LETS_WRITE, "the lock of a pattern lets others write the matching keys")             \
+    X(PATTERN_SHARED, "two transactions lock the same pattern at once")                            \
+    X(PATTERN_LETS_EXPIRE, "keys expire while their pattern is locked")                            \
+    X(PATTERN_LOSS_UNSEEN, "a transaction keeps what it has listed under a lock that it lost")     \
     X(READ_UNCONFIRMED, "a read over several groups ends after its first round")                   \
     X(SETTLED_IS_PLAIN_CLOCK, "a group names its clock as settled although keys are locked")       \
     X(SETTLED_OVER_ARRIVAL, "a settled clock still counts after a vnode has arrived")              \

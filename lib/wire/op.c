@@ -159,6 +159,7 @@ static bool op_within(const struct wire_op *op, const struct wire_limits *limits
 {
     if (op->key.size > limits->key_size_max && info_of(op->type)->kind != WIRE_KIND_TABLE &&
         info_of(op->type)->kind != WIRE_KIND_STAGE &&
+        info_of(op->type)->kind != WIRE_KIND_PATTERN &&
         base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */

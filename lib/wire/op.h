@@ -108,6 +108,7 @@ enum wire_op_kind {
     WIRE_KIND_FEED,    /* On the leader of a group. It must be the only operation too. */
     WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
     WIRE_KIND_STAGE,   /* On a stage of a long transaction. */
+    WIRE_KIND_PATTERN, /* On a pattern of keys. */
     /* The leader's own operations. */
     WIRE_KIND_UPKEEP, /* Also in the log of a group that was never used. */
     WIRE_KIND_TXN,    /* A step of a transaction. */

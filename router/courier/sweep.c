@@ -18,22 +18,26 @@ enum {
 
 /* ---- Beginning ---- */
 
-static uint64_t name_token(const struct router_sweep *sweep, const struct ring *ring)
-{
-    size_t size = BASE_KEY_HEAD_SIZE + sweep->prefix.size;
-    uint8_t *key = base_alloc(sweep->allocator, size);
-    uint64_t token = ring_token(base_key_write(key, 0, sweep->prefix), ring->vnode_bits);
-    base_free(sweep->allocator, key, size);
-    return token;
-}
-
 /* The first tag of a name counts. So if the prefix has a whole tag, all its names are in the vnode of that tag. */
-static void range_narrow(struct router_sweep *sweep, const struct ring *ring)
+bool router_sweep_has_one_vnode(const struct router_sweep *sweep,
+                                const struct base_allocator *allocator, const struct ring *ring,
+                                uint64_t *ret_token)
 {
     if (sweep->prefix.size == 0 ||
         (!sweep->is_whole && ring_tag(sweep->prefix).size == sweep->prefix.size))
+        return false;
+    size_t size = BASE_KEY_HEAD_SIZE + sweep->prefix.size;
+    uint8_t *key = base_alloc(allocator, size);
+    *ret_token = ring_token(base_key_write(key, 0, sweep->prefix), ring->vnode_bits);
+    base_free(allocator, key, size);
+    return true;
+}
+
+static void range_narrow(struct router_sweep *sweep, const struct ring *ring)
+{
+    uint64_t token;
+    if (!router_sweep_has_one_vnode(sweep, sweep->allocator, ring, &token))
         return;
-    uint64_t token = name_token(sweep, ring);
     uint64_t others = sweep->is_whole ? 1 : UINT64_MAX >> ring->vnode_bits;
     if (sweep->first < (token & ~others))
         sweep->first = token & ~others;

@@ -58,6 +58,11 @@ void router_sweep_begin(struct router_sweep *sweep, const struct base_allocator 
                         const struct router_map *map, enum wire_op_type type, uint64_t first,
                         uint64_t count, uint64_t share);
 void router_sweep_fini(struct router_sweep *sweep);
+/* Whether all names with the sweep's prefix are in one vnode. If so, gives a token of that vnode. The sweep need not
+ * have begun. */
+bool router_sweep_has_one_vnode(const struct router_sweep *sweep,
+                                const struct base_allocator *allocator, const struct ring *ring,
+                                uint64_t *ret_token);
 
 /* Makes the next operation for a group, which must have answered the last one. False: all its
  * vnodes are covered, at least up to the horizon. The operation borrows from the sweep. */

@@ -28,6 +28,7 @@ void router_attempt_free(struct router_batch *batch)
         router_call_free(router, batch->walk);
     router_eval_end(batch);
     router_staging_end(batch);
+    router_patterns_free(batch->patterns);
     router_pool_leave(batch);
     base_builder_fini(&batch->eval.reply);
     router_statements_fini(&batch->prediction.foreseen);
@@ -256,7 +257,7 @@ static void long_deadline_renew(struct router_batch *batch)
     batch->yielded_us = 0;
 }
 
-/* The batches of all routers get their locks in turn, with a gap after each. That wait does not count. */
+/* The batches of all routers get their locks in turn, in the router and in the shards. That wait does not count. */
 static void locking_deadline_renew(struct router_batch *batch)
 {
     const struct router *router = batch->router;
@@ -307,6 +308,8 @@ static void go_on(struct router_batch *batch)
     batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */
     if (batch->phase == ROUTER_PHASE_FORMING)
         begin(batch);
+    if (batch->phase == ROUTER_PHASE_LOCKING)
+        locking_deadline_renew(batch);
     resume(batch);
     enum router_progress progress = /* It is still FORMING if it has failed at once. */
         batch->phase == ROUTER_PHASE_FORMING ? ROUTER_WAITS : router_phase_advance(batch);
@@ -343,8 +346,6 @@ void router_attempt_advance(struct router_batch *batch)
         router_batch_time_out(batch, "the router did not finish computing it");
     if (router_batch_is_long(batch) && batch->failure.type == 0)
         long_deadline_renew(batch);
-    else if (batch->phase == ROUTER_PHASE_LOCKING && batch->failure.type == 0)
-        locking_deadline_renew(batch);
     if (router_batch_setback(batch) != ROUTER_SETBACK_NONE)
         repeat_or_end(batch);
     else if (!router_batch_is_in_last_phase(batch))

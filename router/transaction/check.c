@@ -98,7 +98,9 @@ static void phase_check(const struct router_batch *batch)
     case ROUTER_PHASE_LOCKING:
         TORC_ASSERT(batch->staging != NULL);
         TORC_ASSERT(batch->first->conflicts > 0 || batch->locks_since_unix_us != 0);
-        unrun_check(batch);
+        TORC_ASSERT(batch->walk == NULL);
+        if (batch->patterns == NULL)
+            unrun_check(batch);
         break;
     case ROUTER_PHASE_RUNNING:
         TORC_ASSERT(batch->current != NULL || batch->failure.type != 0 || batch->overflows);

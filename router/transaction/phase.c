@@ -13,7 +13,7 @@ static const unsigned transitions[ROUTER_PHASE_COUNT] = {
     [ROUTER_PHASE_DIRECT] = 0,
     [ROUTER_PHASE_RESERVING] = TO(RUNNING),
     [ROUTER_PHASE_LOCKING] = TO(RUNNING),
-    [ROUTER_PHASE_RUNNING] = TO(COMMITTING) | TO(STAGING),
+    [ROUTER_PHASE_RUNNING] = TO(LOCKING) | TO(COMMITTING) | TO(STAGING),
     [ROUTER_PHASE_COMMITTING] = 0,
     [ROUTER_PHASE_STAGING] = TO(STAGED),
     [ROUTER_PHASE_STAGED] = 0,
@@ -54,6 +54,11 @@ void router_phase_begin(struct router_batch *batch)
 static enum router_progress running_advance(struct router_batch *batch)
 {
     router_staging_note_reads(batch, false /* are_under_way */);
+    if (router_patterns_are_wanted(batch->patterns)) {
+        enter(batch, ROUTER_PHASE_LOCKING);
+        router_staging_begin_pattern(batch);
+        return ROUTER_WAITS;
+    }
     if (router_optimistic_makes_room(batch))
         return router_batch_leave(batch, ROUTER_RETRY_OTHERS_WAIT);
     enum router_progress progress = router_optimistic_run(batch);

@@ -165,7 +165,7 @@ static const struct reason {
     /* A script holds up its batch, but a wrong guess may have made it slow. */
     [ROUTER_RETRY_SLOW_GUESS] =
         {"slow_guess", IN_THE_RUN, NULL, guess_only_alone},
-    /* A transaction needs a batch of its own: it computes for long, walks over all keys, needs a shard
+    /* A transaction needs a batch of its own: it computes for long, lists keys, needs a shard
      * without a leader, or must take back its writes. */
     [ROUTER_RETRY_SLOW] =
         {"slow", IN_THE_RUN, NULL, run_alone},

@@ -243,11 +243,12 @@ static void holder_tell(const struct places *places)
     }
 }
 
-/* A slow transaction holds up no other, until its conflicts show that it would starve. */
+/* A slow transaction holds up no other, until its conflicts show that it would starve, or it takes locks. */
 static bool claims_keys(const struct router *router, const struct router_transaction *transaction)
 {
     return transaction->takes_turns &&
-           (!transaction->is_slow || transaction->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS) &&
+           (!transaction->is_slow || transaction->locks_since_unix_us != 0 ||
+            transaction->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS) &&
            !router_transaction_lacks_leader(router, transaction);
 }
 

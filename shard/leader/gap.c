@@ -10,17 +10,27 @@
 enum { OPEN_AGE_MAX_MS = 5000 };
 
 /* The shards of a long transaction do not finish at the same time. So a waiter that finds its keys free here
- * may still fail in another shard, and the gap must last until its next try. */
+ * may still fail in another shard, and the gap must last until its next try. A place stays with the older of two
+ * waiters, or many new ones would hide that it starves. */
 void shard_gap_note(struct shard_gap *gap, struct shard_machine *machine,
-                    const struct wire_request *request)
+                    const struct wire_request *request, uint64_t stamp)
 {
-    uint64_t *known = &gap->last_times[request->last_time % SHARD_GAP_WAITERS];
-    if (shard_meets_staged_lock(machine, request)) {
-        *known = request->last_time;
-        gap->has_waiter = true;
-    } else if (*known != 0 && *known == request->last_time && !wire_request_is_staged(request)) {
-        gap->has_waiter = true;
-    }
+    struct shard_gap_waiter *known = &gap->waiters[request->last_time % SHARD_GAP_WAITERS];
+    uint64_t now_ms = base_hlc_to_ms(stamp);
+    bool meets_lock = shard_meets_staged_lock(machine, request);
+    bool is_stuck = meets_lock && shard_meets_stuck_lock(machine, request, NULL, stamp);
+    if (meets_lock && request->last_time != known->last_time &&
+        (is_stuck || request->last_time < known->last_time ||
+         now_ms >= known->last_ms + SHARD_GAP_MS))
+        *known = (struct shard_gap_waiter){request->last_time,
+                                           .starves_at_ms = now_ms + SHARD_GAP_PATIENCE_MS};
+    gap->has_waiter |= is_stuck;
+    if (request->last_time == 0 || request->last_time != known->last_time ||
+        wire_request_is_staged(request))
+        return;
+    known->last_ms = now_ms;
+    known->starves_at_ms = is_stuck ? now_ms : known->starves_at_ms;
+    gap->has_waiter |= now_ms >= known->starves_at_ms;
 }
 
 static bool has_committed(const struct shard_machine *machine, uint64_t began_us)

@@ -460,7 +460,16 @@ bool shard_moves_await(const struct shard_moves *moves, const struct wire_reques
 
 bool shard_moves_keep_locks_off(const struct shard_moves *moves, const struct wire_request *request)
 {
-    return moves->mover != NULL && any_vnode(moves, request, move_mover_keeps_locks_off);
+    if (moves->mover == NULL)
+        return false;
+    uint32_t count = shard_request_locks_all_vnodes(request)
+                         ? 1U << shard_machine_vnode_bits(moves->machine)
+                         : 0;
+    for (uint32_t vnode = 0; vnode < count; vnode++) {
+        if (move_mover_keeps_locks_off(moves->mover, vnode))
+            return true;
+    }
+    return any_vnode(moves, request, move_mover_keeps_locks_off);
 }
 
 /* ---- Status ---- */

@@ -66,7 +66,7 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
         is_allowed = false;
     /* A read of one key that waits here runs as soon as the lock goes. */
     if (request->op_count > 1 || wire_request_writes(request) || !is_allowed)
-        shard_gap_note(shard_transactions_gap(service->txns), service->machine, request);
+        shard_gap_note(shard_transactions_gap(service->txns), service->machine, request, stamp);
     /* A CLEAR and a FLUSH need a moment without any lock. */
     if (has_stages && (request->ops.data[0] == WIRE_OP_CLEAR || shard_request_is_flush(request)))
         shard_service_drain_stages(service, now_ms);
@@ -139,6 +139,11 @@ bool service_stage_gives_way(struct shard_service *service, const struct wire_re
     struct wire_op op;
     if (now_ms < service->stages_off.until_ms && opens_stage(request, &op) &&
         base_key_stage_id(op.key).time > service->stages_off.from_unix_us)
+        return true;
+    /* The vnode may wait for a stage whose transaction waits for this one in another shard. */
+    if (shard_stages_first(service->machine) != NULL && opens_stage(request, &op) &&
+        shard_request_locks_all_vnodes(request) &&
+        shard_moves_keep_locks_off(service->moves, request))
         return true;
     return shard_gap_refuses(shard_transactions_gap(service->txns), service->machine, request,
                              service->stamp.last, now_ms);

@@ -358,7 +358,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PACED);
         return true;
     }
-    shard_gap_note(&txns->gap, txns->machine, &request);
+    shard_gap_note(&txns->gap, txns->machine, &request, txns->leadership->stamp);
     /* The transaction would keep a place of its coordinator until its deadline. */
     if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_STUCK);

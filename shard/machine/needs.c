@@ -115,7 +115,7 @@ void shard_needs_request(struct shard_needs *needs, const struct wire_request *s
             stage_op_name(needs, &op);
         else if (op.type == WIRE_OP_FLUSH)
             shard_flush_name(needs, &op);
-        else if (op.key.size > 0)
+        else if (op.key.size > 0 && op.type != WIRE_OP_LOCK_PATTERN)
             key_op_name(needs, &op);
         else if (op.type == WIRE_OP_CLEAR)
             shard_walk_name(needs, &op);

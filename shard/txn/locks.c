@@ -5,13 +5,16 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/hash_table.h"
+#include "lib/base/key.h"
+#include "lib/base/mutant.h"
 
-/* Each lock is in two lists: that of its hold, and that of its key. */
+/* Each lock is in two lists: that of its hold, and that of its key. All patterns share one list. */
 struct txn_lock {
     struct txn_hold *hold;
     struct txn_lock *next_of_hold, *next_of_key;
     uint64_t hash;
     enum txn_lock_mode mode;
+    bool is_pattern;
     size_t key_size;
     uint8_t key[];
 };
@@ -19,6 +22,7 @@ struct txn_lock {
 struct txn_locks {
     const struct base_allocator *allocator;
     struct base_hash_table table; /* The first lock of each key. */
+    struct txn_lock *patterns;
     size_t count;
 };
 
@@ -35,18 +39,22 @@ static void lock_free(const struct txn_locks *locks, struct txn_lock *lock)
     base_free(locks->allocator, lock, sizeof(*lock) + lock->key_size);
 }
 
+static void list_free(const struct txn_locks *locks, struct txn_lock *first)
+{
+    for (struct txn_lock *at = first, *next; at != NULL; at = next) {
+        next = at->next_of_key;
+        lock_free(locks, at);
+    }
+}
+
 void txn_locks_free(struct txn_locks *locks)
 {
     if (locks == NULL)
         return;
     union base_hash_item first;
-    for (size_t cursor = 0; base_hash_table_next(&locks->table, &cursor, &first);) {
-        for (struct txn_lock *at = first.pointer; at != NULL;) {
-            struct txn_lock *next = at->next_of_key;
-            lock_free(locks, at);
-            at = next;
-        }
-    }
+    for (size_t cursor = 0; base_hash_table_next(&locks->table, &cursor, &first);)
+        list_free(locks, first.pointer);
+    list_free(locks, locks->patterns);
     base_hash_table_fini(&locks->table);
     base_free(locks->allocator, locks, sizeof(*locks));
 }
@@ -74,25 +82,53 @@ static struct txn_lock *find_first(const struct txn_locks *locks, struct base_by
     return locks->count == 0 ? NULL : table_find(locks, base_hash(key), key);
 }
 
-/* The new lock becomes the first one of its key. */
+/* Returns the first of the patterns from `at` on that matches the key, or NULL. */
+static const struct txn_lock *pattern_find(const struct txn_lock *at, struct base_bytes key)
+{
+    while (at != NULL && !base_pattern_meets(base_key_pattern(key_of(at)), key))
+        at = at->next_of_key;
+    return at;
+}
+
+/* Iterates over the locks that count for a key: its own, and then those of patterns. `at` NULL: the first. */
+static const struct txn_lock *next_on(const struct txn_locks *locks, struct base_bytes key,
+                                      const struct txn_lock *at)
+{
+    if (at != NULL && at->is_pattern)
+        return pattern_find(at->next_of_key, key);
+    at = at == NULL ? find_first(locks, key) : at->next_of_key;
+    return at != NULL || TORC_MUTANT(PATTERN_LETS_WRITE) ? at : pattern_find(locks->patterns, key);
+}
+
+/* The new lock becomes the first one of its list. */
 static void table_add(struct txn_locks *locks, struct txn_lock *lock)
 {
+    locks->count++;
+    if (lock->is_pattern) {
+        lock->next_of_key = locks->patterns;
+        locks->patterns = lock;
+        return;
+    }
     lock->next_of_key = table_find(locks, lock->hash, key_of(lock));
     if (lock->next_of_key != NULL)
         base_hash_table_remove(&locks->table, lock->hash, base_hash_pointer(lock->next_of_key));
     base_hash_table_add(&locks->table, lock->hash, base_hash_pointer(lock));
-    locks->count++;
 }
 
 static void table_remove(struct txn_locks *locks, struct txn_lock *lock)
 {
     locks->count--;
+    if (lock == locks->patterns) {
+        locks->patterns = lock->next_of_key;
+        return;
+    }
     if (base_hash_table_remove(&locks->table, lock->hash, base_hash_pointer(lock))) {
         if (lock->next_of_key != NULL)
             base_hash_table_add(&locks->table, lock->hash, base_hash_pointer(lock->next_of_key));
         return;
     }
-    struct txn_lock *before = table_find(locks, lock->hash, key_of(lock));
+    struct txn_lock *before =
+        lock->is_pattern ? locks->patterns : table_find(locks, lock->hash, key_of(lock));
     while (before != NULL && before->next_of_key != lock)
         before = before->next_of_key;
     TORC_ASSERT(before != NULL);
@@ -119,8 +155,7 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
 {
     enum txn_lock_verdict verdict = TXN_LOCK_FREE;
     for (size_t i = 0; i < count && locks->count > 0; i++) {
-        for (const struct txn_lock *at = find_first(locks, wants[i].key); at != NULL;
-             at = at->next_of_key) {
+        for (const struct txn_lock *at = NULL; (at = next_on(locks, wants[i].key, at)) != NULL;) {
             if (!excludes(at->mode, wants[i].mode))
                 continue;
             if (age != NULL && txn_age_compare(&at->hold->age, age) < 0 &&
@@ -135,10 +170,10 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
 bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
                         enum txn_lock_mode mode)
 {
-    const struct txn_lock *lock = find_first(locks, key);
+    const struct txn_lock *lock = next_on(locks, key, NULL);
     /* Only the parts of one long transaction have locks of both modes on a key. */
     while (lock != NULL && lock->hold->is_staged && !excludes(lock->mode, mode))
-        lock = lock->next_of_key;
+        lock = next_on(locks, key, lock);
     return lock != NULL && excludes(lock->mode, mode);
 }
 
@@ -154,6 +189,25 @@ bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint6
     return first != NULL;
 }
 
+bool txn_locks_pattern_since(const struct txn_locks *locks, struct base_bytes key, uint32_t vnode,
+                             uint64_t *ret_since)
+{
+    const struct txn_hold *first = NULL;
+    for (const struct txn_lock *at = pattern_find(locks->patterns, key); at != NULL;
+         at = pattern_find(at->next_of_key, key)) {
+        if (at->hold->vnodes[vnode] && (first == NULL || at->hold->since < first->since))
+            first = at->hold;
+    }
+    if (first != NULL)
+        *ret_since = first->since;
+    return first != NULL;
+}
+
+bool txn_locks_have_patterns(const struct txn_locks *locks)
+{
+    return locks->patterns != NULL;
+}
+
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key)
 {
     return txn_locks_blocker(locks, &(struct txn_lock_want){key, TXN_LOCK_EXCLUSIVE});
@@ -163,7 +217,7 @@ const struct txn_hold *txn_locks_other_holder(const struct txn_locks *locks, str
                                               const struct txn_age *age)
 {
     const struct txn_hold *oldest = NULL;
-    for (const struct txn_lock *at = find_first(locks, key); at != NULL; at = at->next_of_key) {
+    for (const struct txn_lock *at = NULL; (at = next_on(locks, key, at)) != NULL;) {
         if (txn_age_compare(&at->hold->age, age) != 0 &&
             (oldest == NULL || txn_age_compare(&at->hold->age, &oldest->age) < 0))
             oldest = at->hold;
@@ -175,8 +229,7 @@ const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,
                                          const struct txn_lock_want *want)
 {
     const struct txn_hold *oldest = NULL;
-    for (const struct txn_lock *at = find_first(locks, want->key); at != NULL;
-         at = at->next_of_key) {
+    for (const struct txn_lock *at = NULL; (at = next_on(locks, want->key, at)) != NULL;) {
         if (excludes(at->mode, want->mode) &&
             (oldest == NULL || txn_age_compare(&at->hold->age, &oldest->age) < 0))
             oldest = at->hold;
@@ -209,6 +262,7 @@ static void take_lock(struct txn_locks *locks, struct txn_hold *hold,
                               .next_of_hold = hold->first,
                               .hash = base_hash(want->key),
                               .mode = want->mode,
+                              .is_pattern = hold->vnodes != NULL,
                               .key_size = want->key.size};
     memcpy(lock->key, want->key.data, want->key.size);
     table_add(locks, lock);
@@ -220,6 +274,7 @@ void txn_locks_take(struct txn_locks *locks, struct txn_hold *hold,
                     const struct txn_lock_want *wants, size_t count)
 {
     TORC_ASSERT(hold->first == NULL);
+    TORC_ASSERT(hold->vnodes == NULL || (count == 1 && wants[0].mode == TXN_LOCK_SHARED));
     for (size_t i = 0; i < count; i++)
         take_lock(locks, hold, &wants[i]);
 }
@@ -273,6 +328,10 @@ void txn_locks_check(const struct txn_locks *locks)
             check_lock(locks, at);
             count++;
         }
+    }
+    for (const struct txn_lock *at = locks->patterns; at != NULL; at = at->next_of_key) {
+        TORC_ASSERT(base_key_is_pattern(key_of(at)) && at->hold->is_staged);
+        count++;
     }
     TORC_ASSERT(count == locks->count);
 }

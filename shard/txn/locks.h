@@ -9,6 +9,8 @@
  * younger holder, and a younger one gives way to an older holder. So there are no deadlocks, even
  * across groups.
  *
+ * A key may be a pattern (lib/base/key.h). Its lock is shared, and counts as a lock on each key that matches.
+ *
  * Ownership: keys are copied. A txn_hold belongs to the caller, and must not move while it has
  * locks.
  */
@@ -42,6 +44,8 @@ struct txn_hold {
     uint64_t since;         /* Clock value, chosen by the caller, when the locks were taken. */
     struct txn_lock *first; /* List of the locks. */
     size_t count;
+    /* If its lock is on a pattern: whether the lock keeps the keys of each vnode from expiring. Borrowed. */
+    const bool *vnodes;
     bool is_staged; /* It belongs to a part of a long transaction, and not to an attempt. */
 };
 
@@ -69,9 +73,13 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
 /* True if a lock on the key conflicts with `mode`. Cheap while there are no locks. */
 bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
                         enum txn_lock_mode mode);
-/* The earliest `since` of all locks on the key. The key has not changed after that time, whatever
+/* The earliest `since` of all locks on the key itself. The key has not changed after that time, whatever
  * the clock says now. Returns false if the key is not locked. */
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since);
+/* The same for the locks on patterns that match the key, and cover its vnode. */
+bool txn_locks_pattern_since(const struct txn_locks *locks, struct base_bytes key, uint32_t vnode,
+                             uint64_t *ret_since);
+bool txn_locks_have_patterns(const struct txn_locks *locks);
 /* The oldest transaction with a lock on the key, or NULL. */
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key);
 /* The same among transactions of another age. */

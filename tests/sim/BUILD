@@ -90,6 +90,7 @@ cc_library(
         "jobs/hot.c",
         "jobs/jobs.c",
         "jobs/journal.c",
+        "jobs/listing.c",
         "jobs/lists.c",
         "jobs/model.c",
         "jobs/naive.c",

@@ -105,7 +105,7 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
     if (sim_protocol_of(sim, group)->installed != NULL)
         sim_protocol_of(sim, group)->installed(sim, host, group, &info);
     sim->coverage->snapshots_installed++;
-    sim->coverage->snapshots_with_stages += check_stages_stored(sim, host, host->gather, group);
+    sim->coverage->snapshots_with_stages += check_stages_stored(host, host->gather, group);
     sim->coverage->states_overwritten += replica->applied > 0;
     sim_trace(sim, "installs", host->index, group, slot, 0);
     /* A full disk has made this snapshot necessary. If the replica leads next, its log begins behind the snapshot. */
@@ -143,7 +143,7 @@ void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint
         sim_fail(sim, "snapshots", "group %u: a new replica on node %u finds the state of another",
                  group, host->id);
     compare_rows(sim, host, host->kv, group, false /* notes */);
-    sim->coverage->restarts_with_stages += check_stages_stored(sim, host, host->kv, group);
+    sim->coverage->restarts_with_stages += check_stages_stored(host, host->kv, group);
     note_installed(replica, start.installed);
 }
 

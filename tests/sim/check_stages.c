@@ -16,12 +16,11 @@
 
 /* ---- Rows ---- */
 
-bool check_stages_stored(const struct sim *sim, const struct sim_host *host, struct store_kv *kv,
-                         uint32_t group)
+bool check_stages_stored(const struct sim_host *host, struct store_kv *kv, uint32_t group)
 {
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
     struct base_bytes key, value;
-    if (!sim->options.narrowing.long_transactions || host->corrupt_groups != 0)
+    if (host->corrupt_groups != 0)
         return false;
     shard_key_state_write(first, group);
     shard_key_state_write(end, group);
@@ -38,7 +37,7 @@ static bool leader_has_stage(struct sim *sim, uint32_t group)
 {
     const struct sim_host *leader = host_leader(sim, group);
     return leader != NULL && (shard_stages_first(shard_node_machine(leader->node, group)) != NULL ||
-                              check_stages_stored(sim, leader, leader->gather, group));
+                              check_stages_stored(leader, leader->gather, group));
 }
 
 /* check_rows.c later compares the rows of followers with those of their leaders. */
@@ -82,14 +81,14 @@ static bool keeps_votes(const struct shard_machine *machine)
 
 void check_stages_applied(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
-    const struct shard_machine *machine =
-        sim->options.narrowing.long_transactions ? shard_node_machine(host->node, group) : NULL;
+    const struct shard_machine *machine = shard_node_machine(host->node, group);
     if (machine == NULL)
         return;
     if (!keeps_votes(machine))
         sim_fail(sim, "stages", "group %u: node %u has voted for a stage that is not open", group,
                  host->id);
-    for (uint32_t vnode = 0; vnode < 1U << sim->options.vnode_bits; vnode++) {
+    for (uint32_t vnode = 0;
+         shard_stages_first(machine) != NULL && vnode < 1U << sim->options.vnode_bits; vnode++) {
         if (shard_stage_in_vnode(machine, vnode) != NULL && !shard_machine_owns(machine, vnode))
             sim_fail(sim, "stages", "group %u: node %u has a stage in vnode %u, which has left",
                      group, host->id, vnode);

@@ -257,6 +257,7 @@ enum sim_need {
     X(model_transactions, true)                                                                    \
     X(model_walks, true)       /* KEYS and DBSIZE right after a commit. */                         \
     X(range_audits, SIM_BATCH) /* Snapshots of the strings of jobs/ranges.c. */                    \
+    X(listings_judged, true)                                                                       \
     X(databases_flushed, true)                                                                     \
     X(databases_swapped, true)                                                                     \
     X(swaps_judged, SIM_BATCH) /* EXECs that had to fail, since databases were swapped. */         \
@@ -288,6 +289,7 @@ enum sim_need {
     X(keys_invalidated, SIM_OF_CACHES)                                                             \
     X(caches_forgotten, SIM_OF_CACHES)                                                             \
     /* Runs with --long. */                                                                        \
+    X(long_runs, SIM_LONG)                                                                         \
     X(long_commits, SIM_LONG)                                                                      \
     X(long_commits_spread, SIM_LONG) /* Sent with several stages. */                               \
     X(long_commits_refused, SIM_LONG_BATCH)                                                        \

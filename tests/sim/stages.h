@@ -21,8 +21,7 @@ struct sim_stages {
 /* ---- check_stages.c ---- */
 
 /* Returns true if the store has a row of a stage or of a part. */
-bool check_stages_stored(const struct sim *sim, const struct sim_host *host, struct store_kv *kv,
-                         uint32_t group);
+bool check_stages_stored(const struct sim_host *host, struct store_kv *kv, uint32_t group);
 /* After a replica has applied entries. */
 void check_stages_applied(struct sim *sim, const struct sim_host *host, uint32_t group);
 /* At rest: lets time pass until no leader has a stage, or a row of one. */

@@ -65,7 +65,7 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
 static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
-    bool is_long = tally->coverage.parts_staged + tally->coverage.walks_judged > 0;
+    bool is_long = tally->coverage.long_runs > 0;
     if (tally->coverage.orders_given > 0)
         return need == SIM_OF_ORDERS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_SMOKE_SEEDS;

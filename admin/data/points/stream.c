@@ -108,8 +108,7 @@ static enum torc_status row_read(struct base_bytes bytes, struct move_row *ret_r
     if (!move_row_next(bytes, &cursor, ret_row))
         return TORC_DAMAGED;
     enum base_key_kind kind = base_key_read(ret_row->key).kind;
-    bool fits = kind == BASE_KEY_NAMED ||
-                (kind != BASE_KEY_STAGE && kind != BASE_KEY_INVALID && !ret_row->is_head);
+    bool fits = kind == BASE_KEY_NAMED || (base_key_kind_is_stored(kind) && !ret_row->is_head);
     return fits ? TORC_OK : TORC_DAMAGED;
 }
 

@@ -42,8 +42,7 @@ void recorder_names_fini(struct recorder_names *names);
 /* Whether a row with this name may be in an archive. */
 static inline bool recorder_name_is_valid(struct base_bytes name)
 {
-    enum base_key_kind kind = base_key_read(name).kind;
-    return kind != BASE_KEY_STAGE && kind != BASE_KEY_INVALID;
+    return base_key_kind_is_stored(base_key_read(name).kind);
 }
 
 /* `replaced` is from a journal's record, or NULL for a change that is not applied yet. The first record counts. */

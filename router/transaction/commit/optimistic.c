@@ -170,7 +170,8 @@ static void read_append(struct router_batch *batch, struct router_row *row)
 
 static void read_wanted(struct router_batch *batch)
 {
-    router_staging_note_reads(batch, batch->space.wanted != NULL);
+    /* A walk may take long without waiting for any lock. */
+    router_staging_note_reads(batch, batch->space.wanted != NULL && batch->walk == NULL);
     for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
          batch->space.wanted = batch->space.wanted->next_wanted) {
         struct router_row *row = batch->space.wanted;
@@ -450,6 +451,9 @@ bool router_optimistic_commits_in_parts(const struct router_batch *batch)
     size_t count = 0, size = 0;
     if (!router_batch_takes_locks(batch))
         return false;
+    /* Only the commit of the stages shows that the patterns were locked all the time. */
+    if (batch->patterns != NULL && batch->read_count > 0)
+        return true;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         if (row->written && !router_batch_is_void(batch))

@@ -4,6 +4,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "router/transaction/commit/commit.h"
 
@@ -19,6 +20,8 @@ enum {
     PAUSE_MIN_US = 10000, /* It doubles with each new beginning. */
     PAUSE_MAX_US = 640000,
     FINISH_PAUSE_US = 10000,
+    BRIEF_PARTS_MAX =
+        2, /* A shard finishes so many parts before a client could notice their locks. */
     LOCK_ALL_FROM_CONFLICTS = 3,
     READ_WAIT_SHARE = 4, /* A run keeps its locks while it waits for a quarter of a timeout. */
 };
@@ -53,7 +56,8 @@ struct router_staging {
     size_t next_row;   /* Rows of the workspace before this one are sorted into queues. */
     struct rows moved; /* These must be sorted again. */
     enum { SENDS_PARTS, BEGINS_AGAIN, COMMITS, IS_COMMITTED } step;
-    bool has_asked; /* IS_COMMITTED: the last round has asked the shards, so a pause comes next. */
+    bool has_probed; /* All shards that must lock the wanted pattern have answered a read. */
+    bool has_asked;  /* IS_COMMITTED: the last round has asked the shards, so a pause comes next. */
     uint64_t renew_at_us, resume_at_us, pause_us;
     uint64_t unlock_at_us; /* Set while the run waits for reads. */
 };
@@ -135,6 +139,23 @@ static void stages_drop(struct router_staging *staging)
         base_builder_fini(&staging->stages[staging->stage_count - 1].ops);
 }
 
+/* Gives up all locks, and takes a new id for the next stages. The commit can check a key that was read, but not what a
+ * walk has found. The time of the id stays, so a transaction that gives way becomes the oldest in the end. */
+static void stages_restart(struct router_staging *staging)
+{
+    struct router_batch *batch = staging->batch;
+    uint64_t since_us = batch->first->long_since_unix_us;
+    if (batch->locks_since_unix_us != 0)
+        since_us = batch->locks_since_unix_us;
+    stages_drop(staging);
+    router_patterns_lose(batch->patterns);
+    batch->conflicts |=
+        batch->patterns != NULL && batch->has_walked && !TORC_MUTANT(PATTERN_LOSS_UNSEEN);
+    staging->id =
+        (struct base_stage_id){since_us, base_prng_next(&batch->router->command_state->prng) ^
+                                             batch->router->config.courier.client.low};
+}
+
 /* A pause counts as a request, which the timer settles. */
 static void pause_for(struct router_staging *staging, uint64_t pause_us)
 {
@@ -143,22 +164,10 @@ static void pause_for(struct router_staging *staging, uint64_t pause_us)
     staging->resume_at_us = staging->batch->router->now_us + pause_us;
 }
 
-/* The time stays, so a transaction that gives way becomes the oldest in the end. */
-static void id_draw(struct router_staging *staging)
-{
-    const struct router_batch *batch = staging->batch;
-    uint64_t since_us = batch->locks_since_unix_us != 0 ? batch->locks_since_unix_us
-                                                        : batch->first->long_since_unix_us;
-    staging->id = (struct base_stage_id){
-        since_us, base_prng_next(&staging->batch->router->command_state->prng) ^
-                      staging->batch->router->config.courier.client.low};
-}
-
 static void begin_again(struct router_staging *staging)
 {
     TORC_ASSERT(staging->step != IS_COMMITTED);
-    stages_drop(staging);
-    id_draw(staging);
+    stages_restart(staging);
     staging->next_row = 0;
     staging->moved = (struct rows){NULL, NULL, 0};
     staging->step = SENDS_PARTS;
@@ -179,10 +188,10 @@ static bool is_staged(const struct router_batch *batch, const struct router_row 
            router_transaction_has_claimed(batch->first, base_hash(row->key));
 }
 
-static struct stage *stage_of(struct router_staging *staging, const struct router_row *row)
+static struct stage *stage_of(struct router_staging *staging, struct base_bytes key)
 {
     struct router *router = staging->batch->router;
-    uint32_t group = router_courier_key_group(router->courier, row->key);
+    uint32_t group = router_courier_key_group(router->courier, key);
     for (size_t i = 0; i < staging->stage_count; i++) {
         if (staging->stages[i].group == group)
             return &staging->stages[i];
@@ -206,7 +215,7 @@ static bool rows_sort(struct router_staging *staging)
         struct router_row *row = staging->moved.count > 0 ? rows_take(&staging->moved)
                                                           : space->rows[staging->next_row++];
         if (is_staged(staging->batch, row))
-            rows_append(&stage_of(staging, row)->queue, row);
+            rows_append(&stage_of(staging, row->key)->queue, row);
     }
     return false;
 }
@@ -226,6 +235,30 @@ static void row_add(const struct router_batch *batch, const struct router_row *r
         router_commit_write(commit, row);
 }
 
+/* Begins the next part of a stage, which will lock this key. */
+static struct router_commit part_begin(struct router_staging *staging, struct stage *stage,
+                                       struct base_bytes key)
+{
+    struct router_commit commit = {.ops = &stage->ops,
+                                   .adding_flags = router_batch_adding_flags(staging->batch),
+                                   .cursor = stage->cursor};
+    if (stage->part_count == 0)
+        key_write(staging, key, stage->key);
+    struct wire_op op = op_on(WIRE_OP_STAGE, stage->key, stage->part_count);
+    stage->ops.size = stage->sent_count = 0;
+    router_commit_add(&commit, &op);
+    return commit;
+}
+
+static void part_end(struct router_staging *staging, struct stage *stage,
+                     const struct router_commit *commit)
+{
+    stage->sent_cursor = commit->cursor;
+    stage->may_exist = true;
+    base_builder_append(ops_of(staging), base_builder_bytes(commit->ops));
+    router_batch_send(staging->batch, commit->op_count, (uint32_t)(stage - staging->stages));
+}
+
 /* The rest of a collection has parts of its own. Its key is locked, so they never meet a vnode that has
  * moved. A part may pass its size by one value or page, for which request_size_max has room. */
 static void part_send(struct router_staging *staging, uint32_t index)
@@ -233,16 +266,9 @@ static void part_send(struct router_staging *staging, uint32_t index)
     struct router_batch *batch = staging->batch;
     struct stage *stage = &staging->stages[index];
     size_t size_max = part_size_of(staging);
-    struct router_commit commit = {.ops = &stage->ops,
-                                   .adding_flags = router_batch_adding_flags(batch),
-                                   .cursor = stage->cursor};
-    bool goes_on = router_commit_is_in_row(&commit);
     const struct router_row *row = stage->queue.first;
-    if (stage->part_count == 0)
-        key_write(staging, row->key, stage->key);
-    struct wire_op op = op_on(WIRE_OP_STAGE, stage->key, stage->part_count);
-    stage->ops.size = stage->sent_count = 0;
-    router_commit_add(&commit, &op);
+    struct router_commit commit = part_begin(staging, stage, row->key);
+    bool goes_on = router_commit_is_in_row(&commit);
     if (!goes_on)
         commit.op_count += router_batch_walks_check(batch, row->key, commit.ops);
     do {
@@ -255,13 +281,8 @@ static void part_send(struct router_staging *staging, uint32_t index)
     } while (row != NULL && !goes_on &&
              stage->ops.size + commit.patched_size / PATCHED_SHARE < size_max &&
              stage->sent_count * ROW_SIZE_MIN < size_max);
-
-    if (router_batch_lacks_time(batch, commit.ops))
-        return;
-    stage->sent_cursor = commit.cursor;
-    stage->may_exist = true;
-    base_builder_append(ops_of(staging), base_builder_bytes(commit.ops));
-    router_batch_send(batch, commit.op_count, index);
+    if (!router_batch_lacks_time(batch, commit.ops))
+        part_end(staging, stage, &commit);
 }
 
 /* Returns false if all queues are empty. */
@@ -275,6 +296,37 @@ static bool parts_send(struct router_staging *staging)
         count++;
     }
     return count > 0;
+}
+
+/* Asks the owner of each vnode that lacks the lock of the wanted pattern. The first round only reads. Otherwise a shard
+ * that is down would make each try hold up the writers of all other shards. */
+static void pattern_send(struct router_staging *staging)
+{
+    struct router_batch *batch = staging->batch;
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    struct wire_op op;
+    for (size_t i = 0; i < map->group_count; i++) {
+        if (!router_patterns_ask(batch->patterns, map->ring, map->groups[i].id, &op))
+            continue;
+        if (!staging->has_probed) {
+            router_ops_append(ops_of(staging), &op);
+            router_batch_send(batch, 1 /* operation */, NO_STAGE);
+            continue;
+        }
+        struct stage *stage = stage_of(staging, op.key);
+        struct router_commit commit = part_begin(staging, stage, op.key);
+        router_commit_add(&commit, &op);
+        part_end(staging, stage, &commit);
+    }
+    staging->has_probed = true;
+}
+
+static bool pattern_take(struct router_batch *batch, const struct wire_answer *answer)
+{
+    struct wire_result result = {0};
+    for (size_t cursor = 0; wire_result_next(answer, &cursor, &result);)
+        continue;
+    return router_patterns_take(batch->patterns, &result);
 }
 
 static struct wire_op sent_op(const struct stage *stage, uint32_t index)
@@ -306,7 +358,8 @@ static const struct router_row *part_answered(struct router_staging *staging, st
     struct router_batch *batch = staging->batch;
     const struct wire_answer *answer = outcome->answer;
     if (answer->status == WIRE_DONE) {
-        if (router_commit_has_error(answer))
+        if (router_commit_has_error(answer) ||
+            (sent_op(stage, 1).type == WIRE_OP_LOCK_PATTERN && !pattern_take(batch, answer)))
             router_batch_fail_malformed(batch);
         stage->group = outcome->group; /* Part 0 may have followed its vnode. */
         stage->part_count++;
@@ -357,7 +410,7 @@ static enum router_progress finish_await(struct router_staging *staging)
     enum router_progress progress = ROUTER_DONE;
     staging->has_asked = !staging->has_asked;
     for (uint32_t i = 0; i < staging->stage_count; i++) {
-        if (!staging->stages[i].may_exist)
+        if (!staging->stages[i].may_exist || staging->stages[i].part_count <= BRIEF_PARTS_MAX)
             continue;
         progress = ROUTER_WAITS;
         if (staging->has_asked)
@@ -384,9 +437,16 @@ void router_staging_begin(struct router_batch *batch)
                                                   .unlock_at_us = BASE_NEVER,
                                                   .pause_us = PAUSE_MIN_US};
         all->stagings = batch->staging;
-        id_draw(batch->staging);
+        stages_restart(batch->staging);
     }
     batch->staging->next_row = 0;
+}
+
+void router_staging_begin_pattern(struct router_batch *batch)
+{
+    router_staging_begin(batch);
+    batch->staging->next_row = batch->space.count;
+    batch->staging->has_probed = false;
 }
 
 enum router_progress router_staging_advance(struct router_batch *batch)
@@ -403,9 +463,12 @@ enum router_progress router_staging_advance(struct router_batch *batch)
         return ROUTER_WAITS;
     if (!is_sorted)
         return ROUTER_YIELDS;
-    if (batch->phase == ROUTER_PHASE_LOCKING)
+    if (batch->phase == ROUTER_PHASE_STAGING)
+        commit_send(staging);
+    else if (router_patterns_are_wanted(batch->patterns))
+        pattern_send(staging);
+    else
         return ROUTER_DONE;
-    commit_send(staging);
     return ROUTER_WAITS;
 }
 
@@ -469,8 +532,7 @@ uint64_t router_stagings_turn(struct router *router)
          at = at->next) {
         if (at->unlock_at_us <= router->now_us) {
             at->unlock_at_us = BASE_NEVER;
-            stages_drop(at);
-            id_draw(at);
+            stages_restart(at);
         }
         at_us = base_earlier(at_us, at->unlock_at_us);
         if (at->renew_at_us <= router->now_us) {

@@ -6,7 +6,8 @@
  *
  * The batch's phase says which parts are meant: LOCKING or STAGING. Each round sends at most one part to
  * each stage. If a stage is lost or must give way, all stages are aborted, and the phase begins again. The
- * run need not be repeated for that, since the parts check all that it has read.
+ * run need not be repeated for that, since the parts check all that it has read. Only a run that has listed keys
+ * must be, and such a run goes back to LOCKING for each pattern (state/patterns.h).
  */
 #ifndef TORC_ROUTER_TRANSACTION_COMMIT_STAGING_H
 #define TORC_ROUTER_TRANSACTION_COMMIT_STAGING_H
@@ -15,6 +16,8 @@
 
 /* Call it when the batch has entered one of the two phases. */
 void router_staging_begin(struct router_batch *batch);
+/* The same in the middle of a run, for which only the wanted pattern is locked. */
+void router_staging_begin_pattern(struct router_batch *batch);
 
 /* Sends the next round. DONE: the keys are locked, or the transaction has taken effect. */
 enum router_progress router_staging_advance(struct router_batch *batch);

@@ -1,11 +1,13 @@
 #include "router/transaction/run/listing.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "lib/base/key.h"
 #include "lib/base/type.h"
 #include "ring/token.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
+#include "router/courier/covered.h"
 #include "router/resp/reply.h"
 
 /* Each step takes a round trip and a pass over the workspace, and the COUNT of SCAN is only a hint. */
@@ -63,10 +65,62 @@ static void correct_rows(struct router *router, struct router_walk *walk)
     router_batch_go_long_if_large(batch);
 }
 
-/* Steps before and after a swap would list keys of two databases. */
+static bool nodes_lock_patterns(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_SAFE;
+}
+
+/* Has the transaction take turns with the others of this router that list the same keys. In the shards the younger ones
+ * would give way and pause, while the lock is free. Returns true if it must now queue behind such a transaction. */
+static bool must_queue(struct router_batch *batch, struct base_pattern pattern, uint64_t token)
+{
+    struct router_transaction *own = batch->first;
+    uint8_t room[BASE_KEY_PATTERN_SIZE_MAX];
+    struct base_bytes key = base_key_pattern_write(room, token, pattern);
+    const struct router_transaction *other = router_transactions_of(batch->router)->first;
+    while (other != NULL && (other->locks_since_unix_us == 0 ||
+                             !router_transaction_has_claimed(other, base_hash(key))))
+        other = other->next;
+    router_transaction_claim(batch->router, own, key);
+    own->takes_turns = true;
+    /* The clock may begin at 0. */
+    batch->locks_since_unix_us = own->locks_since_unix_us = batch->router->unix_us + 1;
+    return other != NULL;
+}
+
+/* DONE: the walk may begin, since its pattern is locked. INFO lists no keys. */
+static enum router_progress pattern_lock(struct router_batch *batch, const struct router_walk *walk)
+{
+    struct router *router = batch->router;
+    if (!nodes_lock_patterns(router) || walk->type->ask != NULL)
+        return ROUTER_DONE;
+    const struct ring *ring = router_courier_map(router->courier)->ring;
+    struct base_pattern pattern = {walk->sweep.all_databases ? BASE_ALL_DATABASES
+                                                             : walk->sweep.database,
+                                   base_builder_bytes(&walk->pattern)};
+    uint32_t vnode = ROUTER_ALL_VNODES;
+    uint64_t token = 0;
+    /* Shards know the empty name by another one (router/resp/empty_key.h). */
+    if (pattern.glob.size == 0 || pattern.glob.size > BASE_KEY_GLOB_MAX) {
+        pattern.glob = base_bytes_text("*");
+    } else if (router_sweep_has_one_vnode(&walk->sweep, router->allocator, ring, &token)) {
+        vnode = ring_vnode(token, ring->vnode_bits);
+        token = router_vnode_token(ring, vnode);
+    }
+    if (batch->locks_since_unix_us == 0 && must_queue(batch, pattern, token))
+        return router_batch_leave(batch, ROUTER_RETRY_SLOW);
+    return router_patterns_want(&batch->patterns, router->allocator, ring, pattern, vnode)
+               ? ROUTER_DONE
+               : ROUTER_WAITS;
+}
+
+/* Steps before and after a swap would list keys of two databases. And a walk may have begun without a lock, before the
+ * router had a map. */
 static void answered(struct router_walk *walk, uint64_t swaps)
 {
     struct router_batch *batch = walk->host_context;
+    batch->conflicts |= batch->patterns == NULL && nodes_lock_patterns(batch->router);
     batch->conflicts |= batch->has_walked && swaps != batch->walked_swaps;
     batch->read_count += !batch->has_walked;
     batch->has_walked = batch->needs_check = true;
@@ -147,9 +201,11 @@ enum router_progress router_listing_run(const struct router_execution *execution
     }
     if (walk->op == WIRE_OP_COUNT)
         count_own_writes(&batch->space, walk);
-    if (batch->space.wanted != NULL) {
+    enum router_progress progress =
+        batch->space.wanted != NULL ? ROUTER_WAITS : pattern_lock(batch, walk);
+    if (progress != ROUTER_DONE) {
         router_walk_call.work_free(router, walk);
-        return ROUTER_WAITS;
+        return progress;
     }
     if (walk->op == WIRE_OP_CLEAR) {
         flush_audit(execution, walk);

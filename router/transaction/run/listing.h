@@ -1,10 +1,9 @@
 /*
  * router/transaction/run/listing -- commands over all keys inside a transaction.
  *
- * They walk as they always do, and see the transaction's own writes too. The commit does not check what
- * they have found, so they are not isolated from keys that other clients add or delete meanwhile. But a
- * SWAPDB has the transaction run again. FLUSHDB and FLUSHALL list the keys and delete them in the
- * workspace, so that they take effect with the rest.
+ * Each first has its pattern locked (state/patterns.h), so that what it finds stays true until the commit. It then
+ * walks as it always does, and sees the transaction's own writes too. FLUSHDB and FLUSHALL list the keys and delete
+ * them in the workspace, so that they take effect with the rest.
  */
 #ifndef TORC_ROUTER_TRANSACTION_RUN_LISTING_H
 #define TORC_ROUTER_TRANSACTION_RUN_LISTING_H

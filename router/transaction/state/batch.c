@@ -159,7 +159,7 @@ uint8_t router_batch_adding_flags(const struct router_batch *batch)
 size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
                                 struct base_builder *ops)
 {
-    if (!batch->has_walked || !router_nodes_watch(batch->router))
+    if (!batch->has_walked || batch->patterns != NULL || !router_nodes_watch(batch->router))
         return 0;
     router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
                                              .flags = WIRE_OP_WATCH,

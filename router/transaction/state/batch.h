@@ -7,6 +7,7 @@
 
 #include "router/command/key/executor.h"
 #include "router/script/script.h"
+#include "router/transaction/state/patterns.h"
 #include "router/transaction/state/transaction.h"
 #include "router/transaction/state/workspace.h"
 
@@ -15,10 +16,10 @@ enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
     ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
     ROUTER_PHASE_RESERVING,
-    ROUTER_PHASE_LOCKING, /* A batch that takes locks does this instead of reserving, */
+    ROUTER_PHASE_LOCKING, /* Instead of reserving, for a batch that takes locks. Also before it lists keys. */
     ROUTER_PHASE_RUNNING,
     ROUTER_PHASE_COMMITTING,
-    ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
+    ROUTER_PHASE_STAGING, /* Instead of committing by one request, for a batch that takes locks. */
     ROUTER_PHASE_STAGED,  /* Its stages are committed, and it waits for the shards no longer. */
     ROUTER_PHASE_COUNT,
 };
@@ -141,6 +142,7 @@ struct router_batch {
     size_t scouted_count;   /* Later statements that were tried (collections.h). */
     struct router_prediction prediction;
     struct router_call *walk;
+    struct router_patterns *patterns;
     const char *no_time;            /* Not NULL: a read had this in its outcome. */
     bool meets_refusal_of_expiries; /* A read had `refuses_expiries`. */
     bool has_walked;
@@ -238,8 +240,8 @@ static inline bool router_batch_is_long(const struct router_batch *batch)
     return batch->first->long_since_us != 0;
 }
 
-/* Whether it locks its keys after a conflict, and commits in parts. A batch on a hash with steady expiries does
- * so without being long, so that its transactions stay together. */
+/* Whether it locks its keys after a conflict, and commits in parts. A batch that lists keys does so without being
+ * long. So does a batch on a hash with steady expiries, so that its transactions stay together. */
 static inline bool router_batch_takes_locks(const struct router_batch *batch)
 {
     return router_batch_is_long(batch) || batch->locks_since_unix_us != 0;
@@ -266,8 +268,8 @@ static inline bool router_transaction_runs_for_long(const struct router_transact
 void router_batch_note_write(struct router_batch *batch, bool adds);
 /* The flags for operations of the commit that add data. */
 uint8_t router_batch_adding_flags(const struct router_batch *batch);
-/* Appends the CHECK that a commit needs after a walk, on a key that the commit has anyway. Returns the
- * number of operations, which may be 0. */
+/* Only for feature level 23, at which walks lock no patterns. Appends the CHECK that a commit needs after a walk, on a
+ * key that the commit has anyway. Returns the number of operations, which may be 0. */
 size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
                                 struct base_builder *ops);
 /* Sets `failure` if the commit's operations have an expiry that was computed from a wrong clock. */

@@ -16,6 +16,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/wire:op",
         "//shard/machine/format",
         "//shard/machine/state",
     ],

@@ -18,6 +18,9 @@ static inline bool shard_request_locks_all(const struct wire_request *request)
     return request->ops.data[0] == WIRE_OP_SWAP || shard_request_is_flush(request);
 }
 
+/* Whether it is a part that locks a pattern in all vnodes of the group. */
+bool shard_request_locks_all_vnodes(const struct wire_request *request);
+
 bool shard_swap_is_prepared(const struct shard_machine *machine);
 /* Returns how many prepared swaps this replica has committed since it was opened. */
 uint64_t shard_swaps_committed(const struct shard_machine *machine);

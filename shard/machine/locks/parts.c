@@ -18,6 +18,9 @@ bool shard_stage_request_fits(const struct wire_request *request)
 {
     struct wire_request rest;
     struct wire_op first = shard_first_op(request, &rest), op;
+    if (first.type == WIRE_OP_STAGE && rest.op_count == 1 &&
+        rest.ops.data[0] == WIRE_OP_LOCK_PATTERN)
+        return true;
     for (size_t cursor = 0; wire_op_next(&rest, &cursor, &op);) {
         if (first.type == WIRE_OP_STAGE
                 ? !shard_key_takes_operations(op.key)
@@ -25,6 +28,14 @@ bool shard_stage_request_fits(const struct wire_request *request)
             return false;
     }
     return first.type != WIRE_OP_STAGE || rest.op_count > 0;
+}
+
+bool shard_request_locks_all_vnodes(const struct wire_request *request)
+{
+    struct wire_request rest;
+    struct wire_op op;
+    return shard_first_op(request, &rest).type == WIRE_OP_STAGE &&
+           wire_op_next(&rest, &(size_t){0}, &op) && op.type == WIRE_OP_LOCK_PATTERN && op.a == 0;
 }
 
 /* A transaction may have two stages in a group, with locks on one key. The order of these locks differs
@@ -47,7 +58,9 @@ enum txn_lock_verdict shard_part_verdict(const struct shard_machine *machine,
     struct txn_age age = shard_stage_age(shard_first_op(stored, &(struct wire_request){0}).key);
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
-        const struct txn_hold *hold = txn_locks_other_holder(locks, op.key, &age);
+        const struct txn_hold *hold = op.type == WIRE_OP_LOCK_PATTERN
+                                          ? shard_pattern_other_holder(machine, op.key, &age)
+                                          : txn_locks_other_holder(locks, op.key, &age);
         if (hold == NULL)
             continue;
         bool gives_way = hold->is_staged && txn_age_compare(&hold->age, &age) < 0 &&

@@ -2,7 +2,8 @@
  * Keeps stages in memory and in rows, renews and ends them, and reads them when the machine opens.
  *
  * The row of a stage: u8 version, u8 state, u32 finished parts, u32 parts, then u64 each: opened, used, swaps,
- * the token and the id of the tree. The row of a part is a prepared row without an answer (prepared.h).
+ * the token and the id of the tree. The row of a part is a prepared row (prepared.h). It has an answer only if the
+ * part locks a pattern: the cover of the locked vnodes.
  */
 #include "shard/machine/locks/stages.h"
 
@@ -133,8 +134,11 @@ enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_st
         return status;
     struct shard_staged_part *part = base_alloc(machine->allocator, sizeof(*part));
     *part = (struct shard_staged_part){.hold = {.age = prepared.age, .since = prepared.since},
-
                                        .size.rows = row.size};
+    if (!shard_pattern_keep(machine, stage, part, &prepared)) {
+        base_free(machine->allocator, part, sizeof(*part));
+        return TORC_DAMAGED;
+    }
     txn_participant_stage(machine->participant, &part->hold,
                           shard_prepared_wants(&machine->locks, &prepared), prepared.lock_count);
     struct txn_lock_want lock;
@@ -156,6 +160,7 @@ void shard_stage_unlock(struct shard_machine *machine, struct shard_stage *stage
     for (const struct txn_lock *at = NULL; txn_hold_next(&part->hold, &at, &lock);)
         stage->vnode_locks[vnode_of(machine, lock.key)]--;
     txn_participant_unstage(machine->participant, &part->hold);
+    shard_pattern_release(machine, stage, part);
     stage->size.locks -= part->size.locks;
     stage->size.rows -= part->size.rows;
     stage->first = part->next;

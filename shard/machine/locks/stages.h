@@ -28,6 +28,7 @@ struct shard_staged_size {
 struct shard_staged_part {
     struct txn_hold hold;
     struct shard_staged_size size;
+    bool *vnodes; /* Not NULL: the part locks a pattern in the vnodes that are true (patterns.c). */
     struct shard_staged_part *next;
 };
 

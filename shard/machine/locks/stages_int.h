@@ -46,6 +46,24 @@ void shard_stages_commit(struct shard_run *run, const struct shard_prepared *att
 /* Renews, commits or aborts a stage. */
 shard_run_function shard_stage_op_run;
 
+/* ---- patterns.c ---- */
+
+/* Answers with the vnodes that the lock of the pattern covers. The part's row takes the lock. */
+shard_run_function shard_pattern_op_run;
+/* Returns the bytes that the row of a part keeps of its answer. Empty: the part locks no pattern. */
+struct base_bytes shard_pattern_cover(const struct wire_request *rest, struct base_bytes answer);
+
+/* Call them before a part takes its locks, and after it has released them. They do nothing for other parts.
+ * False: the row is damaged. */
+bool shard_pattern_keep(struct shard_machine *machine, struct shard_stage *stage,
+                        struct shard_staged_part *part, const struct shard_prepared *row);
+void shard_pattern_release(struct shard_machine *machine, struct shard_stage *stage,
+                           struct shard_staged_part *part);
+
+/* Returns a hold of the oldest other long transaction that keeps a part from locking the pattern, or NULL. */
+const struct txn_hold *shard_pattern_other_holder(const struct shard_machine *machine,
+                                                  struct base_bytes key, const struct txn_age *age);
+
 /* ---- parts.c ---- */
 
 /* Returns the first operation, and sets *ret_rest to the request with the others. */

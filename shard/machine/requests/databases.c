@@ -75,6 +75,8 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
     bool swap = shard_request_is_swap(request);
     if (wire_op_info(request->ops.data[0])->kind == WIRE_KIND_STAGE)
         return shard_stage_request_fits(request);
+    if (request->ops.data[0] == WIRE_OP_LOCK_PATTERN)
+        return request->op_count == 1;
     if (shard_request_is_flush(request))
         return flush_fits(request);
     if (swap && request->op_count != 1U << machine->config.vnode_bits)
@@ -89,6 +91,15 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
             return false;
     }
     return true;
+}
+
+static struct base_bytes pattern_stored(const struct shard_machine *machine, struct base_bytes key,
+                                        uint8_t *at)
+{
+    struct base_pattern pattern = base_key_pattern(key);
+    if (pattern.database != BASE_ALL_DATABASES)
+        pattern.database = shard_database_stored(&machine->databases, (uint8_t)pattern.database);
+    return base_key_pattern_write(at, base_key_token(key), pattern);
 }
 
 struct wire_request shard_request_stored(struct shard_machine *machine,
@@ -107,6 +118,8 @@ struct wire_request shard_request_stored(struct shard_machine *machine,
             op.key =
                 base_key_write(at + size + WIRE_OP_HEADER_SIZE,
                                shard_database_stored(&machine->databases, key.database), key.name);
+        if (key.kind == BASE_KEY_PATTERN)
+            op.key = pattern_stored(machine, op.key, at + size + WIRE_OP_HEADER_SIZE);
         size += wire_op_write(at + size, capacity - size, &op);
     }
     stored.ops = base_bytes_of(at, size);

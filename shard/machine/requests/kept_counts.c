@@ -30,7 +30,7 @@ static void index_open(struct shard_kept_counts *counts, uint64_t due_ms)
     uint8_t first[SHARD_INDEX_POSITION_SIZE], end[SHARD_INDEX_POSITION_SIZE];
     counts->index = store_kv_iterate(
         machine->kv, NULL, shard_index_position_write(first, machine, due_ms),
-        shard_index_position_write(end, machine, base_hlc_to_ms(counts->clock) + 1));
+        shard_index_position_write(end, machine, base_hlc_to_ms(counts->time.clock) + 1));
     counts->is_timed = base_alloc_zero(machine->allocator, vnode_count(counts));
     for (uint32_t vnode = counts->first_vnode; vnode < counts->end_vnode; vnode++)
         counts->is_timed[vnode - counts->first_vnode] =
@@ -41,9 +41,8 @@ void shard_kept_counts_begin(struct shard_kept_counts *counts)
 {
     const struct shard_machine *machine = counts->machine;
     uint64_t due_ms = shard_settings_keep_expired(&machine->settings) ? 0 : first_due_ms(machine);
-    bool has_due = shard_expired(due_ms, counts->clock) && !TORC_MUTANT(EXPIRED_KEY_COUNTED);
+    bool has_due = shard_expired(due_ms, counts->time.clock) && !TORC_MUTANT(EXPIRED_KEY_COUNTED);
     uint32_t vnode = counts->first_vnode;
-    counts->slot = machine->state.slot;
     counts->end_vnode = vnode;
     if (has_due && machine->queues[SHARD_REMOVAL_SWEEP].next_ms != 0)
         return; /* The index may still have outdated rows. */
@@ -68,15 +67,6 @@ void shard_kept_counts_close(struct shard_kept_counts *counts)
     counts->index = NULL;
 }
 
-/* A lock keeps its key from expiring. Once the group has changed, any key may have been locked. */
-static bool has_expired(const struct shard_kept_counts *counts, const struct shard_index_row *row)
-{
-    const struct shard_run run = {.machine = counts->machine};
-    return shard_expired(row->expiry_ms, counts->machine->state.slot != counts->slot
-                                             ? counts->locked_since
-                                             : shard_expiry_clock(&run, row->key, counts->clock));
-}
-
 /* The index row of a hash may be due only for one field. Only the key's row tells that, so its vnode needs a walk. */
 static void row_take(struct shard_kept_counts *counts, uint32_t vnode,
                      const struct shard_index_row *row)
@@ -87,7 +77,8 @@ static void row_take(struct shard_kept_counts *counts, uint32_t vnode,
         key.kind != BASE_KEY_NAMED ||
         (counts->database != BASE_ALL_DATABASES && counts->database != key.database) ||
         shard_flush_marks_hide(counts->marks, vnode, row->key, row->version) ||
-        !has_expired(counts, row))
+        !shard_expired(row->expiry_ms,
+                       shard_walk_expiry_clock(counts->machine, &counts->time, row->key)))
         return;
     if (counts->is_timed[index])
         counts->end_vnode = vnode;

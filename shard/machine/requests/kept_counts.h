@@ -9,9 +9,9 @@
 #define TORC_SHARD_MACHINE_REQUESTS_KEPT_COUNTS_H
 
 #include "shard/machine/format/flush_marks.h"
-#include "shard/machine/state/state_int.h"
+#include "shard/machine/rows/rows_int.h"
 
-/* The caller sets the first seven fields. */
+/* The caller sets the first six fields. */
 struct shard_kept_counts {
     struct shard_machine *machine;
     uint16_t database; /* A stored number, or BASE_ALL_DATABASES. */
@@ -19,10 +19,9 @@ struct shard_kept_counts {
     uint32_t
         *keys; /* Gets the keys of each owned vnode, from `first_vnode` on. All zero at first. */
     const struct shard_flush_marks *marks;
-    uint64_t clock, locked_since; /* As in a walk. */
+    struct shard_walk_time time;
 
-    uint32_t end_vnode; /* `keys` is right for the vnodes before this one. */
-    uint64_t slot;
+    uint32_t end_vnode;           /* `keys` is right for the vnodes before this one. */
     struct store_iterator *index; /* NULL: no due row is left to read. */
     uint32_t index_rows;
     uint8_t *

@@ -34,7 +34,7 @@ static bool row_fits(const struct shard_machine *machine, const struct move_row 
     uint64_t token = ring_token(row->key, bits);
     struct shard_database_table table;
     struct collection_head head;
-    if (kind == BASE_KEY_INVALID || kind == BASE_KEY_STAGE)
+    if (!base_key_kind_is_stored(kind))
         return false;
     if (kind == BASE_KEY_FLUSH &&
         (machine->state.level < CLUSTER_LEVEL_COSTS || row->value.size > 0 || row->expiry_ms != 0))

@@ -71,9 +71,8 @@ struct shard_walk {
         vnodes; /* `owned` and `counts` are for these, up to the end of the ring. */
 
     /* The group as it was when the walk began. */
-    uint64_t slot, clock;
-    uint64_t locked_since; /* The clock at which the oldest lock was taken, or else `clock`. */
-    uint8_t *owned;        /* A bit for each vnode. */
+    struct shard_walk_time time;
+    uint8_t *owned; /* A bit for each vnode. */
     struct shard_database_table databases;
     struct shard_flush_marks marks;
 
@@ -150,11 +149,11 @@ static size_t owned_size(const struct shard_walk *walk)
 static void group_remember(struct shard_walk *walk)
 {
     const struct shard_machine *machine = walk->machine;
-    walk->slot = machine->state.slot;
+    walk->time.slot = machine->state.slot;
     walk->databases = machine->databases;
     walk->marks.allocator = machine->allocator;
     shard_marks_copy(machine, walk->first_vnode, &walk->marks);
-    walk->locked_since = shard_oldest_lock(machine, walk->clock);
+    walk->time.locked_since = shard_oldest_lock(machine, walk->time.clock);
     walk->owned = base_alloc_zero(machine->allocator, owned_size(walk));
     uint32_t vnode;
     for (uint32_t i = 0;
@@ -172,7 +171,7 @@ static bool was_owned(const struct shard_walk *walk, uint32_t index)
 
 static bool group_has_changed(const struct shard_walk *walk)
 {
-    return walk->machine->state.slot != walk->slot;
+    return walk->machine->state.slot != walk->time.slot;
 }
 
 /* Goes to the first row at or after `token`. */
@@ -213,7 +212,7 @@ static void walk_open(struct shard_walk *walk, struct shard_machine *machine,
         .stop = range.stop,
         .first_vnode = first_vnode,
         .vnodes = (UINT32_C(1) << machine->config.vnode_bits) - first_vnode,
-        .clock = clock,
+        .time.clock = clock,
         .found.keys = base_builder_empty(machine->allocator),
     };
     base_builder_append(&walk->prefix, scan.prefix);
@@ -290,18 +289,6 @@ static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes
     return true;
 }
 
-/* The clock that decides whether a key has expired. A lock keeps its key from expiring. Once the group has
- * changed, the walk no longer knows which keys were locked, and takes all of them for locked. That shows
- * no key too long: the leader begins a walk only when all locks are younger than its request. */
-static uint64_t expiry_clock(const struct shard_walk *walk, struct base_bytes key)
-{
-    const struct shard_run run = {.machine = walk->machine};
-    if (shard_settings_keep_expired(&walk->machine->settings))
-        return 0;
-    return group_has_changed(walk) ? walk->locked_since
-                                   : shard_expiry_clock(&run, key, walk->clock);
-}
-
 /* TORC_OK, TORC_DAMAGED. */
 static enum torc_status row_take(struct shard_walk *walk, uint64_t token, struct base_bytes key,
                                  struct base_bytes state_value)
@@ -321,9 +308,9 @@ static enum torc_status row_take(struct shard_walk *walk, uint64_t token, struct
         return status;
     if (walk->op.type == WIRE_OP_CLEAR)
         walk->values_size += shard_pieces_deletion_work(&data, SHARD_KEY_DATA_SIZE + key.size);
-    uint64_t clock = walk->clock, end_ms = shard_data_end_ms(&data);
+    uint64_t clock = walk->time.clock, end_ms = shard_data_end_ms(&data);
     if (shard_expired(end_ms, clock))
-        clock = expiry_clock(walk, key);
+        clock = shard_walk_expiry_clock(walk->machine, &walk->time, key);
     if (!shard_expired(end_ms, clock) && found_add(walk, token, key, &data) &&
         data.expiry_ms != 0) {
         uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(clock);
@@ -395,8 +382,7 @@ static void kept_begin(struct shard_walk *walk)
                                             .first_vnode = walk->first_vnode,
                                             .keys = walk->found.counts,
                                             .marks = &walk->marks,
-                                            .clock = walk->clock,
-                                            .locked_since = walk->locked_since};
+                                            .time = walk->time};
     shard_kept_counts_begin(&walk->kept);
 }
 
@@ -654,7 +640,7 @@ enum torc_status shard_walk_step(struct shard_walk *walk, struct shard_outcomes 
         return status;
     struct shard_run run = {.machine = walk->machine, .outcomes = outcomes};
     shard_answer_begin(&run, WIRE_DONE, walk->number,
-                       walk->clock > walk->stamp ? walk->clock : walk->stamp,
+                       walk->time.clock > walk->stamp ? walk->time.clock : walk->stamp,
                        walk->databases.swaps);
     result_add(&run, walk);
     (void)shard_answer_end(&run, walk->client, walk->number);

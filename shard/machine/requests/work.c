@@ -233,6 +233,8 @@ static void pages_cost_add(const struct wire_op *op, struct request_cost *cost)
 static uint64_t result_size(const struct shard_machine *machine, const struct wire_op *op)
 {
     uint32_t vnodes = UINT32_C(1) << machine->config.vnode_bits;
+    if (op->type == WIRE_OP_LOCK_PATTERN)
+        return WIRE_RESULT_HEADER_SIZE + wire_cover_size(vnodes);
     if (op->key.size == 0 && (op->flags & WIRE_OP_COVER) != 0)
         return WIRE_RESULT_HEADER_SIZE + vnodes * sizeof(uint32_t) + wire_cover_size(vnodes);
     return WIRE_RESULT_HEADER_SIZE +

@@ -7,11 +7,21 @@
  * of the old expiry. That outdated row stays until its time comes, or until the sweep meets it (sweep.c).
  */
 #include "lib/base/key.h"
+#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/rows/rows_int.h"
 #include "shard/machine/state/settings.h"
 
 /* ---- When keys expire ---- */
+
+static bool pattern_since(const struct shard_machine *machine, struct base_bytes key,
+                          uint64_t *ret_since)
+{
+    const struct txn_locks *locks = txn_participant_locks(machine->participant);
+    unsigned bits = machine->config.vnode_bits;
+    return txn_locks_have_patterns(locks) && !TORC_MUTANT(PATTERN_LETS_EXPIRE) &&
+           txn_locks_pattern_since(locks, key, ring_vnode(ring_token(key, bits), bits), ret_since);
+}
 
 uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock)
 {
@@ -19,7 +29,22 @@ uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, 
     uint64_t since;
     if (shard_settings_keep_expired(&run->machine->settings))
         return 0;
+    if (pattern_since(run->machine, key, &since) && since < clock)
+        clock = since;
     return txn_locks_since(locks, key, &since) && since < clock ? since : clock;
+}
+
+/* The leader begins a walk only when all prepared transactions are younger than its request, so `locked_since` shows
+ * no key too long for an ordinary client. A transaction needs the exact answer, since it may read the key too. Its
+ * pattern was locked before the walk began, and has kept the key from changing since. */
+uint64_t shard_walk_expiry_clock(struct shard_machine *machine, const struct shard_walk_time *time,
+                                 struct base_bytes key)
+{
+    uint64_t since;
+    if (machine->state.slot == time->slot || shard_settings_keep_expired(&machine->settings) ||
+        (pattern_since(machine, key, &since) && since <= time->clock))
+        return shard_expiry_clock(&(struct shard_run){.machine = machine}, key, time->clock);
+    return time->locked_since;
 }
 
 /* ---- Where a search begins ---- */

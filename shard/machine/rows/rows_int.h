@@ -88,6 +88,17 @@ static inline bool shard_expired(uint64_t expiry_ms, uint64_t clock)
  * (docs/understand/time.md, "Expiry"). It is 0 while the group keeps expired keys. */
 uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock);
 
+/* The group as it was when a walk began. */
+struct shard_walk_time {
+    uint64_t slot, clock;
+    uint64_t locked_since; /* The clock at which the oldest lock was taken, or else `clock`. */
+};
+
+/* The same for a walk. Once the group has changed, the walk no longer knows which keys were locked at its beginning,
+ * and takes all of them for locked. */
+uint64_t shard_walk_expiry_clock(struct shard_machine *machine, const struct shard_walk_time *time,
+                                 struct base_bytes key);
+
 void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
                      struct base_bytes key);
 void shard_index_delete(struct shard_run *run, uint64_t expiry_ms, uint64_t token,

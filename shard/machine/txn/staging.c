@@ -75,7 +75,7 @@ static struct refusal part_refusal(const struct shard_machine *machine,
 
 /* Stores the changes that the tentative run has made, and locks the keys. */
 static enum torc_status part_keep(struct shard_run *run, const struct wire_request *stored,
-                                  struct shard_pages tree)
+                                  struct base_bytes answer, struct shard_pages tree)
 {
     struct shard_machine *machine = run->machine;
     struct shard_stage_key room;
@@ -85,8 +85,8 @@ static enum torc_status part_keep(struct shard_run *run, const struct wire_reque
     struct shard_stage *stage = shard_stage_find(machine, key);
     if (stage == NULL)
         stage = shard_stage_new(machine, key);
-    struct base_bytes row =
-        shard_prepared_make(machine, &age, machine->state.clock, &rest, base_bytes_of("", 0));
+    struct base_bytes row = shard_prepared_make(machine, &age, machine->state.clock, &rest,
+                                                shard_pattern_cover(&rest, answer));
     shard_run_put(run, shard_part_row_key(machine, stage->key, stage->part_count++, &room), row);
     stage->used = machine->state.clock;
     stage->tree_token = tree.token;
@@ -111,7 +111,7 @@ static enum torc_status part_prepare(struct shard_run *run, const struct wire_re
         shard_request_evaluate(&tentative, stored, true /* with_record */, ret_fate, ret_answer);
     if (status == TORC_OK && *ret_fate == SHARD_REQUEST_RAN &&
         wire_answer_status_of(*ret_answer) == WIRE_DONE)
-        status = part_keep(run, stored, tentative.stored_tree);
+        status = part_keep(run, stored, *ret_answer, tentative.stored_tree);
     shard_tentative_end(run->machine);
     return status;
 }

@@ -18,6 +18,7 @@ static const struct workload types = {"types", types_begin}, queues = {"queues",
 static const struct workload fields = {"fields", fields_begin};
 static const struct workload ranges = {"ranges", ranges_begin};
 static const struct workload flushes = {"flushes", flushes_begin};
+static const struct workload listing = {"listing", listing_begin};
 static const struct workload bitmaps = {"bitmaps", bitmaps_begin};
 static const struct workload phases = {"expiring", expiring_begin};
 /* Each run with --long adds one of these. The last two need --collections. */
@@ -34,6 +35,7 @@ void jobs_init(struct sim *sim)
     sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
     sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
+    sim->coverage->long_runs += sim->options.narrowing.long_transactions;
     if (sim->options.narrowing.long_transactions)
         sim->jobs->added =
             &long_workloads[sim_draw(sim, 0, sim->options.narrowing.collections ? 3 : 1)];
@@ -165,6 +167,8 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->added;
         else if (sim->options.seed % 2 == 0 && sim_chance(sim, 250))
             workload = &flushes;
+        else if (sim->options.seed % 4 == 1 && sim_chance(sim, 250))
+            workload = &listing;
         else if (sim_chance(sim, sim->options.collections_share))
             workload = collections_workload_draw(sim);
         rushes = false; /* That workload may have nothing to send. */

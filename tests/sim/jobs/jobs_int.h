@@ -17,6 +17,7 @@ enum {
     MODEL_KEYS = 4,
     EXPIRING_COUNTERS = 3,
     FLUSHES_DATABASE = JOBS_DATABASES - 1,
+    LISTING_DATABASE = JOBS_DATABASES - 2,
     FLUSHES_FAMILIES = 4,
     SWAPS_PAIRS = 8, /* Pairs of databases, from database 1 on. model.c has the higher ones. */
 };
@@ -270,6 +271,7 @@ bool flash_begin(struct job *job);
 bool flushes_begin(struct job *job);
 bool hot_begin(struct job *job);
 bool journal_begin(struct job *job);
+bool listing_begin(struct job *job);
 bool lists_begin(struct job *job);
 bool model_begin(struct job *job);
 bool queues_begin(struct job *job);

@@ -154,7 +154,7 @@ bool model_begin(struct job *job)
 {
     struct sim_model *model = &job->sim->jobs->model;
     if (model->busy || (model->has_database && !job_has_databases(job)) ||
-        MODEL_FIRST_DATABASE + model->generation + 1 >= FLUSHES_DATABASE)
+        MODEL_FIRST_DATABASE + model->generation + 1 >= LISTING_DATABASE)
         return false;
     if (!model->has_database && job_has_databases(job))
         generation_begin(model, true /* has database */);

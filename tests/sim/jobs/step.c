@@ -107,7 +107,7 @@ static void script_write(struct job *job, unsigned flags, enum role role)
     struct words keys, words;
     words_find(job->commands, '\0', JOBS_KEY_PREFIX, &keys);
     words_find(job->commands, '\0', "", &words);
-    if ((flags & JOB_UNDECLARED) != 0 || sim_chance(job->sim, 400)) {
+    if ((flags & JOB_UNDECLARED) != 0 || (sim_chance(job->sim, 400) && keys.count > 0)) {
         keys.count = (flags & JOB_UNDECLARED) != 0 ? 0 : job_draw(job, (uint32_t)keys.count);
         job->sim->coverage->scripts_undeclared++;
     }

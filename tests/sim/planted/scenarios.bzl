@@ -121,6 +121,7 @@ SCENARIOS = {
         ("OVERDUE_KEY_SHARED", "no_new_reader_locks_a_key_that_is_due", "TXN_PREPARE_AGAIN"),
     ],
     "shard:machine/locks/stages_test": [
+        ("PATTERN_LETS_EXPIRE", "no_key_of_a_pattern_expires_and_its_vnodes_stay", "the wrong keys have expired"),
         ("STAGE_COMMIT_UNCHECKED", "only_an_open_and_whole_stage_commits", "CHECK_FAILS"),
         ("STAGE_ENDS_PREPARED", "nothing_aborts_a_stage_after_the_vote", "== (WAITS)"),
         ("STAGE_IGNORES_SWAPS", "a_swap_of_databases_fails_the_commit", "CHECK_FAILS"),
@@ -215,6 +216,7 @@ SCENARIOS = {
         ("RANGES_MIX_VERSIONS", "a_transaction_sees_one_version", "the script has seen two versions"),
     ],
     "router:transaction/attempt_test": [
+        ("PATTERN_LOSS_UNSEEN", "a_script_that_has_lost_its_lock_runs_again", ":1|"),
         ("WATCH_IGNORES_BATCH", "a_write_in_the_same_batch_breaks_a_watch", "GET stock|: $2|-1|"),
         ("RERUN_AFTER_UNKNOWN", "a_commit_with_an_unknown_outcome_is_not_run_again", "GET n|: $1|2|"),
     ],

@@ -281,6 +281,7 @@ cc_library(
         "transaction/code/eval_test",
         "transaction/run/execute_test",
         "transaction/state/pages_test",
+        "transaction/state/patterns_test",
         "transaction/run/pool_test",
         "transaction/scheduler_test",
         "transaction/state/statements_test",

@@ -63,13 +63,14 @@ TEST(a_long_transaction_locks_after_one_conflict)
     cr_assert_str_eq(phases_of(ADD_TO(6), 1), "running staging locking running staging ");
 }
 
-/* A batch keeps its flags and its workspace, so it could not begin again. */
-Test(phase, no_transition_leads_back)
+/* A batch keeps its flags and its workspace, so it could not begin again. Its run only pauses for the lock of a pattern. */
+Test(phase, no_other_transition_leads_back)
 {
     for (enum router_phase from = 0; from < ROUTER_PHASE_COUNT; from++) {
         bool is_last = true;
         for (enum router_phase to = 0; to < ROUTER_PHASE_COUNT; to++) {
-            cr_assert(to > from || !router_phase_may_follow(from, to));
+            cr_assert(to > from || (from == ROUTER_PHASE_RUNNING && to == ROUTER_PHASE_LOCKING) ||
+                      !router_phase_may_follow(from, to));
             is_last &= !router_phase_may_follow(from, to);
         }
         cr_assert_eq(is_last, router_batch_is_in_last_phase(&(struct router_batch){.phase = from}));

@@ -2,9 +2,11 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "ring/token.h"
 #include "shard/leader/stuck_locks.h"
+#include "shard/machine/locks/stages.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
 
@@ -107,5 +109,36 @@ Test(gap, no_gap_follows_a_commit_for_which_nobody_waits)
     long_lock();
     stage_commit(hot.names[0], 50);
     cr_assert(opens_stage(hot.names[0], 60));
+    trio_free(trio);
+}
+
+/* Brief stages that follow each other leave a transaction over two shards no moment for its keys either. */
+Test(gap, brief_stages_leave_a_gap_only_once_a_request_starves)
+{
+    trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, TRIO_TXN_APART);
+    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    hot = trio_txn_keys(trio, "h");
+    cr_assert(opens_stage(hot.names[0], 50));
+    const struct wire_op add = trio_txn_add(hot.names[0], 1);
+    cr_assert_not(trio_request(trio, 1, ++number, &add, 10, &answer));
+    stage_commit(hot.names[0], 50);
+    cr_assert(opens_stage(hot.names[0], 60));
+
+    struct shard_gap gap = {0};
+    uint8_t bytes[64];
+    const struct wire_request request = {
+        .last_time = 7,
+        .op_count = 1,
+        .ops = base_bytes_of(bytes, wire_op_write(bytes, sizeof(bytes), &add))};
+    struct wire_request younger = request;
+    younger.last_time += SHARD_GAP_WAITERS;
+    struct shard_machine *machine =
+        (struct shard_machine *)(uintptr_t)shard_node_machine(trio_node(trio, 1), 1);
+    uint64_t stamp = shard_stages_first(machine)->opened;
+    shard_gap_note(&gap, machine, &request, stamp - base_hlc_from_ms(SHARD_GAP_PATIENCE_MS));
+    shard_gap_note(&gap, machine, &younger, stamp);
+    cr_assert_not(gap.has_waiter);
+    shard_gap_note(&gap, machine, &request, stamp);
+    cr_assert(gap.has_waiter);
     trio_free(trio);
 }

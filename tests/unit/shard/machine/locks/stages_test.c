@@ -1,10 +1,12 @@
-/* Tests stages.c and staging.c. The tests of router/transaction/commit/staging.c have collections in parts. */
+/* Tests stages.c, patterns.c and staging.c. The tests of router/transaction/commit/staging.c have collections in parts. */
 #include "shard/machine/locks/stages.h"
 
 #include <stdio.h>
 
 #include "lib/base/version.h"
+#include "lib/wire/cover.h"
 #include "ring/token.h"
+#include "shard/machine/requests/walk.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/lib/collection/on_machine.h"
 
@@ -241,7 +243,7 @@ TEST(a_part_that_keeps_a_past_expiry_leaves_no_key)
         cr_assert_eq(fixture_do_op(&fixture, locks[i]).kind, WIRE_RESULT_NIL);
 }
 
-TEST(a_swap_of_databases_fails_the_commit)
+static void swap_first_databases(void)
 {
     enum { VNODES = 1 << FIXTURE_VNODE_BITS };
     uint8_t keys[VNODES][BASE_KEY_TABLE_SIZE];
@@ -251,8 +253,13 @@ TEST(a_swap_of_databases_fails_the_commit)
             (struct wire_op){.type = WIRE_OP_SWAP,
                              .b = 1,
                              .key = base_key_table_write(keys[i], i << (64 - FIXTURE_VNODE_BITS))};
-    stage_both();
     cr_assert_eq(fate_of(ops, VNODES), DONE);
+}
+
+TEST(a_swap_of_databases_fails_the_commit)
+{
+    stage_both();
+    swap_first_databases();
     fixture_reopen(&fixture);
     cr_assert_eq(commit(OLD, 2), CHECK_FAILS);
 }
@@ -265,4 +272,153 @@ TEST(a_group_has_a_bounded_number_of_stages)
         cr_assert_eq(part(OLD + i, 0, op_stat(key)), i < STAGES_MAX ? DONE : AGAIN);
     }
     cr_assert_eq(part(OLD, 1, op_stat("a")), DONE);
+}
+
+/* ---- Patterns ---- */
+
+static struct wire_op lock_in(uint16_t database, const char *glob)
+{
+    static uint8_t key[BASE_KEY_PATTERN_SIZE_MAX];
+    return (struct wire_op){.type = WIRE_OP_LOCK_PATTERN,
+                            .key = base_key_pattern_write(
+                                key, 0, (struct base_pattern){database, base_bytes_text(glob)})};
+}
+
+static struct wire_op lock(const char *glob)
+{
+    return lock_in(0, glob);
+}
+
+static struct wire_op put_in(uint8_t database, const char *name)
+{
+    static uint8_t key[BASE_KEY_HEAD_SIZE + 8];
+    return (struct wire_op){.type = WIRE_OP_PUT,
+                            .key = base_key_write(key, database, base_bytes_text(name))};
+}
+
+static void abort_stage(unsigned stage)
+{
+    cr_assert_eq(alone(on_stage(WIRE_OP_STAGE_ABORT, stage, 0)), DONE);
+    while (shard_stage_to_finish(fixture.machine, 0) != NULL)
+        step(0);
+}
+
+TEST(a_pattern_holds_back_only_the_writers_of_its_keys)
+{
+    cr_assert_eq(part(OLD, 0, lock("[ac]*")), DONE);
+    fixture_reopen(&fixture);
+    cr_assert(alone(op_put("c1", "new")) == WAITS && alone(op_delete("a")) == WAITS);
+    cr_assert(has("a", "old") && alone(op_put("b", "new")) == DONE &&
+              alone(put_in(1, "a")) == DONE);
+    cr_assert_eq(part(OLD, 1, op_put("c1", "own")), DONE);
+    abort_stage(OLD);
+    cr_assert_eq(alone(op_put("c1", "new")), DONE);
+}
+
+TEST(a_pattern_follows_its_database_through_a_swap)
+{
+    swap_first_databases();
+    cr_assert_eq(part(OLD, 0, lock_in(1, "*")), DONE);
+    cr_assert(alone(put_in(1, "a")) == WAITS && alone(put_in(0, "a")) == DONE);
+    cr_assert_eq(part(OLD, 1, lock_in(BASE_ALL_DATABASES, "*")), DONE);
+    cr_assert(alone(put_in(0, "a")) == WAITS && alone(put_in(9, "a")) == WAITS);
+}
+
+TEST(long_transactions_share_neither_a_pattern_nor_its_keys)
+{
+    cr_assert(part(OLD, 0, lock("x:*")) == DONE && part(OLD, 1, op_stat("a")) == DONE);
+    cr_assert(part(YOUNG, 0, lock("x:1*")) == AGAIN && part(YOUNG, 0, lock("*")) == AGAIN);
+    cr_assert(part(YOUNG, 0, lock("a*")) == AGAIN && part(YOUNG, 0, op_stat("x:1")) == AGAIN);
+    cr_assert(part(YOUNG, 0, lock("y:*")) == DONE && part(YOUNG, 1, lock_in(1, "*")) == DONE);
+    cr_assert(part(OLD, 2, lock("y*")) == WAITS && part(OLD, 2, op_put("y:1", "")) == WAITS);
+}
+
+/* Steady transactions would starve the lock. A walk waits for them instead. */
+TEST(a_pattern_does_not_wait_for_a_prepared_attempt)
+{
+    struct wire_op op = op_put("a", "attempt");
+    fixture_prepare(&fixture, &attempt, &op, 1);
+    apply();
+    cr_assert_eq(part(OLD, 0, lock("*")), DONE);
+    fixture_reopen(&fixture);
+    fixture_commit(&fixture, &attempt);
+    apply();
+    cr_assert(has("a", "attempt"));
+}
+
+TEST(a_pattern_alone_locks_nothing_and_joins_no_other_operation)
+{
+    struct wire_answer answer;
+    const struct wire_op ops[] = {op_put("a", "new"), lock("*")};
+    cr_assert_eq(fixture_read(&fixture, &ops[1], 1, &answer), TORC_OK);
+    cr_assert_eq(fixture_result(&answer, 0).bytes.size, wire_cover_size(1 << FIXTURE_VNODE_BITS));
+    cr_assert_eq(alone(ops[0]), DONE);
+    uint8_t bytes[256];
+    size_t size = wire_op_write(bytes, sizeof(bytes), &ops[0]);
+    size += wire_op_write(bytes + size, sizeof(bytes) - size, &ops[1]);
+    cr_assert_not(shard_request_keys_fit(
+        fixture.machine, &(struct wire_request){.op_count = 2, .ops = base_bytes_of(bytes, size)}));
+}
+
+static uint32_t vnode_of(const char *key)
+{
+    return ring_vnode(ring_token(base_bytes_text(key), FIXTURE_VNODE_BITS), FIXTURE_VNODE_BITS);
+}
+
+TEST(no_key_of_a_pattern_expires_and_its_vnodes_stay)
+{
+    fixture_do_op(&fixture, op_put_for("a", "old", 10));
+    fixture_do_op(&fixture, op_put_for("b", "old", 10));
+    cr_assert_eq(part(OLD, 0, lock("a*")), DONE);
+    fixture_sleep(&fixture, 20);
+    fixture_reopen(&fixture);
+    cr_assert(has("a", "old") && !has("b", "old"), "the wrong keys have expired");
+    cr_assert_not_null(shard_stage_in_vnode(fixture.machine, vnode_of("b")));
+    abort_stage(OLD);
+    cr_assert_not(has("a", "old"));
+}
+
+/* A vnode that arrives after the lock is in the same position. Its old group may have shown the key as expired. */
+TEST(a_key_expires_in_a_vnode_that_the_lock_does_not_cover)
+{
+    struct wire_op op = lock("*");
+    op.a = 1;
+    cr_assert_neq(vnode_of("a"), 0);
+    fixture_do_op(&fixture, op_put_for("a", "old", 10));
+    cr_assert_eq(part(OLD, 0, op), DONE);
+    fixture_sleep(&fixture, 20);
+    cr_assert_not(has("a", "old"));
+    cr_assert(shard_stage_in_vnode(fixture.machine, 0) != NULL &&
+              shard_stage_in_vnode(fixture.machine, vnode_of("a")) == NULL);
+}
+
+static size_t keys_listed_beside_a_write(void)
+{
+    uint8_t bytes[WIRE_OP_HEADER_SIZE];
+    struct shard_outcome outcome;
+    struct wire_answer answer;
+    const struct wire_op op = op_walk(WIRE_OP_SCAN, 0, 100);
+    const struct wire_request request = {
+        .op_count = 1, .ops = base_bytes_of(bytes, wire_op_write(bytes, sizeof(bytes), &op))};
+    struct shard_walk *walk = shard_walk_new(fixture.machine, &request, fixture.stamp);
+    cr_assert_eq(alone(put_in(1, "other")), DONE);
+    shard_outcomes_clear(fixture.outcomes);
+    cr_assert_eq(shard_walk_step(walk, fixture.outcomes), TORC_OK);
+    shard_walk_free(walk);
+    cr_assert(shard_outcomes_next(fixture.outcomes, &(size_t){0}, &outcome));
+    cr_assert_eq(wire_answer_read(outcome.answer, &answer), TORC_OK);
+    return fixture_result(&answer, 0).bytes.size / (WIRE_KEY_HEADER_SIZE + 1);
+}
+
+/* Key a has expired after the other transaction's lock and before the pattern's, and key b after both. */
+TEST(a_walk_goes_by_the_time_of_the_pattern)
+{
+    fixture_do_op(&fixture, op_put_for("a", "old", 10));
+    fixture_do_op(&fixture, op_put_for("b", "old", 30));
+    cr_assert_eq(part(OLD, 0, put_in(2, "other")), DONE);
+    fixture_sleep(&fixture, 20);
+    cr_assert_eq(part(YOUNG, 0, lock("*")), DONE);
+    fixture_sleep(&fixture, 20);
+    cr_assert(!has("a", "old") && has("b", "old"));
+    cr_assert_eq(keys_listed_beside_a_write(), 1);
 }

@@ -539,8 +539,7 @@ uint64_t torc_scan_position(const struct torc_scan *scan);
 /* Counts all keys, step by step. timeout_ms is for each step. */
 enum torc_status torc_count(struct torc *torc, const struct torc_call_options *options,
                             uint64_t *ret_count) TORC_MUST_CHECK;
-/* Deletes all keys, step by step: not atomic. Keys that are written meanwhile may stay. Unless the
- * status is TORC_OK, some keys may be deleted; another call goes on. */
+/* Deletes all keys of database 0 at one instant. It is the command FLUSHDB, and has the timeout of the handle. */
 enum torc_status torc_clear(struct torc *torc,
                             const struct torc_call_options *options) TORC_MUST_CHECK;
 

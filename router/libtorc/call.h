@@ -26,7 +26,7 @@
 /* A walk over the keys of all groups, for scans, counts and clears. It belongs to the thread that
  * waits for the call. */
 struct libtorc_walk {
-    enum wire_op_type type;   /* SCAN, COUNT or CLEAR. */
+    enum wire_op_type type;   /* SCAN or COUNT. */
     uint64_t first;           /* The token at which it begins. */
     uint64_t count;           /* Keys that each group is asked for at a time. */
     uint64_t timeout_us;      /* For each step. */
@@ -37,9 +37,8 @@ struct libtorc_walk {
     bool bounded;             /* SCAN: the step did not come to the end of the ring. */
     uint64_t bound;           /* If so, it is complete below this token. */
     struct base_builder rows; /* SCAN: the keys, for wire_key_next. */
-    uint64_t sum;             /* COUNT, CLEAR: the number of keys. */
+    uint64_t sum;             /* COUNT: the number of keys. */
     enum torc_status status;  /* The first one that was not TORC_OK. */
-    bool unknown;             /* CLEAR: the outcome of a step is unknown. */
 };
 
 struct libtorc_engine_type;

@@ -94,14 +94,12 @@ static void walk_begin(struct libtorc_client *client, struct libtorc_call *call)
 static void walk_finish(struct libtorc_client *client, struct libtorc_call *call, const char *text)
 {
     struct libtorc_walk *walk = call->walk;
-    enum torc_outcome outcome = walk->unknown             ? TORC_OUTCOME_UNKNOWN
-                                : walk->status == TORC_OK ? TORC_HAPPENED
-                                                          : TORC_DID_NOT_HAPPEN;
+    enum torc_outcome outcome = walk->status == TORC_OK ? TORC_HAPPENED : TORC_DID_NOT_HAPPEN;
     router_sweep_fini(&walk->sweep);
     finish(client, call, libtorc_reply_failed(outcome, walk->status, text));
 }
 
-/* Takes the answer of a group. For COUNT and CLEAR the group is asked for more at once. */
+/* Takes the answer of a group. For COUNT the group is asked for more at once. */
 static void walk_take(struct libtorc_client *client, struct libtorc_call *call, uint32_t group,
                       const struct wire_answer *answer)
 {
@@ -123,7 +121,7 @@ static void walk_take(struct libtorc_client *client, struct libtorc_call *call, 
 static bool walk_is_over(struct libtorc_client *client, struct libtorc_call *call)
 {
     struct libtorc_walk *walk = call->walk;
-    if (walk->status != TORC_OK || walk->unknown)
+    if (walk->status != TORC_OK)
         return true;
     walk->bounded =
         router_sweep_open(&walk->sweep, router_courier_map(client->courier), &walk->bound);
@@ -156,7 +154,6 @@ static void walk_done(struct libtorc_client *client, struct libtorc_call *call, 
         walk_take(client, call, group, outcome->answer);
     else if (walk->status == TORC_OK)
         walk->status = failure(client, outcome);
-    walk->unknown |= outcome->type == ROUTER_UNKNOWN;
     if (walk->pending == 0 && walk_is_over(client, call))
         walk_finish(client, call, outcome->reason == NULL ? "" : outcome->reason);
 }

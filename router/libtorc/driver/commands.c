@@ -75,6 +75,16 @@ struct torc_reply *torc_exec(struct torc *torc, const struct torc_words *command
     return run(torc, &(struct asked){commands, count, true /* is_exec */, options});
 }
 
+enum torc_status torc_clear(struct torc *torc, const struct torc_call_options *options)
+{
+    const struct torc_bytes word = torc_text("FLUSHDB");
+    (void)options; /* They have only a timeout, and a command has that of the handle. */
+    struct torc_reply *reply = torc_command(torc, (struct torc_words){&word, 1}, NULL);
+    enum torc_status status = torc_reply_status(reply);
+    torc_reply_free(reply);
+    return status;
+}
+
 struct torc_reply *libtorc_exec_guarded(struct torc *torc, const struct wire_op *guard,
                                         struct base_bytes resp)
 {

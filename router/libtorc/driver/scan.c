@@ -1,4 +1,4 @@
-/* Scans, counts and clears all keys. Each step asks all groups at the same time. */
+/* Scans and counts all keys. Each step asks all groups at the same time. */
 #include <stdlib.h>
 
 #include "lib/base/assert.h"
@@ -12,7 +12,6 @@ enum {
     PAGE_PRESET = 1000,
     PAGE_MAX = 100000,
     COUNT_STEP = 10000, /* Keys that one operation counts. */
-    CLEAR_STEP = 1000,  /* Keys that one operation deletes. */
 };
 
 struct torc_scan {
@@ -79,7 +78,7 @@ static enum torc_status step(struct torc_scan *scan)
     uint64_t count = walk->count;
     enum torc_status status;
     do {
-        walk->bounded = walk->unknown = false;
+        walk->bounded = false;
         walk->bound = 0;
         walk->status = TORC_OK;
         base_builder_clear(&walk->rows);
@@ -130,7 +129,7 @@ uint64_t torc_scan_position(const struct torc_scan *scan)
     return scan->walk.first;
 }
 
-/* ---- Counting, clearing ---- */
+/* ---- Counting ---- */
 
 static enum torc_status walk_all(struct torc *torc, const struct torc_call_options *options,
                                  struct libtorc_walk *walk)
@@ -163,10 +162,4 @@ enum torc_status libtorc_count_all_databases(struct torc *torc,
     if (status == TORC_OK)
         *ret_count = walk.sum;
     return status;
-}
-
-enum torc_status torc_clear(struct torc *torc, const struct torc_call_options *options)
-{
-    struct libtorc_walk walk = {.type = WIRE_OP_CLEAR, .count = CLEAR_STEP};
-    return walk_all(torc, options, &walk);
 }

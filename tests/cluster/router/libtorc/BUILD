@@ -62,6 +62,7 @@ torc_cluster_test(
     args = ["$(location %s)" % example for example in LIBTORC_EXAMPLES],
     data = LIBTORC_EXAMPLES,
     deps = [
+        "//router/libtorc/driver:commands",
         "//router/libtorc/driver:torc",
         "//tests/cluster/lib:seeds",
     ],

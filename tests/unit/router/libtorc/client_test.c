@@ -432,22 +432,17 @@ Test(libtorc_client, each_step_of_a_walk_has_the_whole_timeout)
     world_fini(&world);
 }
 
-/* A count without answers did not happen. After a clear the outcome is unknown. */
+/* A count without answers did not happen. */
 Test(libtorc_client, walks_end_when_a_group_does_not_answer)
 {
     static struct world world;
     struct libtorc_walk count = {.type = WIRE_OP_COUNT, .count = 100};
-    struct libtorc_walk clear = {.type = WIRE_OP_CLEAR, .count = 100};
     world_init(&world);
     world.silent = true;
     struct libtorc_call *call = add_walk(&world, &count, 1000000);
     cr_assert_eq(await(&world, 2000000), call);
     cr_assert_eq(torc_reply_outcome(call->reply), TORC_DID_NOT_HAPPEN);
     cr_assert_eq(torc_reply_status(call->reply), TORC_TIMEOUT);
-    libtorc_call_free(call);
-    call = add_walk(&world, &clear, world.now_us + 1000000);
-    cr_assert_eq(await(&world, world.now_us + 2000000), call);
-    cr_assert_eq(torc_reply_outcome(call->reply), TORC_OUTCOME_UNKNOWN);
     libtorc_call_free(call);
     world_fini(&world);
 }

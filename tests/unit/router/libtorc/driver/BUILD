@@ -17,5 +17,8 @@ torc_program_test(
         "tsan",
         "unit",
     ],
-    deps = ["//router/libtorc/driver:torc"],
+    deps = [
+        "//router/libtorc/driver:commands",
+        "//router/libtorc/driver:torc",
+    ],
 )

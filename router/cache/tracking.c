@@ -9,6 +9,7 @@
 
 enum {
     CHANGE_SLOTS = 16384,
+    NAMES_PER_MESSAGE = 256,
     TRACKED_SHARE = 4, /* Tracked keys may take this part of clients_size_max. */
 };
 
@@ -387,15 +388,31 @@ void router_tracking_take(struct router *router, struct base_bytes changes)
     }
 }
 
-/* node-redis keeps the reply to a read that was in flight when it forgot everything. It drops that reply only for
- * the key's name. */
-static void reads_invalidate(struct router *router, struct router_connection *connection)
+/* At a null invalidation, node-redis loses track of the reads whose replies it has not handled yet. It still stores
+ * those replies, which may then stay for ever. So it gets the names of all its keys instead. Other clients do not,
+ * because redis-py searches its whole cache for each name. */
+static bool needs_names(const struct router_connection *connection)
 {
+    static const char library[] = "node-redis";
+    return connection->lib_name.size >= sizeof(library) - 1 &&
+           memcmp(connection->lib_name.data, library, sizeof(library) - 1) == 0 &&
+           !connection->tracker.is_broadcast && receives_itself(connection);
+}
+
+/* Names all keys of the client, or those that a read in flight may have. */
+static void keys_name(struct router *router, struct router_connection *connection, bool names_all)
+{
+    struct base_bytes names[NAMES_PER_MESSAGE];
+    struct invalidation what = {names, 0, NULL};
     for (const struct router_link *at = connection->tracker.keys.topics[ROUTER_CHANNEL].first;
-         at != NULL && connection->tracked_call != NULL; at = at->next) {
-        const struct invalidation what = {&((const struct router_topic *)at->item)->name, 1, NULL};
-        if (races_with_read(connection, &what))
+         at != NULL && (names_all || connection->tracked_call != NULL); at = at->next) {
+        const struct base_bytes *name = &((const struct router_topic *)at->item)->name;
+        if (names_all || races_with_read(connection, &(struct invalidation){name, 1, NULL}))
+            names[what.count++] = *name;
+        if (what.count == NAMES_PER_MESSAGE || (what.count > 0 && at->next == NULL)) {
             (void)tell(router, connection, &what);
+            what.count = 0;
+        }
     }
 }
 
@@ -406,9 +423,12 @@ void router_tracking_forget(struct router *router)
     for (struct router_connection *at = router->connections;
          at != NULL && router->tracker_count > 0; at = at->next) {
         struct router_subscriber *keys = &at->tracker.keys;
-        reads_invalidate(router, at);
+        bool names_all = needs_names(at);
+        /* The reads in flight are named in any case, since node-redis can hide its name. */
+        keys_name(router, at, names_all);
         if (router_subscriber_count(keys) > 0 &&
-            invalidate(router, at, &(struct invalidation){0}) && !at->tracker.is_broadcast)
+            (names_all || invalidate(router, at, &(struct invalidation){0})) &&
+            !at->tracker.is_broadcast)
             router_subscriptions_end(&router->tracked, keys);
     }
 }

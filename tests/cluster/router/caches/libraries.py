@@ -15,7 +15,7 @@ from tests.cluster.lib.waiting import wait_until
 from two_routers import run
 
 
-def check(cluster, command):
+def check(cluster, command, can_race=False):
     host, port = talk.address(cluster)
     observer = cluster.first()
     with subprocess.Popen([*command, host, str(port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
@@ -38,6 +38,9 @@ def check(cluster, command):
             assert value == "none" or is_cached() or is_cached()
         for value in range(5, 50):
             expect(ask(value), str(value))
+        if can_race:
+            ask("RACE")
+            wait_until(lambda: ask() == "none", "the library forgets a reply that arrived with the invalidation", 20)
         with cluster.paused("router"):
             cluster.stop(1, 2, 3)
             for node in (1, 2, 3):
@@ -52,7 +55,7 @@ def node_redis(cluster):
     if "SKIPPED" in said:
         print(said)
         return
-    check(cluster, command)
+    check(cluster, command, can_race=True)
 
 
 def redis_py(cluster):

@@ -113,3 +113,20 @@ TEST(a_script_tracks_a_key_from_its_read_on)
     with_shard_write(op_put("k", "1"));
     with_shard_expect(1, "", "_|" INVALID("k") "...");
 }
+
+/* After a null invalidation, that library would store the replies that it has received but not handled yet. */
+TEST(node_redis_gets_the_names_in_place_of_a_null_invalidation)
+{
+    with_shard_expect(1, "CLIENT SETINFO LIB-NAME node-redis(tag)|CLIENT TRACKING ON|GET k|GET j|",
+                      "+OK|+OK|_|_|");
+    router_tracking_forget(with_shard.router);
+    with_shard_expect(1, "PING|", ">2|$10|invalidate|*2|$1|k|$1|j|+PONG|");
+    with_shard_write(op_put("k", "1"));
+    with_shard_expect(1, "PING|", "+PONG|");
+
+    with_shard.holds_answers = true;
+    with_shard_expect(1, "GET i|", "");
+    router_tracking_forget(with_shard.router);
+    with_shard.holds_answers = false;
+    with_shard_expect(1, "", INVALID("i") "_|" INVALID("i"));
+}

@@ -19,6 +19,7 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//lib/base",
         "//lib/base:jansson",
         "//ring/cluster",
         "//ring/cluster:map",

@@ -6,6 +6,7 @@
 #include "admin/cli/limit_options.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
+#include "admin/configure/settings/long_keys.h"
 #include "ring/cluster/codec.h"
 
 static void print_limit(FILE *out, const char *name, uint32_t before, uint32_t after)
@@ -28,8 +29,7 @@ static void print_limits(FILE *out, const struct cluster_map *map, const struct 
     print_limit(out, "request_size_max", before->request_size_max, after->request_size_max);
     print_limit(out, "string_size_max", cluster_map_string_size_max(map), string_size_max);
     if (after->key_size_max < before->key_size_max)
-        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-                   "Longer keys stay stored, but count as absent until the limit is raised again.");
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS, "Longer keys can no longer be written.");
     if (after->value_size_max < before->value_size_max)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                    "Larger values stay stored, but cannot be changed in place.");
@@ -51,6 +51,17 @@ static json_t *limits_json(const struct cluster_map *map, const struct wire_limi
                      (json_int_t)wire_string_size_max(limits, chosen, map->feature_level));
 }
 
+/* `string` 0: string_size_max stays. */
+static int limits_set(struct admin_view *view, const struct wire_limits *limits, uint32_t string)
+{
+    Torc__Wire__Limits message = cluster_limits_message(limits);
+    message.string_size_max = string;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
+    place.set_limits = &message;
+    return admin_settings_change(view, &place);
+}
+
 static int change(struct admin_view *view, const struct admin_limit_options *given, uint32_t string,
                   FILE *out)
 {
@@ -64,17 +75,24 @@ static int change(struct admin_view *view, const struct admin_limit_options *giv
         admin_level_require(view->map.feature_level, CLUSTER_LEVEL_COSTS, "--string-size-max") != 0)
         return 1;
     uint32_t chosen = string != 0 ? string : view->map.settings.string_size_max;
+    uint32_t old_key_size_max = view->map.limits.key_size_max;
+    bool lowers_key_size = limits.key_size_max < old_key_size_max;
+    if (lowers_key_size && admin_long_keys_refuse(view, limits.key_size_max) != 0)
+        return 1;
     print_limits(out, &view->map, &limits, chosen);
     admin_json_plan(limits_json(&view->map, &limits, chosen));
     if (!admin_agree("Change the limits?"))
         return 1;
     /* Without a difference this waits for the shards, which an earlier run may not have done. */
-    Torc__Wire__Limits message = cluster_limits_message(&limits);
-    message.string_size_max = string;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
-    place.set_limits = &message;
-    code = admin_settings_change(view, &place);
+    code = limits_set(view, &limits, string);
+    /* A client may have written a longer key since the first search. */
+    if (code == 0 && lowers_key_size && admin_long_keys_refuse(view, limits.key_size_max) != 0) {
+        limits.key_size_max = old_key_size_max;
+        if (limits_set(view, &limits, string) == 0)
+            admin_fail("key_size_max is %u again, and the other limits are as given",
+                       old_key_size_max);
+        return 1;
+    }
     if (code == 0)
         fputs("All shards have these limits.\n", out);
     return code;
@@ -96,7 +114,8 @@ int admin_limits_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin limits [OPTIONS]",
         "Shows the largest sizes of a key, a value, a request and a string that grows in parts,\n"
-        "or changes them while the cluster serves. A lower limit deletes nothing.\n"
+        "or changes them while the cluster serves. A lower limit deletes nothing. A lower\n"
+        "--key-size-max reads the names of all keys, and is refused if one is longer.\n"
         "\n"
         "Exit status:\n"
         "  0  the limits are shown, or all shards have the new ones\n"

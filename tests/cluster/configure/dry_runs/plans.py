@@ -15,7 +15,7 @@ PLANS = [
     ("access add new --role viewer --file new.key", "goes into new.key", {"name": "new", "role": "viewer"}),
     ("access revoke reports", "locked out", {"name": "reports", "role": "reader"}),
     ("history stop", "no history", {"archive": None}),
-    ("limits --key-size-max 1KiB", "count as absent", {"key_size_max": 1024}),
+    ("limits --key-size-max 1KiB", "can no longer be written", {"key_size_max": 1024}),
     ("limits --key-size-max 4KiB", "4,096", {"key_size_max": 4096}),
     ("export backup old.rdb --overwrite", "will be lost", {"keys": 40, "replaces": True}),
     ("export backup new.rdb", "go into new.rdb", {"replaces": False}),

@@ -54,11 +54,18 @@ if IS_LONG:  # Further copies of the largest key and value.
 assert client.get(key) == value and client.dbsize() == 22
 assert client.setrange("grown", 10 * MIB, "x") == 10 * MIB + 1
 
+# Commands would treat a longer key as missing, so the limit cannot fall below a stored name, in any database.
+refusal = admin("limits", "--key-size-max", "64", "--yes", check=False)
+assert refusal.returncode == 1 and "32,768 bytes" in refusal.stderr, refusal
+assert client.get(key) == value and client.move(key, 5)
+assert "database 5" in admin("limits", "--key-size-max", "64", "--dry-run", check=False).stderr
+client.pipeline().select(5).delete(key).select(0).set("k" * 64, "x").execute()
+
 # Lower limits delete nothing.
 admin("limits", "--value-size-max", "1KiB", "--key-size-max", "64", "--request-size-max", "2MiB", "--yes")
 wait_until(lambda: "value_size_max is 1024" in error_of(lambda: client.set("a", "x" * 1025)), "the router has them", 30)
 assert "value_size_max" in error_of(lambda: client.append("small1", "x"))
-assert client.get("small1") == b"s" * (40 * KIB) and client.get(key) is None
+assert client.get("small1") == b"s" * (40 * KIB) and client.get("k" * 64) == b"x"
 assert error_of(lambda: client.get("grown")) != ""
 for large in ("small1", "grown"):  # An answer has room for the first one only.
     for command in ("RENAME", "COPY"):
@@ -67,5 +74,5 @@ assert client.exists("small1", "grown", "other") == 2
 assert client.eval("return redis.call('EXPIRE', ARGV[1], 3600)", 0, "grown") == 1  # It writes no value.
 client.swapdb(1, 2)
 admin("limits", "--value-size-max", "14MiB", "--key-size-max", "32KiB", "--yes")
-wait_until(lambda: client.get(key) == value, "the long key is back", 30)
+wait_until(lambda: error_of(lambda: client.get("grown")) == "", "the large value is back", 30)
 admin("verify")

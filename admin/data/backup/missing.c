@@ -5,6 +5,7 @@
 
 #include "admin/cli/interrupt.h"
 #include "admin/data/backup/parts.h"
+#include "admin/data/backup/receipts.h"
 #include "admin/data/backup/refill.h"
 #include "admin/data/backup/settings.h"
 #include "admin/data/backup/shift.h"
@@ -33,6 +34,7 @@ struct missing {
     uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
     bool has_databases;
     struct base_builder too_large, functions;
+    struct admin_receipts receipts; /* Those of selected keys. */
     enum admin_functions_fate functions_fate;
     uint64_t swapped_ms; /* The last SWAPDB before this run. */
     /* The key that is being read: */
@@ -89,6 +91,9 @@ static bool survey_record(void *context, const struct admin_record *record)
     if (base_key_is_code(key) &&
         base_bytes_equal(base_key_read(key).name, base_bytes_text(BASE_KEY_FUNCTIONS)))
         base_builder_append(&run->functions, record->value);
+    struct base_key popped;
+    if (admin_receipt_read(record, &popped) && is_selected(run->wish, popped))
+        admin_receipts_add(&run->receipts, popped);
     if (!run->is_wanted)
         return true;
     run->selected += !record->continues;
@@ -171,7 +176,7 @@ static int prepare(struct missing *run)
     if (run->has_databases && map->feature_level < CLUSTER_LEVEL_DATABASES)
         return admin_fail("the keys need several databases, and this cluster has only one; run "
                           "`torc-admin upgrade` first");
-    if (run->selected == 0 && !takes_functions(run))
+    if (run->selected == 0 && run->receipts.count == 0 && !takes_functions(run))
         return admin_fail("nothing was restored: %s",
                           wish->manifest->keys == 0
                               ? "the backup has no keys. Is it from after the accident?"
@@ -316,6 +321,8 @@ static int conclude(struct missing *run, bool is_complete)
     int code = counts[ADMIN_FATE_TOO_LARGE] + counts[ADMIN_FATE_BUSY] > 0 || wish->lacks_keys
                    ? EXIT_KEYS_LEFT
                    : 0;
+    if (admin_receipts_report(&run->receipts))
+        code = EXIT_KEYS_LEFT;
     if (!is_complete)
         code = 1;
     else if (admin_last_swap(run->view, &swapped_ms) && swapped_ms > run->swapped_ms)

@@ -230,6 +230,9 @@ bool admin_dump_put(void *context, const struct admin_record *record)
     struct admin_dump *dump = context;
     struct base_key key = base_key_read(record->key);
     struct base_bytes name = router_key_given(key.name);
+    struct base_key popped;
+    if (admin_receipt_read(record, &popped))
+        admin_receipts_add(&dump->receipts, popped);
     if (key.kind == BASE_KEY_CODE)
         return code_write(dump, key.name, record->value);
     if (key.kind != BASE_KEY_NAMED) {

@@ -10,6 +10,7 @@
 #define TORC_ADMIN_DATA_REDIS_DUMP_H
 
 #include "admin/data/backup/archive.h"
+#include "admin/data/backup/receipts.h"
 #include "admin/data/redis/sorter.h"
 #include "router/rdb/value.h"
 
@@ -20,9 +21,10 @@ struct admin_dump {
     unsigned version; /* Fields with an expiry need RDB_VERSION_TIMED or later. */
     struct base_builder out;
     struct admin_sorter pages;
-    uint64_t checksum, size; /* These describe the bytes that `file` has got. */
-    int database;            /* The database of the last key. -1: there was none. */
-    unsigned database_count; /* All keys are in databases below it. */
+    uint64_t checksum, size;        /* These describe the bytes that `file` has got. */
+    int database;                   /* The database of the last key. -1: there was none. */
+    unsigned database_count;        /* All keys are in databases below it. */
+    struct admin_receipts receipts; /* An RDB file has no place for them. */
     /* The caller may set both. Without a choice, the dump refuses a stream for which the dialect matters. */
     struct rdb_dialect dialect;
     bool is_dialect_chosen;

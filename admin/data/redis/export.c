@@ -21,7 +21,7 @@
 #include "lib/base/whole_file.h"
 #include "router/rdb/file.h"
 
-enum { DATABASES_DEFAULT = 16 };
+enum { DATABASES_DEFAULT = 16, EXIT_ELEMENTS_LEFT = 3 };
 
 /* A value of --for. */
 static const struct server {
@@ -130,6 +130,8 @@ static int export_run(struct exporting *export)
         result_print(export, &dump);
     else
         unlink(export->unfinished);
+    if (code == 0 && admin_receipts_report(&dump.receipts))
+        code = EXIT_ELEMENTS_LEFT;
     fclose(file);
     admin_dump_fini(&dump);
     return code;
@@ -222,6 +224,7 @@ int admin_export_main(int argc, char **argv)
         "  0  the file is written and synced\n"
         "  1  something did not work or the answer was not yes, and FILE is as before\n"
         "  2  the command line is wrong or the backup is damaged, and FILE is as before\n"
+        "  3  the file is written, but lacks popped elements that the backup has as receipts\n"
         "\n"
         "Fields of --json: keys, bytes, rdb_version, taken (UTC)\n",
         "  torc-admin export /backups/monday dump.rdb\n", 2, 2};

@@ -86,12 +86,17 @@ def a_backup_has_the_receipts(cluster):
     cluster.begin()
     cluster.use_receipts()
     cluster.stop("router1", "router2")
+    cluster.ordinary(0).set("plain", 1)
     interrupt_after_pop(cluster, 0, "queue", lambda: cluster.stop("router0"))
     cluster.admin("backup", cluster.dir / "backup", expect=0)
-    subprocess.run([processes.ADMIN, "export", "backup", "dump.rdb"], cwd=cluster.dir, check=True, capture_output=True)
+    export = subprocess.run([processes.ADMIN, "export", "backup", "dump.rdb"], cwd=cluster.dir, check=False,
+                            capture_output=True, text=True)
+    assert export.returncode == 3 and '"queue"' in export.stderr and (cluster.dir / "dump.rdb").exists(), export
     other = Cluster()
     try:
         other.begin(nodes=1)
+        other.admin("restore", cluster.dir / "backup", "--missing", "--match", "p*", "--yes", expect=0)
+        other.admin("restore", cluster.dir / "backup", "--missing", "--yes", expect=3)
         other.ordinary(0).flushall()
         other.admin("restore", cluster.dir / "backup", "--yes", expect=0)
         other.use_receipts()

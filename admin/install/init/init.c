@@ -35,30 +35,9 @@ static char reason[REASON_SIZE];
 
 /* ---- Warnings ---- */
 
-/*
- * Warns if a number is missing among the nodes, which are numbered from 1 on. The operator may then
- * want to bring back a node of an existing cluster. While the other nodes of that cluster are down,
- * nothing shows that it exists.
- */
-static void left_out_warn(const struct admin_map_spec *spec, char *text, size_t text_size)
-{
-    uint32_t last = spec->nodes[spec->node_count - 1].id, first = 1;
-    while (first <= spec->node_count && spec->nodes[first - 1].id == first)
-        first++;
-    if (last == spec->node_count)
-        return;
-    admin_text_add(
-        text, text_size,
-        "warning: node %u is not among the nodes given. If it has data of a cluster with "
-        "this id, there are two clusters now, and this one is empty: stop the nodes given "
-        "here for good before clients write to them\n",
-        first);
-}
-
 void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size_t text_size)
 {
     ret_text[0] = '\0';
-    left_out_warn(spec, ret_text, text_size);
     if (spec->protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
         admin_text_add(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
     if (spec->replica_count == 1)
@@ -175,6 +154,9 @@ static bool stops_dry(const char *plan)
 /* Makes the cluster, or makes it anew. Returns the exit status. */
 static int make(const struct command *command, struct admin_map_spec *spec, bool is_new)
 {
+    /* A profile knows whether its cluster exists. */
+    if (command->profile == NULL && is_new && admin_init_refuse_left_out(spec) != 0)
+        return 1;
     if (spec->chooses_numbers && is_new)
         plan_print(spec);
     if (stops_dry(

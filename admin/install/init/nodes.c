@@ -7,9 +7,10 @@
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
 #include "admin/client/status.h"
+#include "admin/install/init/survey.h"
 #include "ring/cluster/codec.h"
 
-enum { FLAWS_SIZE = 32768 };
+enum { FLAWS_SIZE = 32768, SEEDS_WAIT_MS = 3000 };
 
 /* ---- With numbers and storage ids ---- */
 
@@ -143,6 +144,67 @@ int admin_init_nodes(const char *text, uint64_t deadline_ms, struct admin_map_sp
     }
     admin_discovery_free(&discovery);
     return code;
+}
+
+/* ---- Nodes that are left out ---- */
+
+#define SECOND_CLUSTER_HELP                                                                        \
+    "It may have the data of a cluster with this id, and `init` would then make a second, empty "  \
+    "one. No node has changed. Never run `init` for a node that has lost its data: start the "     \
+    "other nodes, and run `torc-admin status`. "
+
+static bool has_map(const struct admin_map_spec *spec)
+{
+    static struct admin_survey_answer answers[CLUSTER_MAP_NODES_MAX];
+    bool is_found = false;
+    admin_survey_ask(spec, answers);
+    for (uint32_t i = 0; i < spec->node_count; i++)
+        is_found |= answers[i].initialised;
+    return is_found;
+}
+
+static bool has_address(const struct admin_map_spec *spec, const char *address)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < spec->node_count; i++)
+        is_found |= strcmp(spec->nodes[i].address, address) == 0;
+    return is_found;
+}
+
+static int seeds_check(const struct admin_map_spec *spec)
+{
+    static struct admin_discovery seeds;
+    const struct net_keys *keys = admin_keys();
+    int code = 0;
+    for (size_t i = 0; keys != NULL && i < keys->file.seed_count && code == 0; i++) {
+        if (!has_address(spec, keys->file.seeds[i]))
+            code = admin_discovery_add(&seeds, keys->file.seeds[i], strlen(keys->file.seeds[i]));
+    }
+    if (code == 0 && seeds.count > 0 && !has_map(spec)) {
+        code = admin_discover(&seeds, false /* whole_machines */, admin_now_ms() + SEEDS_WAIT_MS);
+        for (size_t i = 0; i < seeds.count && code == 0; i++) {
+            if (seeds.found[i].reply == NULL)
+                code = admin_fail(
+                    "init: the cluster file's seed %s does not answer. " SECOND_CLUSTER_HELP
+                    "For a new cluster, start that node, or remove it from the seeds",
+                    seeds.found[i].reached);
+        }
+    }
+    admin_discovery_free(&seeds);
+    return code;
+}
+
+int admin_init_refuse_left_out(const struct admin_map_spec *spec)
+{
+    uint32_t missing = 1;
+    while (missing <= spec->node_count && spec->nodes[missing - 1].id == missing)
+        missing++;
+    if (missing <= spec->node_count && !has_map(spec))
+        return admin_fail(
+            "init: node %u is not among the nodes given. " SECOND_CLUSTER_HELP
+            "For a new cluster, format the nodes without numbers, or number them from 1 on",
+            missing);
+    return seeds_check(spec);
 }
 
 /* ---- The table ---- */

@@ -23,6 +23,11 @@
 int admin_init_nodes(const char *text, uint64_t deadline_ms, struct admin_map_spec *spec,
                      bool *ret_is_new);
 
+/* A node that has lost its data looks like a new one while the rest of its cluster is down. So this refuses a new
+ * cluster if there is a sign of further nodes: a missing number, or a seed of the cluster file that does not answer.
+ * Returns 0, or the exit status after it has printed what is wrong. */
+int admin_init_refuse_left_out(const struct admin_map_spec *spec);
+
 /* Prints the nodes' numbers, hosts, zones and addresses. */
 void admin_init_nodes_print(const struct admin_map_spec *spec, FILE *out);
 

@@ -112,6 +112,11 @@ def a_new_node_logs_refusals_with_its_number(cluster):
     settings = {"dir": str(cluster.dir / "new"), "listen": cluster.at(1), "format_if_empty": True}
     cluster.launch(1, SHARD, {**cluster.settings, **settings}, None)
     cluster.wait_logged(1, "event=no_number")
+    # The node may have lost its data, and belong to a cluster whose other nodes are down.
+    other_file = cluster.dir / "other.yaml"
+    other_file.write_text(cluster.cluster_file.read_text().replace(cluster.at(1), cluster.at(2)))
+    with cluster.using(cluster.keys / "cluster.key", other_file):
+        assert f"{cluster.at(2)} does not answer" in cluster.tool("init", "--nodes", cluster.at(1), "--yes", expect=1)
     cluster.tool("init", "--nodes", cluster.at(1), "--shards", 1, "--yes")
     cluster.start_router([cluster.at(1)])  # The access record lacks the router's key.
     cluster.wait_logged(1, "event=key_refused node=1 ")

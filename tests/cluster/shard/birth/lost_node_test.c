@@ -1,6 +1,6 @@
 /*
- * Node 2 loses its data directory and is formatted again. While the other nodes run, `init` refuses
- * to make a second cluster of node 2. While they are down, `init` does it. The router that serves
+ * Node 1 loses its data directory and is formatted again. While the other nodes run, `init` refuses
+ * to make a second cluster of node 1. While they are down, `init` does it. The router that serves
  * from the second cluster stops serving as soon as the first one is back, and names both. A router
  * that serves from the first cluster ignores the second one, and names both in its log.
  */
@@ -68,38 +68,42 @@ static bool is_ignored(void *context)
     return router_log_says("and ignores another (made 20");
 }
 
+static int init_of_node(uint32_t node)
+{
+    char nodes[256];
+    snprintf(nodes, sizeof(nodes), "%u=%s=%s",
+             node, operator.nodes[node - 1].address, operator.nodes[node - 1].storage);
+    return operator_init(&operator, nodes, "--shards=1");
+}
+
 static void make_cluster(void)
 {
     for (uint32_t node = 1; node <= OPERATOR_NODES; node++) {
         operator_format(&operator, node);
         operator_start(&operator, node);
     }
+    /* Node 2 alone looks the same as when it has lost its data and the other nodes are down. */
+    CLUSTER_CHECK(init_of_node(2) == 1);
+    operator_expect(&operator, "node 1 is not among the nodes given");
     CLUSTER_CHECK(operator_init(&operator, operator_nodes(&operator, 3), NULL) == 0);
     operator_start_router(&operator);
     cluster_wait(is_written, NULL, WAIT_MS, "the cluster takes a write");
 }
 
-static int init_of_node_2(void)
-{
-    char nodes[256];
-    snprintf(nodes, sizeof(nodes), "2=%s=%s", operator.nodes[1].address, operator.nodes[1].storage);
-    return operator_init(&operator, nodes, "--shards=1");
-}
-
-/* Returns true once `init` knows that node 2 lost its data, because a node with the map has spoken
- * to node 2. */
+/* Returns true once `init` knows that node 1 lost its data, because a node with the map has spoken
+ * to node 1. */
 static bool is_known_as_lost(void *context)
 {
     (void)context;
-    return init_of_node_2() == 1 && strstr(operator.output, "data was lost") != NULL;
+    return init_of_node(1) == 1 && strstr(operator.output, "data was lost") != NULL;
 }
 
 static void no_second_cluster_beside_the_first(void)
 {
-    operator_stop(&operator, 2);
-    operator_format(&operator, 2);
-    operator_start(&operator, 2);
-    const char *status[] = {"status", "--nodes", operator.nodes[1].address, NULL};
+    operator_stop(&operator, 1);
+    operator_format(&operator, 1);
+    operator_start(&operator, 1);
+    const char *status[] = {"status", "--nodes", operator.nodes[0].address, NULL};
     CLUSTER_CHECK(operator_admin(&operator, status) == 1);
     operator_expect(&operator, "do not run `init`");
     cluster_wait(is_known_as_lost, NULL, WAIT_MS, "init says that the node's data was lost");
@@ -107,38 +111,38 @@ static void no_second_cluster_beside_the_first(void)
     /* Repeat the first command for all three nodes, with the new storage id. */
     CLUSTER_CHECK(operator_init(&operator, operator_nodes(&operator, 3), NULL) == 1);
     operator_expect(&operator, "is part of a cluster (made 20");
-    operator_expect(&operator, "node 2 has another storage id");
-    operator_expect(&operator, "node 2 at ");
+    operator_expect(&operator, "node 1 has another storage id");
+    operator_expect(&operator, "node 1 at ");
     CLUSTER_CHECK(is_read(NULL));
 }
 
-/* While nodes 1 and 3 are down, no node can tell `init` that the first cluster exists. */
+/* While nodes 2 and 3 are down, no node can tell `init` that the first cluster exists. */
 static void second_cluster_is_found_out(void)
 {
     operator_stop_router(&operator);
     for (uint32_t node = 1; node <= OPERATOR_NODES; node++)
         operator_stop(&operator, node);
-    operator_start(&operator, 2);
-    CLUSTER_CHECK(init_of_node_2() == 0);
+    operator_start(&operator, 1);
+    CLUSTER_CHECK(init_of_node(1) == 0);
     operator_start_router(&operator);
     cluster_wait(second_is_written, NULL, WAIT_MS, "the second cluster takes a write");
-    operator_start(&operator, 1);
+    operator_start(&operator, 2);
     operator_start(&operator, 3);
     cluster_wait(names_two_clusters, NULL, WAIT_MS, "the router names both clusters");
     CLUSTER_CHECK(router_log_says("event=second_cluster"));
     char addresses[2 * OPERATOR_ADDRESS_SIZE];
     snprintf(addresses, sizeof(addresses),
-             "%s,%s", operator.nodes[1].address, operator.nodes[0].address);
+             "%s,%s", operator.nodes[0].address, operator.nodes[1].address);
     const char *ring[] = {"ring", "show", "--nodes", addresses, NULL};
     CLUSTER_CHECK(operator_admin(&operator, ring) == 0);
     operator_expect(&operator, "two clusters have this id");
     /* The output shows the single shard of the second cluster. */
     operator_expect(&operator, "\n    3 ");
-    operator_stop(&operator, 2);
+    operator_stop(&operator, 1);
     operator_stop_router(&operator);
     operator_start_router(&operator);
     cluster_wait(is_read, NULL, WAIT_MS, "the router serves the data of the first cluster");
-    operator_start(&operator, 2);
+    operator_start(&operator, 1);
     cluster_wait(is_ignored, NULL, WAIT_MS, "the router's log names the cluster that it ignores");
     CLUSTER_CHECK(is_read(NULL));
 }

@@ -1,6 +1,6 @@
 /*
- * Two clusters with one id are running. Node 3 lost its data while all nodes were down, and `init`
- * made a cluster of node 3 alone, since no other node could object. Then the other nodes came back.
+ * Two clusters with one id are running. Node 1 lost its data while all nodes were down, and `init`
+ * made a cluster of node 1 alone, since no other node could object. Then the other nodes came back.
  * `status` reports both clusters, and every router that starts serves the older one.
  */
 #include <stdio.h>
@@ -68,21 +68,21 @@ static void make_second_cluster(void)
     char nodes[256];
     for (uint32_t node = 1; node <= OPERATOR_NODES; node++)
         operator_stop(&operator, node);
-    operator_format(&operator, 3);
-    operator_start(&operator, 3);
-    snprintf(nodes, sizeof(nodes), "3=%s=%s", operator.nodes[2].address, operator.nodes[2].storage);
+    operator_format(&operator, 1);
+    operator_start(&operator, 1);
+    snprintf(nodes, sizeof(nodes), "1=%s=%s", operator.nodes[0].address, operator.nodes[0].storage);
     CLUSTER_CHECK(operator_init(&operator, nodes, "--shards=1") == 0);
 }
 
 /* The router began with the younger cluster, when no other was there, and has had no client yet. */
 static void unused_router_changes_to_the_older_one(void)
 {
-    operator.first_seed = 3;
+    operator.first_seed = 1;
     operator_start_router(&operator);
     cluster_wait(router_log_says, (char *)(uintptr_t) "nodes=1 ", WAIT_MS,
                  "the router has the map of the second cluster");
-    operator_start(&operator, 1);
     operator_start(&operator, 2);
+    operator_start(&operator, 3);
     cluster_wait(router_log_says, (char *)(uintptr_t) "and ignores another (made 20", WAIT_MS,
                  "the router changes over");
     cluster_wait(is_read, NULL, WAIT_MS, "the router serves the data of the first cluster");
@@ -96,15 +96,15 @@ static bool is_degraded(void *context)
     (void)context;
     char addresses[3 * OPERATOR_ADDRESS_SIZE];
     snprintf(addresses, sizeof(addresses),
-             "%s,%s,%s", operator.nodes[2].address, operator.nodes[0].address,
-                                                    operator.nodes[1].address);
+             "%s,%s,%s", operator.nodes[0].address, operator.nodes[1].address,
+                                                    operator.nodes[2].address);
     const char *arguments[] = {"status", "--nodes", addresses, "--check", NULL};
     return operator_admin(&operator, arguments) == 3;
 }
 
 static bool lists_problem(const char *code)
 {
-    const char *arguments[] = {"status", "--nodes", operator.nodes[0].address, "--json", NULL};
+    const char *arguments[] = {"status", "--nodes", operator.nodes[1].address, "--json", NULL};
     (void)operator_admin(&operator, arguments);
     json_t *status = json_loads(operator.output, JSON_DISABLE_EOF_CHECK, NULL);
     bool is_listed = cluster_lists_problem(status, code, CLUSTER_NULL, CLUSTER_NULL);
@@ -122,8 +122,8 @@ static void status_reports_both(void)
     operator_start_router(&operator); /* Without one, the cluster is unavailable. */
     cluster_wait(is_degraded, NULL, WAIT_MS, "status --check says that the cluster is degraded");
     operator_expect(&operator, "two clusters have the same id: the one shown here, made 20");
-    operator_expect(&operator, "(node 1, node 2)");
-    operator_expect(&operator, "(node 3)");
+    operator_expect(&operator, "(node 2, node 3)");
+    operator_expect(&operator, "(node 1)");
     operator_expect(&operator, "belongs to a younger cluster");
     CLUSTER_CHECK(lists_problem("cluster_id_shared"));
     operator_stop_router(&operator);
@@ -132,7 +132,7 @@ static void status_reports_both(void)
 static void every_router_serves_the_older_one(void)
 {
     for (uint32_t i = 0; i < STARTS; i++) {
-        operator.first_seed = i % OPERATOR_NODES == 0 ? 3 : i % OPERATOR_NODES;
+        operator.first_seed = i % OPERATOR_NODES + 1;
         operator_start_router(&operator);
         cluster_wait(is_read, NULL, WAIT_MS, "the router answers");
         operator_stop_router(&operator);
@@ -148,7 +148,7 @@ int main(void)
     unused_router_changes_to_the_older_one();
     status_reports_both();
     every_router_serves_the_older_one();
-    operator_stop(&operator, 3);
+    operator_stop(&operator, 1);
     check_problem_ends("cluster_id_shared");
     client_close(client);
     operator_end(&operator);

@@ -40,15 +40,10 @@ static const char *warnings(uint32_t replicas, const uint32_t *nodes, uint32_t c
     return text;
 }
 
-/* The warnings say which failures the new cluster does not survive, and that it may be a second
- * cluster with the same id. */
+/* The warnings say which failures the new cluster does not survive. */
 Test(init, weak_clusters_are_warned_of)
 {
     cr_assert_str_eq(warnings(3, (const uint32_t[]){1, 2, 3}, 3), "");
     cr_assert_not_null(strstr(warnings(1, (const uint32_t[]){1, 2}, 2), "loses data. With three"));
     cr_assert_not_null(strstr(warnings(2, (const uint32_t[]){1, 2}, 2), "needs both"));
-    cr_assert_not_null(strstr(warnings(1, (const uint32_t[]){3}, 1), "node 1 is not among"));
-    const char *text = warnings(3, (const uint32_t[]){1, 2, 4}, 3);
-    cr_assert_not_null(strstr(text, "node 3 is not among"), "%s", text);
-    cr_assert_null(strstr(text, "replica"), "%s", text);
 }

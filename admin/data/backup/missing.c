@@ -34,7 +34,7 @@ struct missing {
     uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
     bool has_databases;
     struct base_builder too_large, functions;
-    struct admin_receipts receipts; /* Those of selected keys. */
+    struct admin_receipts receipts; /* Only the receipts of selected keys. */
     enum admin_functions_fate functions_fate;
     uint64_t swapped_ms; /* The last SWAPDB before this run. */
     /* The key that is being read: */

@@ -37,6 +37,15 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "receipts_test",
+    deps = [
+        "//admin/data/backup",
+        "//lib/collection",
+        "//router/transaction",
+    ],
+)
+
+torc_unit_test(
     name = "spool_test",
     deps = [
         "//admin/data/backup",

@@ -8,7 +8,7 @@ import subprocess
 from tests.cluster.lib import processes
 from tests.cluster.lib.waiting import wait_until
 
-LONG_KEY = "k" * 9000
+LONG_KEY = "k" * 6000
 COPIED = {"key_size_max": "8KiB", "slowlog-max-len": "777", "notify-keyspace-events": "xE",
           "index": "prefix a\\x20b: in database 2"}
 KEPT = {"rebuild_rate_max": "77MiB"}
@@ -38,16 +38,21 @@ def source_values(result, field="differences"):
 
 
 def save(source):
-    """The source keeps a key that is longer than its last limit. Returns a backup and an archive."""
+    """Returns a backup and an archive. The backup `oversized` has a value above the limit of its source."""
     backup, archive = source.dir / "backup", source.dir / "archive"
     source.admin("limits", "--key-size-max", "16KiB", "--yes", expect=0)
     source.admin("config", "set", "rebuild_rate_max=77MiB", "slowlog-max-len=777", expect=0)
     source.admin("index", "add", "a b:", "--database", 2, expect=0)
     source.client().config_set("notify-keyspace-events", "Ex")
-    source.client().set(LONG_KEY[:6000], "fits")
+    source.client().set(LONG_KEY, "fits")
     source.admin("backup", source.dir / "earlier", expect=0)
-    source.client().set(LONG_KEY, "kept")
-    source.admin("limits", "--key-size-max", "8KiB", "--yes", expect=0)
+    source.admin("limits", "--value-size-max", "9MiB", expect=0)
+    wait_until(lambda: source.client().pipeline(transaction=False).set("large", bytes(9 << 20))
+               .execute(raise_on_error=False) == [True], "the router has the higher limit")
+    source.admin("limits", "--key-size-max", "8KiB", "--value-size-max", "8MiB", "--request-size-max", "9MiB", "--yes",
+                 expect=0)
+    source.admin("backup", source.dir / "oversized", expect=0)
+    source.client().delete("large")
     source.admin("backup", backup, expect=0)
     source.start_service("history", "record", archive, "--every", "300ms")
     wait_until(lambda: source.result("history", "list", archive).get("newest"), "a point is complete")
@@ -55,14 +60,14 @@ def save(source):
 
 
 def a_restore_copies_them(target, backup, archive):
-    refusal = target.admin("restore", backup, "--dry-run", expect=2)[1]
+    refusal = target.admin("restore", backup.parent / "oversized", "--dry-run", expect=2)[1]
     assert "rebuild_rate_max of the nodes: 77MiB in the source, not stored here" in refusal, refusal
     assert source_values(target.result("restore", backup, "--missing", "--dry-run")) == COPIED | KEPT
     result = target.result("restore", backup.parent / "earlier", "--yes")
     assert (source_values(result, "copied"), source_values(result)) == (COPIED | {"key_size_max": "16KiB"}, KEPT)
     wait_until(target.serves, "the target opens")
-    assert target.client().get(LONG_KEY[:6000]) == b"fits"
-    assert re.search("`torc-admin limits --key-size-max 9000B", refusal), refusal
+    assert target.client().get(LONG_KEY) == b"fits"
+    assert re.search("`torc-admin limits --key-size-max 8KiB --value-size-max 9MiB ", refusal), refusal
 
     target.client().flushall()
     target.admin("history", "extract", archive, target.dir / "extract", "--at", "latest", expect=0)

@@ -34,6 +34,7 @@ class Archived(Loaded):
             tar.extractall(self.dir)
         self.id = json.loads((self.dir / "cluster.json").read_text())["cluster"]
         self.settings["node"] = 0  # Two nodes were replaced, so their numbers are not those of their places.
+        self.settings["insecure"] = True  # It stores users without keys.
         for node in NODES:
             (self.dir / f"s{node}").rename(self.dir / f"data{node}")
             self.storages[node] = None

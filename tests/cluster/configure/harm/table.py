@@ -288,7 +288,7 @@ try:
     table = set(declared())
     assert table == set(documented()), table ^ set(documented())
     admin(f"dev up --detach --no-load --secure --history --nodes 4 --zones 3 --shards 1 --port {PORT}")
-    admin(f"dev up --detach --no-load --nodes 1 --shards 1 --port {PORT + 8} --dir second")
+    admin(f"dev up --detach --no-load --nodes 1 --shards 1 --port {PORT + 8} --dir second --set insecure=true")
     for part in profiles, logins, backups, *if_long(settings, nodes), standby, *if_long(late_point, switch, losses):
         part()
     if if_long(all):

@@ -156,6 +156,23 @@ def keep_the_majority(cluster):
     cluster.admin("verify", expect=0)
 
 
+def a_router_returns_from_a_copy_that_no_peer_has_heard(cluster):
+    cluster.router_settings["request_timeout_ms"] = 25000
+    cluster.create(count=1, shards=1)
+    data, newest = cluster.dir / "data1", cluster.dir / "newest"
+    cluster.client().set("paid", 1)
+    cluster.stop(1)
+    subprocess.check_call(["cp", "-a", "--sparse=always", data, newest])
+    for _ in range(2):
+        cluster.start(1, 1)
+        assert cluster.client().get("paid") == b"1"
+        cluster.stop(1)
+    shutil.rmtree(data)
+    newest.rename(data)
+    cluster.start(1, 1)
+    assert cluster.client().get("paid") == b"1" and "incarnation_taken" not in cluster.log(1)
+
+
 def the_operator_keeps_the_majority(cluster):
     contradict(cluster)
     keep_the_majority(cluster)
@@ -183,6 +200,7 @@ run(
     a_late_peer_stops_the_node_for_good,
     *if_long(a_restarted_peer_stops_a_copy_that_has_grown),
     the_newest_directory_runs_after_its_copy,
+    *if_long(a_router_returns_from_a_copy_that_no_peer_has_heard),
     the_operator_keeps_the_majority,
     *if_long(shard_0_is_replaced_first, the_operator_keeps_the_contradicted_replica),
 )

@@ -85,7 +85,7 @@ proc load_users {overrides} {
     if {[lsearch $lines {user default *}] < 0} {lappend lines {user default on nopass ~* &* +@all}}
     set marker loaded[incr ::load_count]
     lappend lines "user $marker on nopass"
-    exec $::env(TORC_ADMIN) user load - --yes --dir $::env(TORC_DIR) << [join $lines \n]
+    exec -ignorestderr $::env(TORC_ADMIN) user load - --yes --dir $::env(TORC_DIR) << [join $lines \n]
     set client [redis $::host $::port]
     while {[catch {$client auth $marker any}]} {}
     exec -ignorestderr $::env(TORC_ADMIN) user delete $marker --yes --dir $::env(TORC_DIR)

@@ -162,6 +162,18 @@ cc_library(
     ],
 )
 
+# Tells a ROUTER which cluster keys a dialer trusts.
+cc_library(
+    name = "caller",
+    srcs = ["caller.c"],
+    hdrs = ["caller.h"],
+    visibility = [":users"],
+    deps = [
+        ":key",
+        "//lib/base:zmq",
+    ],
+)
+
 # Numbers the senders on a ROUTER.
 cc_library(
     name = "routes",
@@ -170,6 +182,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":backlog",
+        ":caller",
         "//lib/base",
     ],
 )
@@ -187,6 +200,7 @@ cc_library(
     deps = [
         ":address",
         ":backlog",
+        ":caller",
         ":dial",
         ":handshakes",
         ":key",
@@ -210,6 +224,7 @@ cc_library(
     deps = [
         ":address",
         ":backlog",
+        ":caller",
         ":dial",
         ":handshakes",
         ":key",

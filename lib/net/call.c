@@ -9,6 +9,7 @@
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
+#include "lib/net/caller.h"
 #include "lib/net/dial.h"
 #include "lib/net/handshakes.h"
 #include "lib/net/probe.h"
@@ -19,6 +20,7 @@
 enum {
     CALL_RESEND_MS = 250,
     CALL_WATCH_MS = 50,
+    CALL_RELOAD_MS = 1000, /* A kept connection reads the cluster file again after so long. */
     CALL_QUEUE_MAX = 16,
     CALL_MESSAGE_SIZE_MAX = 64 << 20,
     CALL_ADDRESS_SIZE = NET_DIAL_ADDRESS_SIZE,
@@ -47,12 +49,14 @@ struct net_client {
     enum net_refusal refusal;
     bool has_keys;
     struct net_keys keys;
+    uint64_t reloaded_ms;
+    bool tells_trust; /* For net_caller_tell. */
     struct connection connection;
 };
 
 /* A request that waits for its answer. */
 struct call {
-    const struct net_client *client;
+    struct net_client *client;
     void *socket, *events;
     struct net_dial *dial;
     size_t copies; /* How often the question was sent. */
@@ -149,9 +153,6 @@ enum net_refusal net_client_refusal(const struct net_client *client)
 static void connection_open(struct net_client *client)
 {
     struct connection *connection = &client->connection;
-    char error[NET_KEY_ERROR_SIZE];
-    if (client->has_keys)
-        (void)net_keys_reload(&client->keys, false /* is_node */, error);
     ssize_t drawn = getrandom(&connection->incarnation, sizeof(connection->incarnation), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(connection->incarnation));
     connection->incarnation |= 1;
@@ -180,6 +181,13 @@ static void call_open(struct net_client *client, struct call *call)
     struct connection *connection = &client->connection;
     if (connection->socket != NULL && !connection_is_quiet(connection))
         connection_close(connection);
+    uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+    if (client->has_keys &&
+        (connection->socket == NULL || now_ms - client->reloaded_ms >= CALL_RELOAD_MS)) {
+        char error[NET_KEY_ERROR_SIZE];
+        (void)net_keys_reload(&client->keys, false /* is_node */, error);
+        client->reloaded_ms = now_ms;
+    }
     if (connection->socket == NULL)
         connection_open(client);
     call->socket = connection->socket;
@@ -209,6 +217,8 @@ static void call_send(struct call *call, uint64_t now_ms)
 {
     if (call->question.to_node != 0 && call->resend_at_ms != 0)
         net_probe_send(call->socket);
+    if (call->client->has_keys)
+        net_caller_tell(call->socket, &call->client->keys.file, &call->client->tells_trust);
     call->question.number++;
     call->question.wall_ms = clock_ms(CLOCK_REALTIME);
     zmq_msg_t message;

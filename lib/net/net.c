@@ -12,6 +12,7 @@
 #include "lib/base/deadline.h"
 #include "lib/net/address.h"
 #include "lib/net/backlog.h"
+#include "lib/net/caller.h"
 #include "lib/net/dial.h"
 #include "lib/net/gate.h"
 #include "lib/net/handshakes.h"
@@ -87,12 +88,14 @@ struct net {
     struct net_keys *keys;                 /* NULL: there are none. */
     char reload_error[NET_KEY_ERROR_SIZE]; /* Empty: the last reading went well. */
     bool reload_error_is_new;
+    bool tells_trust;      /* For net_caller_tell. */
     struct net_gate *gate; /* NULL: the ROUTER is plain. */
     struct net_watch gate_watches[NET_GATE_SOCKETS];
-    struct net_sender sender; /* The sender of `request`. */
-    const zmq_msg_t *request; /* The request that is being delivered. */
-    size_t turn_size;         /* Total size of the answers delivered in this turn. */
-    bool delivered;           /* Any message was delivered since the last turn. */
+    struct net_sender sender;  /* The sender of `request`. */
+    struct net_caller *caller; /* Its connection. NULL: the ROUTER is plain. */
+    const zmq_msg_t *request;  /* The request that is being delivered. */
+    size_t turn_size;          /* Total size of the answers delivered in this turn. */
+    bool delivered;            /* Any message was delivered since the last turn. */
     struct net_routes *routes;
     char address[NET_ADDRESS_SIZE];
     uv_prepare_t prepare;
@@ -129,6 +132,25 @@ static uint64_t route_of(struct net *net, struct base_bytes identity)
     return net_routes_of(net->routes, base_bytes_of(name, NET_KEY_SIZE + identity.size));
 }
 
+/* Notes that the sender is there. Returns true if `part` begins a notice, whose rest is then read. */
+static bool note_caller(struct net *net, uint64_t route, zmq_msg_t *part)
+{
+    struct net_caller *caller = net->caller = net_routes_caller(net->routes, route);
+    if (caller->heard_ms == 0) {
+        const char *address = zmq_msg_gets(part, "Peer-Address");
+        caller->key = net->sender.key;
+        snprintf(caller->address, sizeof(caller->address), "%s",
+                 address != NULL ? net_address_unmapped(address) : "");
+    }
+    caller->heard_ms = uv_now(net->loop);
+    if (zmq_msg_size(part) > 0 || !zmq_msg_more(part))
+        return false;
+    if (zmq_msg_recv(part, net->router.socket, ZMQ_DONTWAIT) < 0 || zmq_msg_more(part) ||
+        !net_caller_take_notice(caller, base_bytes_of(zmq_msg_data(part), zmq_msg_size(part))))
+        net->counters.malformed++;
+    return true;
+}
+
 /* Nothing else arrives on a bypass. */
 static void take_probe_answer(struct net_peer *bypass, struct base_bytes message)
 {
@@ -162,7 +184,7 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
             route = route_of(net, base_bytes_of(zmq_msg_data(&identity), zmq_msg_size(&identity)));
         zmq_msg_close(&identity);
         whole = route != 0;
-        if (is_kept_out) {
+        if (is_kept_out || (whole && net->gate != NULL && note_caller(net, route, &part))) {
             skip_parts(watch->socket, &part);
             zmq_msg_close(&part);
             return true;
@@ -204,6 +226,30 @@ const char *net_sender_address(const struct net *net)
     TORC_ASSERT(net->request != NULL);
     const char *address = zmq_msg_gets(net->request, "Peer-Address");
     return address != NULL ? net_address_unmapped(address) : "";
+}
+
+/* A node's probes do not name the node. */
+void net_sender_note(struct net *net, const struct wire_envelope *request)
+{
+    TORC_ASSERT(net->request != NULL);
+    if (net->caller != NULL && request->node == 0 &&
+        (net->sender.kind != NET_SENDER_CLUSTER || !net_probe_is(request)))
+        net->caller->is_listed = true;
+}
+
+bool net_knows_callers(const struct net *net)
+{
+    return net->gate != NULL;
+}
+
+const struct net_caller *net_next_caller(const struct net *net, size_t *cursor)
+{
+    const struct net_caller *caller;
+    do
+        caller = net_routes_next_caller(net->routes, cursor);
+    while (caller != NULL &&
+           (!caller->is_listed || uv_now(net->loop) - caller->heard_ms > NET_CALLER_RECENT_MS));
+    return caller;
 }
 
 static bool gate_has_work(const struct net *net)
@@ -324,6 +370,12 @@ static void on_reload(uv_timer_t *timer)
     struct net *net = timer->data;
     char text[NET_KEY_ERROR_SIZE];
     enum net_keys_change change = net_keys_reload(net->keys, net->router.socket != NULL, text);
+    for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
+        if (peer->closing)
+            continue;
+        net_caller_tell(peer->watch.socket, &net->keys->file, &net->tells_trust);
+        peer->watch.may_have_messages |= net->tells_trust; /* As in net_send. */
+    }
     if (change == NET_KEYS_KEPT) {
         /* An error is reported at its second reading, since an editor may be writing the file. */
         bool same = strcmp(text, net->reload_error) == 0;

@@ -133,6 +133,15 @@ const char *net_address(const struct net *net);
 /* Only during on_request: the sender of the message, and its IP address ("" if it is unknown). */
 const struct net_sender *net_sender(const struct net *net);
 const char *net_sender_address(const struct net *net);
+/* Only during on_request: lists the sender's connection among the callers below, unless it may be a node's. */
+void net_sender_note(struct net *net, const struct wire_envelope *request);
+
+struct net_caller; /* lib/net/caller.h */
+/* Whether the ROUTER listens with keys. Otherwise it has no callers. */
+bool net_knows_callers(const struct net *net);
+/* Walks over the connections that have sent something within NET_CALLER_RECENT_MS. *cursor begins as 0. NULL: there are
+ * no more. The callers are valid until the next message is delivered. */
+const struct net_caller *net_next_caller(const struct net *net, size_t *cursor);
 
 /* Connects to an address in the background, and reconnects forever (lib/net/dial.h). Returns the same
  * object for the same address. NULL: this is not an address. */

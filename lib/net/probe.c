@@ -24,6 +24,12 @@ void net_probe_send(void *socket)
     zmq_send(socket, message, wire_envelope_size(&envelope), ZMQ_DONTWAIT);
 }
 
+bool net_probe_is(const struct wire_envelope *request)
+{
+    return request->type == WIRE_TYPE_MAP_REQUEST && request->incarnation == 1 &&
+           request->number == 1;
+}
+
 bool net_probe_is_from(const struct wire_envelope *envelope, const struct wire_id *cluster,
                        uint32_t node)
 {

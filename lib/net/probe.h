@@ -15,6 +15,7 @@
 
 /* Sends the question on a DEALER, or drops it. The answer is a MAP without a map. */
 void net_probe_send(void *socket);
+bool net_probe_is(const struct wire_envelope *request);
 /* Whether a message comes from this node (0: any) of this cluster. */
 bool net_probe_is_from(const struct wire_envelope *envelope, const struct wire_id *cluster,
                        uint32_t node);

@@ -7,11 +7,13 @@
 #include "lib/base/hash.h"
 #include "lib/base/hash_table.h"
 #include "lib/net/backlog.h"
+#include "lib/net/caller.h"
 
 struct net_route {
     uint64_t number;
     uint64_t heard; /* Value of the `heard` counter when the sender was last heard. */
     struct net_backlog *backlog;
+    struct net_caller caller;
     uint8_t identity_size;
     uint8_t identity[NET_IDENTITY_SIZE_MAX];
 };
@@ -117,12 +119,12 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
     return route->number;
 }
 
-static const struct net_route *find_number(const struct net_routes *routes, uint64_t number)
+static struct net_route *find_number(const struct net_routes *routes, uint64_t number)
 {
     struct base_hash_search search =
         base_hash_table_search(&routes->by_number, number_hash(number));
     while (base_hash_search_next(&search)) {
-        const struct net_route *route = search.item.pointer;
+        struct net_route *route = search.item.pointer;
         if (route->number == number)
             return route;
     }
@@ -145,4 +147,19 @@ struct net_backlog *net_routes_backlog(const struct net_routes *routes, uint64_t
 const struct net_backlog *net_routes_total_backlog(const struct net_routes *routes)
 {
     return routes->backlog;
+}
+
+struct net_caller *net_routes_caller(struct net_routes *routes, uint64_t number)
+{
+    struct net_route *route = find_number(routes, number);
+    TORC_ASSERT(route != NULL);
+    return &route->caller;
+}
+
+const struct net_caller *net_routes_next_caller(const struct net_routes *routes, size_t *cursor)
+{
+    union base_hash_item item;
+    return base_hash_table_next(&routes->by_number, cursor, &item)
+               ? &((const struct net_route *)item.pointer)->caller
+               : NULL;
 }

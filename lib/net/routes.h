@@ -12,6 +12,7 @@
 #include "lib/base/bytes.h"
 
 struct net_backlog;
+struct net_caller;
 struct net_routes; /* Opaque. */
 
 struct net_routes *net_routes_new(size_t count_max);
@@ -30,6 +31,10 @@ struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t 
 /* Return the backlog of the answers to one sender, whose number must be known, and that of the answers to all. */
 struct net_backlog *net_routes_backlog(const struct net_routes *routes, uint64_t number);
 const struct net_backlog *net_routes_total_backlog(const struct net_routes *routes);
+/* Memory for the facts of one sender, whose number must be known. It begins as zeros, and lasts as long as the number. */
+struct net_caller *net_routes_caller(struct net_routes *routes, uint64_t number);
+/* Walks over those of all senders. *cursor begins as 0. NULL: there are no more. */
+const struct net_caller *net_routes_next_caller(const struct net_routes *routes, size_t *cursor);
 size_t net_routes_count(const struct net_routes *routes);
 
 #endif /* TORC_LIB_NET_ROUTES_H */

@@ -48,6 +48,9 @@ bool wire_router_report_fits(const Torc__Wire__RouterReport *report)
         if (!wire_router_text_fits(texts[i]))
             return false;
     }
+    if (report->old_logins != NULL && (!wire_router_text_fits(report->old_logins->names) ||
+                                       !wire_router_text_fits(report->old_logins->last_name)))
+        return false;
     return (report->listen[0] != '\0' || report->tls_listen[0] != '\0') &&
            torc__wire__router_report__get_packed_size(report) <= WIRE_ROUTER_REPORT_SIZE_MAX;
 }

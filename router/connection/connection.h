@@ -173,6 +173,7 @@ struct router_connection {
     struct acl_user *user;    /* The connection holds a reference. NULL: no users are stored. */
     bool is_expelled;         /* A change of users has closed it. */
     uint64_t login_us;        /* When it logged in, or came. */
+    uint64_t password_tag;    /* See router_logins_note. 0: it has given no password. */
     uint64_t login_by_us;     /* A stranger is closed then. */
     uint64_t paused_until_us; /* After a failed login. */
     uint64_t waits_until_us;  /* The end of ROUTER_WAIT_LOGIN. */

@@ -34,9 +34,10 @@ struct router_reporter {
     struct monitor_clients_message client_report;
 };
 
-/* Packed, a listed shard and a listed node take at most 48 bytes, and the numbers and tags 256. */
+/* Packed, a listed shard and a listed node take at most 48 bytes, OldLogins 192, and the numbers and tags 256. */
 _Static_assert(8 * WIRE_ROUTER_TEXT_SIZE + ROUTER_REPORTER_CONFIG_SIZE_MAX +
-                       48 * ROUTER_HEALTH_LISTED_MAX + MONITOR_CLIENTS_REPORT_SIZE_MAX + 256 <=
+                       48 * ROUTER_HEALTH_LISTED_MAX + MONITOR_CLIENTS_REPORT_SIZE_MAX + 192 +
+                       256 <=
                    WIRE_ROUTER_REPORT_SIZE_MAX,
                "nodes take the longest report");
 

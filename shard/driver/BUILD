@@ -88,6 +88,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/net",
+        "//lib/net:caller",
         "//shard/store/log:superblock",
         "//lib/wire:envelope",
         "//lib/wire:proto",

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "lib/base/log_recent.h"
+#include "lib/net/caller.h"
 #include "lib/wire/torc.pb-c.h"
 
 void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
@@ -40,4 +41,33 @@ void shard_answer_diagnostics(const struct shard_answer *answer, struct base_byt
     reply.metrics = (ProtobufCBinaryData){metrics.size, (uint8_t *)(uintptr_t)metrics.data};
     shard_answer_send(answer, WIRE_TYPE_DIAGNOSTICS, &reply.base);
     base_builder_fini(&events);
+}
+
+bool shard_answer_callers(const struct shard_answer *answer, struct base_bytes diagnose)
+{
+    Torc__Wire__Diagnose *request =
+        torc__wire__diagnose__unpack(NULL, diagnose.size, diagnose.data);
+    bool wants_callers = request != NULL && request->wants_callers;
+    torc__wire__diagnose__free_unpacked(request, NULL);
+    if (!wants_callers)
+        return false;
+    struct list {
+        Torc__Wire__KeyedCaller items[NET_ROUTES_MAX], *pointers[NET_ROUTES_MAX];
+    } *list = base_alloc(base_allocator_system(), sizeof(*list));
+    Torc__Wire__Diagnostics reply = TORC__WIRE__DIAGNOSTICS__INIT;
+    reply.knows_callers = net_knows_callers(answer->net);
+    reply.callers = list->pointers;
+    size_t cursor = 0;
+    for (const struct net_caller *at; (at = net_next_caller(answer->net, &cursor)) != NULL;) {
+        Torc__Wire__KeyedCaller *item = &list->items[reply.n_callers];
+        list->pointers[reply.n_callers++] = item;
+        torc__wire__keyed_caller__init(item);
+        item->key = (ProtobufCBinaryData){NET_KEY_SIZE, (uint8_t *)(uintptr_t)&at->key};
+        item->address = (char *)(uintptr_t)at->address;
+        item->trusted = (ProtobufCBinaryData){at->trusted_count * NET_KEY_SIZE,
+                                              (uint8_t *)(uintptr_t)at->trusted};
+    }
+    shard_answer_send(answer, WIRE_TYPE_DIAGNOSTICS, &reply.base);
+    base_free(base_allocator_system(), list, sizeof(*list));
+    return true;
 }

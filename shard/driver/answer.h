@@ -22,5 +22,7 @@ void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
 
 /* Answers DIAGNOSE with the recent log lines and the text of the metrics, which may be empty. */
 void shard_answer_diagnostics(const struct shard_answer *answer, struct base_bytes metrics);
+/* Answers a Diagnose that wants the node's callers. False: this one does not, and nothing was sent. */
+bool shard_answer_callers(const struct shard_answer *answer, struct base_bytes diagnose);
 
 #endif /* TORC_SHARD_DRIVER_ANSWER_H */

@@ -474,13 +474,15 @@ static bool diagnose(struct host *host, const struct access_caller *caller, uint
         memcmp(envelope->cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE) != 0 ||
         !wire_envelope_is_for(envelope, superblock->node, superblock->incarnation))
         return false;
+    const struct shard_answer answer = {host->net, superblock, route, 0 /* number */};
+    if (shard_answer_callers(&answer, envelope->body))
+        return true;
     struct base_builder metrics = base_builder_empty(base_allocator_system());
     struct monitor_page page;
     monitor_page_init(&page, base_allocator_system());
     write_metrics(host, &page);
     monitor_page_finish(&page, &metrics);
-    shard_answer_diagnostics(&(struct shard_answer){host->net, superblock, route, 0 /* number */},
-                             base_builder_bytes(&metrics));
+    shard_answer_diagnostics(&answer, base_builder_bytes(&metrics));
     base_builder_fini(&metrics);
     return true;
 }
@@ -502,6 +504,8 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
         /* A node dials only those who have the cluster key, or nodes that check no keys. */
         const struct access_caller caller =
             peer != NULL ? (struct access_caller){0} : shard_caller_of(host->net, &envelope);
+        if (peer == NULL)
+            net_sender_note(host->net, &envelope);
         if (envelope.type == WIRE_TYPE_DIAGNOSE && peer == NULL &&
             diagnose(host, &caller, route, &envelope))
             return;

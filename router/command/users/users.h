@@ -5,6 +5,7 @@
  *     guard.c    checks commands
  *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
  *     denials.c  keeps the entries of ACL LOG
+ *     logins.c   finds the clients that still use an old password
  *     audit.c    hands records to the audit log
  *     lookup.c   finds users and the numbers of commands
  *
@@ -21,7 +22,8 @@
 #define ROUTER_USERS_UNKNOWN                                                                       \
     "LOADING this router does not know yet whether the cluster has users; see its log"
 
-enum { ROUTER_DENIALS_MAX = 4096 }; /* The highest acllog-max-len. */
+enum { ROUTER_OLD_LOGIN_SIZE = 64, ROUTER_OLD_LOGINS_SIZE = 92 }; /* The texts of OldLogins. */
+enum { ROUTER_DENIALS_MAX = 4096 };                               /* The highest acllog-max-len. */
 
 struct router_users {
     uint64_t serial;       /* The courier's, when the list was made. */
@@ -38,6 +40,11 @@ struct router_users {
     struct router_denial **denials; /* denials.c. The newest first. */
     size_t denial_count, denial_capacity, denials_max;
     uint64_t next_denial_id;
+
+    /* logins.c: the last login with an old password, and the memory of the last report. */
+    char old_login[ROUTER_OLD_LOGIN_SIZE], old_logins[ROUTER_OLD_LOGINS_SIZE];
+    uint64_t old_login_us;
+    Torc__Wire__OldLogins report;
 };
 
 static inline struct router_users *router_users_of(const struct router *router)
@@ -79,6 +86,14 @@ void router_users_expel(struct router *router, struct router_connection *connect
 struct acl_user *router_users_find(const struct router *router, struct base_bytes name);
 /* The command's number in router/acl/command.h. */
 size_t router_users_command(const struct router *router, const struct router_command *command);
+
+/* ---- logins.c ---- */
+
+/* Call it after a login, so that the router can later tell which of the user's passwords the client has. */
+void router_logins_note(struct router *router, struct router_connection *connection,
+                        const struct acl_user *user, struct base_bytes password);
+/* Valid until the next call. */
+Torc__Wire__OldLogins *router_logins_report(struct router *router);
 
 /* ---- audit.c ---- */
 

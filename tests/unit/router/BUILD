@@ -136,6 +136,7 @@ torc_unit_test(
         "//lib/wire:proto",
         "//router",
         "//router/acl",
+        "//router/command",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
     ],

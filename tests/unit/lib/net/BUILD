@@ -167,6 +167,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "caller_test",
+    deps = [
+        ":endpoint",
+        "//lib/net:caller",
+    ],
+)
+
+torc_unit_test(
     name = "cluster_file_test",
     deps = ["//lib/net:key"],
 )

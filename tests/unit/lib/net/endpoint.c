@@ -43,6 +43,7 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
     endpoint->route = route;
     endpoint->sender = *net_sender(endpoint->net);
     snprintf(endpoint->sender_address, NET_TEXT_SIZE, "%s", net_sender_address(endpoint->net));
+    net_sender_note(endpoint->net, &(struct wire_envelope){0});
     if (endpoint->echo)
         cr_assert_eq(net_answer(endpoint->net, route, message), TORC_OK);
 }

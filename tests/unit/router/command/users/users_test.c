@@ -8,6 +8,7 @@
 
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
+#include "router/command/users/users.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 
@@ -548,4 +549,26 @@ Test(router_users, nodes_are_to_refuse_a_write_that_was_admitted_too_late)
     say(small_open(world.router), "GET a\r\n");
     welcome();
     cr_assert_eq(world.unknown_version, 0);
+}
+
+/* ---- Old passwords ---- */
+
+Test(router_users, the_report_names_the_clients_with_an_old_password)
+{
+    store("shop", "on >old ~* +@all");
+    start();
+    uint32_t early = small_open(world.router), late = small_open(world.router);
+    say(early, "AUTH shop old\r\n");
+    cr_assert_eq(router_logins_report(world.router)->connections, 0);
+    store("shop", "on >old >new ~* +@all");
+    start();
+    say(late, "AUTH shop new\r\n");
+    const Torc__Wire__OldLogins *report = router_logins_report(world.router);
+    cr_assert(report->connections == 1 && report->users_version == world.record.version);
+    cr_assert(strncmp(report->names, "shop@", 5) == 0 && report->last_name[0] == '\0');
+    say(late, "AUTH shop old\r\nAUTH shop new\r\n");
+    say(early, "AUTH shop new\r\n");
+    pass(3);
+    report = router_logins_report(world.router);
+    cr_assert(report->connections == 0 && report->last_name[0] != '\0' && report->last_age_ms == 3);
 }

@@ -40,6 +40,8 @@ struct admin_point_source {
                   struct admin_manifest *manifest);
     /* Makes a backup of it. With ADMIN_EXIT_PARTIAL it has made one too, and `fields` has what that lacks. */
     int (*copy)(json_t *fields, const char **ret_dir, struct admin_manifest *ret_manifest);
+    /* As `read_newest` in users.h. It prints nothing. */
+    bool (*read_newest_users)(struct access_record *record);
 };
 
 int admin_restore_run(int argc, char **argv, const struct admin_point_source *points);

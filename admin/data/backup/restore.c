@@ -28,6 +28,7 @@
 struct restore {
     const char *dir;
     bool overwrite, keeps_users, shifts, only_missing;
+    struct admin_backup_users users;
     struct admin_missing_wish wish;
     struct admin_point_wish time;
     struct admin_point_id point; /* Number 0: the command line names a backup. */
@@ -170,9 +171,9 @@ static int check_target(const struct restore *restore, uint64_t count)
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
             count == 0 ? "none" : admin_count(count, number));
 
-    int code = sets_users(restore) ? admin_backup_users_describe(restore->dir, manifest,
-                                                                 restore->view.status.map, out)
-                                   : 0;
+    int code = sets_users(restore)
+                   ? admin_backup_users_describe(&restore->users, restore->view.status.map, out)
+                   : 0;
     if (code != 0)
         return code;
     if (manifest->code_rows > 0)
@@ -299,7 +300,7 @@ static int fill(struct restore *restore)
         return code;
     /* Users come before the keys, so that those are never open to all. */
     if ((sets_users(restore) &&
-         admin_backup_users_restore(restore->dir, manifest, restore->view.status.map) != 0) ||
+         admin_backup_users_restore(&restore->users, restore->view.status.map) != 0) ||
         !admin_archive_read(restore->dir, manifest, "restoring", put_record, restore) ||
         !admin_writer_count(restore->writer, &count))
         return admin_fail("the restore is not complete; %s", again);
@@ -345,6 +346,8 @@ static struct admin_point_id point_in_mark(const char *source)
 static int restore_all(struct restore *restore)
 {
     name_source(restore);
+    restore->users.dir = restore->dir;
+    restore->users.manifest = &restore->manifest;
     restore->writer = admin_writer_new(&restore->view);
     if (restore->writer == NULL)
         return 1;
@@ -378,6 +381,8 @@ static int check_options(const struct restore *restore)
     if (restore->only_missing && restore->overwrite)
         return admin_refuse("--missing keeps the keys that the cluster has, and --overwrite "
                             "replaces them; give only one of them");
+    if (restore->users.replaces && (restore->keeps_users || restore->only_missing))
+        return admin_refuse("--keep-users and --missing keep the users; leave --replace-users out");
     if (wish->into != ADMIN_NO_DATABASE && wish->database == ADMIN_NO_DATABASE)
         return admin_refuse("--into needs --database, which names the database in the backup");
     if (!restore->only_missing &&
@@ -434,6 +439,7 @@ static int copy_point(struct restore *restore, const struct admin_point_source *
     restore->wish.lacks_keys = code == ADMIN_EXIT_PARTIAL;
     if (code != 0 && !restore->wish.lacks_keys)
         return code;
+    restore->users.read_newest = points->read_newest_users;
     json_t *fields = restore->wish.fields;
     json_object_set_new(fields, "point", json_integer((json_int_t)restore->point.number));
     json_object_set_new(fields, "time_ms", json_integer((json_int_t)restore->point.time_ms));
@@ -473,8 +479,8 @@ static const struct admin_usage usage = {
     "torc-admin restore DIRECTORY | ARCHIVE --at TIME [OPTIONS]",
     "Verifies a backup, and fills an empty cluster with it. The cluster may have any number of\n"
     "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING until\n"
-    "the end. If the command is interrupted, run it again. If the backup has users, they\n"
-    "replace those of the cluster. The password of a --profile stays valid beside them.\n"
+    "the end. If the command is interrupted, run it again. Only a new cluster gets the\n"
+    "backup's users; any other keeps its own, so that what it has revoked stays revoked.\n"
     "A new cluster also gets the source's higher limits, indexes, notifications and settings of\n"
     "routers, unless it has values of its own. The command shows what still differs.\n"
     "\n"
@@ -525,8 +531,11 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
         ADMIN_PARTIAL_OPTION(restore.time.is_partial),
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
-        {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",
-         &restore.keeps_users, 0, 0},
+        {"--keep-users", ADMIN_OPTION_FLAG, NULL,
+         "leave the backup's users out of a new cluster too", &restore.keeps_users, 0, 0},
+        {"--replace-users", ADMIN_OPTION_FLAG, NULL,
+         "take the backup's users and passwords, also those revoked since", &restore.users.replaces,
+         0, 0},
         {"--shift-expiries", ADMIN_OPTION_FLAG, NULL,
          "give each key the time to live that it had in the backup", &restore.shifts, 0, 0},
         {"--missing", ADMIN_OPTION_FLAG, NULL, "only the keys that a running cluster lacks",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/access/codec.h"
+#include "router/acl/password.h"
 #include "router/acl/user.h"
 #include "admin/cli/frame.h"
 #include "admin/configure/access/admission.h"
@@ -11,20 +12,23 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "admin/client/target.h"
 
 enum { LISTED_MAX = 10 };
 
 enum fate { /* The fate of the user `default`. */
             REPLACED,
             STAYS,
+            KEEPS_LOGIN,      /* It has the rules of the backup, and only its present passwords. */
             KEEPS_PASSWORD,   /* It is that of the backup, with the profile's password added. */
             REFUSES_PASSWORD, /* It is that of the backup, which is off. */
 };
 
 struct plan {
     struct access_record backup, present;
+    bool changes_nothing;
     enum fate fate;
-    struct base_builder rules; /* The rules of `default`, if it STAYS or KEEPS_PASSWORD. */
+    struct base_builder rules; /* The rules of `default`. Empty: those of the backup. */
 };
 
 static struct base_bytes default_rules(const struct access_record *record)
@@ -52,8 +56,29 @@ static bool add_password(struct plan *plan, const char *password)
         &plan->rules);
 }
 
-/* A password that the cluster refuses already is not brought back. */
-static enum fate decide(struct plan *plan)
+static bool swap_passwords(struct plan *plan, const struct acl_user *now)
+{
+    struct base_builder words = base_builder_empty(base_allocator_system());
+    size_t count = now->passwords.count + 1, size = count * sizeof(struct base_bytes);
+    struct base_bytes *rules = base_alloc(base_allocator_system(), size);
+    for (size_t i = 0; i < now->passwords.count; i++) {
+        base_builder_text(&words, "#");
+        base_builder_append(&words, now->passwords.items[i].word);
+    }
+    rules[0] = base_bytes_text("resetpass");
+    for (size_t i = 1; i < count; i++)
+        rules[i] = base_bytes_of(words.data + (i - 1) * (ACL_HASH_SIZE + 1), ACL_HASH_SIZE + 1);
+    bool good = acl_rules_apply(&(struct acl_change){.text = default_rules(&plan->backup),
+                                                     .rules = rules,
+                                                     .rule_count = count},
+                                &plan->rules);
+    base_free(base_allocator_system(), rules, size);
+    base_builder_fini(&words);
+    return good;
+}
+
+/* A password that the cluster refuses already is not brought back, unless `replaces`. */
+static enum fate decide(struct plan *plan, bool replaces)
 {
     char password[ADMIN_PASSWORD_SIZE];
     const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
@@ -62,13 +87,18 @@ static enum fate decide(struct plan *plan)
     struct acl_user *now =
         acl_user_new(base_allocator_system(), name, default_rules(&plan->present));
     enum fate fate = REPLACED;
-    if (acl_user_opens_more(next, now)) {
+    bool keeps_login = !replaces && !acl_user_is_open(now);
+    if (keeps_login && !acl_user_opens_more(next, now) && swap_passwords(plan, now)) {
+        fate = next->is_on ? KEEPS_LOGIN : REFUSES_PASSWORD;
+    } else if (keeps_login || acl_user_opens_more(next, now)) {
         fate = STAYS;
+        base_builder_clear(&plan->rules);
         base_builder_append(&plan->rules, default_rules(&plan->present));
     } else if (read_profile_password(password) && !acl_user_is_open(now) &&
                acl_user_admits(now, base_bytes_text(password)) &&
                !acl_user_admits(next, base_bytes_text(password))) {
         fate = next->is_on && add_password(plan, password) ? KEEPS_PASSWORD : REFUSES_PASSWORD;
+        plan->rules.size = fate == KEEPS_PASSWORD ? plan->rules.size : 0;
     }
     acl_user_release(next);
     acl_user_release(now);
@@ -83,20 +113,52 @@ static void plan_begin(struct plan *plan)
     access_record_init(&plan->present, base_allocator_system());
 }
 
-static int plan_decide(struct plan *plan, const Torc__Wire__Map *map)
+static int plan_read(struct plan *plan, const Torc__Wire__Map *map)
 {
     char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
     if (map == NULL || admin_access_read(map, &plan->present, text) != TORC_OK)
         return admin_fail("the users are not restored: %s", text);
-    plan->fate = decide(plan);
     return 0;
 }
 
-static int plan_init(struct plan *plan, const char *dir, const struct admin_manifest *manifest,
+/* A record does not tell what was revoked. So only a cluster that cannot have revoked anything takes users unasked:
+ * one with just the record that `init` makes, or another cluster than the backup's that is open to everybody. */
+static bool is_new(const struct access_record *record, bool is_source)
+{
+    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
+    if (record->user_count == 0)
+        return !is_source || record->version <= 1;
+    if (record->version > 1 || record->user_count > 1 ||
+        !acl_name_is_default(record->users[0].name))
+        return false;
+    struct acl_user *user = acl_user_new(base_allocator_system(), name, record->users[0].rules);
+    struct acl_user *first =
+        acl_user_new(base_allocator_system(), name, base_bytes_text(ACL_DEFAULT_TEXT));
+    bool may_do_all = user->is_on && acl_selector_covers(&user->selectors[0], &first->selectors[0]);
+    acl_user_release(first);
+    acl_user_release(user);
+    return may_do_all;
+}
+
+static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
                      const Torc__Wire__Map *map)
 {
+    char cluster[33] = "";
     plan_begin(plan);
-    return admin_archive_users(dir, manifest, &plan->backup) ? plan_decide(plan, map) : 2;
+    if (!admin_archive_users(wish->dir, wish->manifest, &plan->backup))
+        return 2;
+    if (plan_read(plan, map) != 0)
+        return 1;
+    if (map->cluster.len == WIRE_ID_SIZE)
+        admin_id_text(map->cluster.data, WIRE_ID_SIZE, cluster);
+    plan->changes_nothing =
+        !wish->replaces && !is_new(&plan->present, strcmp(cluster, wish->manifest->cluster) == 0);
+    if (!plan->changes_nothing && !wish->replaces && wish->read_newest != NULL &&
+        !wish->read_newest(&plan->backup))
+        return admin_fail("the newest users of the history cannot be read, and those of the point "
+                          "may have been revoked since; give --keep-users or --replace-users");
+    plan->fate = decide(plan, wish->replaces);
+    return 0;
 }
 
 static void plan_fini(struct plan *plan)
@@ -106,48 +168,71 @@ static void plan_fini(struct plan *plan)
     access_record_fini(&plan->backup);
 }
 
-static void deleted_warn(const struct plan *plan)
+enum { NAMES_SIZE = LISTED_MAX * (4 * ADMIN_ESCAPED_SIZE_MAX + 2) + ADMIN_NUMBER_SIZE };
+
+/* Lists the users of `record` that `other` lacks, without `default`. Returns whether there are any. */
+static bool list_lacking(const struct access_record *record, const struct access_record *other,
+                         char names[NAMES_SIZE])
 {
-    char names[LISTED_MAX * (4 * ADMIN_ESCAPED_SIZE_MAX + 2) + ADMIN_NUMBER_SIZE] = "";
     size_t count = 0;
-    for (size_t i = 0; i < plan->present.user_count; i++) {
-        const struct base_bytes name = plan->present.users[i].name;
-        if (acl_name_is_default(name) || access_record_find_user(&plan->backup, name) != NULL ||
+    names[0] = '\0';
+    for (size_t i = 0; i < record->user_count; i++) {
+        const struct base_bytes name = record->users[i].name;
+        if (acl_name_is_default(name) || access_record_find_user(other, name) != NULL ||
             count++ >= LISTED_MAX)
             continue;
         json_t *escaped = admin_json_escaped(name);
-        admin_text_add(names, sizeof(names), "%s%s", count == 1 ? "" : ", ",
+        admin_text_add(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ",
                        json_string_value(escaped));
         json_decref(escaped);
     }
     if (count > LISTED_MAX)
-        admin_text_add(names, sizeof(names), " and %zu more", count - LISTED_MAX);
-    if (count > 0)
-        admin_harm(
-            ADMIN_INTERRUPTS_CLIENTS,
-            "These users are deleted, and their clients locked out: %s. --keep-users avoids that.",
-            names);
+        admin_text_add(names, NAMES_SIZE, " and %zu more", count - LISTED_MAX);
+    return count > 0;
 }
 
-int admin_backup_users_describe(const char *dir, const struct admin_manifest *manifest,
-                                const Torc__Wire__Map *map, FILE *out)
+static void plan_print(const struct plan *plan, const struct admin_backup_users *wish, FILE *out)
 {
     static const char *const texts[] = {
         [REPLACED] = "Clients need the passwords from the time of the backup.",
         [STAYS] = "The user default stays as it is: with that of the backup, clients could do "
                   "more without a password.",
+        [KEEPS_LOGIN] = "The user default keeps its present password, and gets none of the backup.",
         [KEEPS_PASSWORD] = "The user default takes the passwords from the time of the backup, and "
                            "still the profile's.",
         [REFUSES_PASSWORD] = "The user default is off in the backup, so the profile's password "
                              "stops working. --keep-users avoids that.",
     };
-    struct plan plan;
-    int code = plan_init(&plan, dir, manifest, map);
-    if (code == 0) {
-        fprintf(out, "The users of the backup (%u) replace those of the cluster.\n%s\n",
-                plan.backup.user_count, texts[plan.fate]);
-        deleted_warn(&plan);
+    char names[NAMES_SIZE];
+    bool adds = list_lacking(&plan->backup, &plan->present, names);
+    if (plan->changes_nothing) {
+        fputs("The cluster keeps its users, passwords and rights.\n", out);
+        if (adds)
+            fprintf(out,
+                    "Only the backup has these users, and --replace-users brings them back: %s.\n",
+                    names);
+        return;
     }
+    bool is_newest = !wish->replaces && wish->read_newest != NULL;
+    fprintf(out, "The users of the %s (%u) replace those of the cluster.\n%s\n",
+            is_newest ? "history's newest point" : "backup", plan->backup.user_count,
+            texts[plan->fate]);
+    if (wish->replaces || (adds && !is_newest))
+        admin_harm(ADMIN_IS_DOUBTFUL,
+                   "Users, passwords and rights that were revoked since the backup work again%s%s.",
+                   adds ? ". Check these users: " : "", names);
+    if (list_lacking(&plan->present, &plan->backup, names))
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
+                   "These users are deleted, and their clients locked out: %s.", names);
+}
+
+int admin_backup_users_describe(const struct admin_backup_users *wish, const Torc__Wire__Map *map,
+                                FILE *out)
+{
+    struct plan plan;
+    int code = plan_init(&plan, wish, map);
+    if (code == 0)
+        plan_print(&plan, wish, out);
     plan_fini(&plan);
     return code;
 }
@@ -157,7 +242,7 @@ static int apply(const struct plan *plan, const Torc__Wire__Map *map)
     static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
     char text[ADMIN_PLACE_TEXT_SIZE];
     uint64_t version;
-    bool has_own_default = plan->fate == STAYS || plan->fate == KEEPS_PASSWORD;
+    bool has_own_default = plan->rules.size > 0;
     Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
     change.deletes_all_users = true;
     change.set_users = list;
@@ -175,12 +260,11 @@ static int apply(const struct plan *plan, const Torc__Wire__Map *map)
                : admin_fail("the users are not restored: %s", text);
 }
 
-int admin_backup_users_restore(const char *dir, const struct admin_manifest *manifest,
-                               const Torc__Wire__Map *map)
+int admin_backup_users_restore(const struct admin_backup_users *wish, const Torc__Wire__Map *map)
 {
     struct plan plan;
-    int code = plan_init(&plan, dir, manifest, map);
-    if (code == 0)
+    int code = plan_init(&plan, wish, map);
+    if (code == 0 && !plan.changes_nothing)
         code = apply(&plan, map);
     plan_fini(&plan);
     return code;
@@ -191,10 +275,12 @@ int admin_backup_users_replace(struct base_bytes record, const Torc__Wire__Map *
     struct plan plan;
     plan_begin(&plan);
     int code = record.size == 0 || access_record_decode(record, &plan.backup) == TORC_OK
-                   ? plan_decide(&plan, map)
+                   ? plan_read(&plan, map)
                    : admin_fail("the users of the point cannot be read; use the newest torc-admin");
-    if (code == 0)
+    if (code == 0) {
+        plan.fate = decide(&plan, true /* replaces */);
         code = apply(&plan, map);
+    }
     plan_fini(&plan);
     return code;
 }

@@ -22,6 +22,7 @@ cc_library(
         "//admin/data/objects",
         "//admin/data/objects:open",
         "//admin/data/points",
+        "//lib/access",
         "//lib/base",
         "//lib/base:jansson",
         "//lib/collection",

@@ -9,6 +9,7 @@
 #include "admin/data/history/commands/copy.h"
 #include "admin/data/history/commands/scratch.h"
 #include "admin/data/history/extract/backup.h"
+#include "lib/access/codec.h"
 
 static struct {
     struct admin_history_moment moment;
@@ -85,12 +86,29 @@ static int point_copy(json_t *fields, const char **ret_dir, struct admin_manifes
     return admin_history_copy(&run.source, &run.head, &how, ret_manifest);
 }
 
+static bool newest_users_read(struct access_record *record)
+{
+    struct admin_history_state state;
+    admin_history_state_init(&state, base_allocator_system());
+    /* With --partial the point itself may be damaged, and its copy has the best users that there are. */
+    bool good = run.head.number == run.source.span.newest;
+    if (!good &&
+        admin_history_read_state(run.source.reader, run.source.span.newest, &state) == TORC_OK) {
+        access_record_set(record, &(struct access_record){0});
+        good = state.users.size == 0 ||
+               access_record_decode(base_builder_bytes(&state.users), record) == TORC_OK;
+    }
+    admin_history_state_fini(&state);
+    return good;
+}
+
 int admin_history_restore_main(int argc, char **argv)
 {
     static const struct admin_point_source source = {.refuse_archive = archive_refuse,
                                                      .open = archive_open,
                                                      .choose = point_choose,
-                                                     .copy = point_copy};
+                                                     .copy = point_copy,
+                                                     .read_newest_users = newest_users_read};
     int code = admin_restore_run(argc, argv, &source);
     admin_history_source_close(&run.source);
     admin_scratch_delete(&run.scratch);

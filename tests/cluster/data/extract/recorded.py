@@ -187,6 +187,7 @@ def everything(cluster):
     call("SWAPDB", 1, 2)
     cluster.point()
     feed_leads_to(cluster, point["point"], before, cluster.contents())
+    cluster.admin("user", "set", "alice", "off", "--yes", expect=0)
     flush_is_undone(cluster)
     wanted = cluster.contents()
 
@@ -199,7 +200,7 @@ def everything(cluster):
         call = target.database(1)
         assert call("HPEXPIRETIME", "hash", "FIELDS", 1, "timed") == field_expiry
         assert (call("FCALL", "answer", 0), call("EVALSHA", script, 0)) == (42, 7)
-        assert "alice" in target.admin("user", "list", expect=0)[1]
+        assert "alice off" in target.admin("user", "list", expect=0)[1], "she was switched off after the point"
         call("FLUSHALL")
         killed_restore_goes_on(cluster, target)
         assert target.contents() == wanted

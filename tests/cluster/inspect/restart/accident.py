@@ -100,7 +100,11 @@ def all_data_is_deleted(cluster):
         assert f"all/{large}  40 keys" in cluster.tool(*words, expect=2).stderr
     export_asks_before_it_overwrites(cluster, f"all/{large}")
 
-    assert "locked out: intern" in cluster.tool("restore", f"all/{large}", "--yes").stderr
+    users = cluster.tool("user", "list").stdout
+    assert "keeps its users" in cluster.tool("restore", f"all/{large}", "--yes").stdout
+    assert cluster.tool("user", "list").stdout == users
+    assert "locked out: intern" in cluster.tool("restore", f"all/{large}", "--overwrite", "--replace-users",
+                                                "--yes").stderr
     wait_until(lambda: cluster.admits("earlier"), "the router has the users of the backup")
     assert cluster.client().dbsize() == 40
     assert "REDISCLI_AUTH" in cluster.tool("init", "--yes").stdout

@@ -20,11 +20,12 @@ Test(admin_backup_users, the_description_needs_the_users_of_both_sides)
     cr_assert(admin_archive_create(&archive, scratch_make(dir)) &&
               admin_archive_set_users(&archive, &record) && admin_archive_finish(&archive));
     admin_archive_close(&archive);
+    const struct admin_backup_users wish = {.dir = dir, .manifest = &archive.manifest};
     FILE *out = fmemopen(text, sizeof(text), "w");
-    cr_assert_eq(admin_backup_users_describe(dir, &archive.manifest, &map, out), 0);
-    cr_assert_eq(admin_backup_users_describe(dir, &archive.manifest, NULL /* map */, out), 1);
+    cr_assert_eq(admin_backup_users_describe(&wish, &map, out), 0);
+    cr_assert_eq(admin_backup_users_describe(&wish, NULL /* map */, out), 1);
     scratch_write(dir, "users.torc", "damaged");
-    cr_assert_eq(admin_backup_users_describe(dir, &archive.manifest, &map, out), 2);
+    cr_assert_eq(admin_backup_users_describe(&wish, &map, out), 2);
     fclose(out);
     cr_assert_not_null(strstr(text, "passwords from the time of the backup"), "%s", text);
     scratch_remove(dir);

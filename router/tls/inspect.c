@@ -63,6 +63,14 @@ static const ASN1_OCTET_STRING *issuer_key_of(X509 *certificate)
                                                  : X509_get0_authority_key_id(certificate);
 }
 
+struct base_bytes tls_inspect_issuer_key(const struct tls_context *context)
+{
+    const ASN1_OCTET_STRING *key = issuer_key_of(top_of(context));
+    ERR_clear_error();
+    return key == NULL ? base_bytes_text("")
+                       : base_bytes_of(ASN1_STRING_get0_data(key), (size_t)ASN1_STRING_length(key));
+}
+
 bool tls_inspect_same_issuer(const struct tls_context *one, const struct tls_context *other)
 {
     X509 *a = top_of(one), *b = top_of(other);

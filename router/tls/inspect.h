@@ -11,6 +11,8 @@ bool tls_inspect_has_name(const struct tls_context *context, const char *host);
 
 /* Writes the name of the CA that has signed the last certificate of the chain, in ASCII. Returns `text`. */
 const char *tls_inspect_issuer(const struct tls_context *context, char text[TLS_TEXT_SIZE]);
+/* The identifier of that CA's key, borrowed from the context. Empty: the certificate does not tell. */
+struct base_bytes tls_inspect_issuer_key(const struct tls_context *context);
 /* Whether both chains end at the same CA, by its name and the identifier of its key. */
 bool tls_inspect_same_issuer(const struct tls_context *one, const struct tls_context *other);
 /* Whether the first certificate became valid in a later second than the other one. */

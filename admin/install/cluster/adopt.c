@@ -69,6 +69,12 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
     struct access_key key = {.role = role};
     memcpy(key.key, half->bytes, NET_KEY_SIZE);
     snprintf(key.name, sizeof(key.name), "%s", access_role_name(role));
+    /* The first run has added the key, so somebody has revoked it since. */
+    if (access(adoption->record_path, F_OK) == 0 &&
+        access_record_find_key(&adoption->record, key.key) == NULL)
+        return admin_fail("the cluster no longer admits %s/%s.key, and this command does not bring "
+                          "a revoked key back; `torc-admin access add` would",
+                          adoption->dir, key.name);
     if (admin_access_add_key(adoption->map, &key, text, ret_version) != TORC_OK)
         return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, text);
     return 0;
@@ -101,7 +107,10 @@ static int adopt(struct adoption *adoption)
 {
     struct admin_cluster_files files = {0};
     uint64_t version = 0;
+    char text[ADMIN_PLACE_TEXT_SIZE];
     int code = files_make(adoption, &files);
+    if (code == 0 && admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
+        code = admin_fail("%s", text);
     if (code == 0)
         code = key_add(adoption, &files.router, ACCESS_ROLE_ROUTER, &version);
     if (code == 0)

@@ -9,8 +9,10 @@
 
 #define HEADING "== "
 #define MADE    "== made "
+#define RETIRED "== retired"
 #define AUTO    " auto "
 
+enum { TAGS_PER_LINE = 4, TAG_DIGITS = 16 };
 enum { LINE_SIZE = 32 /* Holds the last two lines. */, INVITE_SIZE_MAX = 256 << 10 };
 
 const char *const admin_invite_names[ADMIN_INVITE_FILES] = {"cluster.yaml", "cluster.key",
@@ -43,6 +45,45 @@ static bool take_line(struct base_bytes *text, struct base_bytes *ret_line)
     return false;
 }
 
+bool admin_retired_has(const struct admin_retired *retired, uint64_t tag)
+{
+    size_t at = 0;
+    while (at < retired->count && retired->tags[at] != tag)
+        at++;
+    return at < retired->count;
+}
+
+void admin_retired_add(struct admin_retired *retired, uint64_t tag)
+{
+    if (admin_retired_has(retired, tag))
+        return;
+    if (retired->count == ADMIN_RETIRED_MAX)
+        memmove(retired->tags, retired->tags + 1, --retired->count * sizeof(tag));
+    retired->tags[retired->count++] = tag;
+}
+
+void admin_retired_write(const struct admin_retired *retired, struct base_builder *out)
+{
+    for (size_t i = 0; i < retired->count; i++)
+        base_builder_format(out, "%s %016" PRIx64 "%s", i % TAGS_PER_LINE == 0 ? RETIRED : "",
+                            retired->tags[i],
+                            (i + 1) % TAGS_PER_LINE == 0 || i + 1 == retired->count ? "\n" : "");
+}
+
+void admin_retired_read(struct base_bytes text, struct admin_retired *retired)
+{
+    for (struct base_bytes line; take_line(&text, &line);) {
+        if (!take_prefix(&line, RETIRED))
+            continue;
+        while (take_prefix(&line, " ") && line.size >= TAG_DIGITS) {
+            char digits[TAG_DIGITS + 1] = "";
+            memcpy(digits, line.data, TAG_DIGITS);
+            admin_retired_add(retired, strtoull(digits, NULL, 16));
+            line = base_bytes_of(line.data + TAG_DIGITS, line.size - TAG_DIGITS);
+        }
+    }
+}
+
 static struct base_bytes last_line(uint64_t checksum, char buffer[LINE_SIZE])
 {
     snprintf(buffer, LINE_SIZE, ADMIN_INVITE_END "%016" PRIx64, checksum);
@@ -52,6 +93,7 @@ static struct base_bytes last_line(uint64_t checksum, char buffer[LINE_SIZE])
 void admin_invite_write(const struct admin_invite *invite, struct base_builder *out)
 {
     base_builder_text(out, "# An invite to a torc cluster, for torc-setup. Keep it secret.\n");
+    admin_retired_write(&invite->retired, out);
     size_t begin = out->size;
     struct base_bytes line;
     for (enum admin_invite_file file = 0; file < ADMIN_INVITE_FILES; file++) {
@@ -98,8 +140,10 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
     while (take_line(&text, &line)) {
         struct net_small_file *next = file_of(line, invite);
         struct base_bytes rest = line;
-        if (file == NULL && next == NULL)
+        if (file == NULL && next == NULL) {
+            admin_retired_read(line, &invite->retired);
             continue;
+        }
         if (take_prefix(&rest, ADMIN_INVITE_END))
             return base_bytes_equal(line, last_line(checksum, buffer))
                        ? NULL

@@ -1,12 +1,14 @@
 /*
  * admin/install/cluster/invite -- the text that carries a cluster's files from its profile to a machine.
  *
+ *   == retired 3b6a27bcceb6a42d 62a3a8d02a6f0d73
  *   == cluster.yaml
  *   ...the lines of that file, and so on for the other files...
  *   == made 1767225600000 auto 3
  *   == end 5f0c2e1d4b3a6978
  *
- * "auto 3" is optional (see `auto_hosts`). It follows the time, because version 0.20.0 ignores the rest of that line.
+ * The lines "retired" are optional (see `retired`). They come first and are outside the checksum, so that earlier
+ * versions skip them. "auto 3" is optional (see `auto_hosts`). It follows the time, because version 0.20.0 ignores the rest of that line.
  *
  * The last line has a checksum of the lines before it, so that a paste that lost or changed a line is
  * noticed. It is no signature. The encoding, the ends of lines (lib/base/text.h), empty lines, and whatever stands
@@ -33,12 +35,27 @@ enum admin_invite_file {
 };
 extern const char *const admin_invite_names[ADMIN_INVITE_FILES];
 
+enum { ADMIN_RETIRED_MAX = 256 };
+
+struct admin_retired { /* Tags of secrets that were replaced (retired.h), the oldest first. */
+    uint64_t tags[ADMIN_RETIRED_MAX];
+    size_t count;
+};
+
+bool admin_retired_has(const struct admin_retired *retired, uint64_t tag);
+/* A full list forgets its oldest tag. */
+void admin_retired_add(struct admin_retired *retired, uint64_t tag);
+/* Write the lines "retired", and add the tags of all such lines in a text. */
+void admin_retired_write(const struct admin_retired *retired, struct base_builder *out);
+void admin_retired_read(struct base_bytes text, struct admin_retired *retired);
+
 struct admin_invite {
     struct net_small_file files[ADMIN_INVITE_FILES];
     uint64_t made_ms;                /* Unix time. */
     struct net_cluster_file cluster; /* The content of the first file. */
     /* Not 0: a first setup sizes its machine, for a cluster of so many hosts. */
     uint16_t auto_hosts;
+    struct admin_retired retired; /* The secrets that only earlier invites of the profile had. */
 };
 
 /* Appends the text for the files and the time. It leaves out empty files. */

@@ -17,6 +17,7 @@
 #include "admin/install/cluster/commands.h"
 #include "admin/install/cluster/files.h"
 #include "admin/install/cluster/hosts.h"
+#include "admin/install/cluster/retired.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/cluster/source.h"
 #include "lib/base/assert.h"
@@ -415,6 +416,8 @@ static int publish(struct profile *profile, bool agreed)
     if (previous != NULL && previous->made_ms >= profile->invite.made_ms)
         profile->invite.made_ms = previous->made_ms + 1;
     profile->invite.cluster = profile->cluster;
+    if (previous != NULL)
+        admin_retired_inherit(previous, &profile->invite);
     profile->invite.auto_hosts = profile->is_auto ? host_count(profile) : 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(&profile->invite, &text);

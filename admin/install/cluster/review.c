@@ -4,6 +4,7 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/install/cluster/retired.h"
 #include "router/tls/inspect.h"
 
 #define UNCHANGED "; nothing was changed"
@@ -41,10 +42,11 @@ size_t admin_review_lacking(const struct tls_context *context, const struct tls_
 }
 
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
-                           struct admin_review_hosts hosts, char harm[ADMIN_REVIEW_TEXT_SIZE])
+                           struct admin_review_hosts hosts, bool is_ca_agreed,
+                           char harm[ADMIN_REVIEW_TEXT_SIZE])
 {
     char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE], lost[TLS_TEXT_SIZE];
-    if (!tls_inspect_same_issuer(old, fresh))
+    if (!is_ca_agreed && !tls_inspect_same_issuer(old, fresh))
         admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
                        "The new certificate is from another CA (%s). Clients that trust only the "
                        "former CA (%s) will be unable to connect.\n",
@@ -104,6 +106,20 @@ static void compare_cluster_keys(const struct admin_invite *invite,
                        "keep both keys listed until every node has restarted.\n");
 }
 
+static void find_revived(const struct admin_invite *invite, const struct admin_invite *previous,
+                         char harm[ADMIN_REVIEW_TEXT_SIZE])
+{
+    struct admin_secrets before, now;
+    admin_secrets_of(previous, &before);
+    admin_secrets_of(invite, &now);
+    for (enum admin_secret kind = 0; kind < ADMIN_SECRET_KINDS; kind++) {
+        if (admin_retired_hits(&previous->retired, kind, &now, &before))
+            admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
+                           "This brings back %s that the profile has replaced.\n",
+                           admin_secret_names[kind]);
+    }
+}
+
 static int review(const struct tls_context *context, const struct tls_context *old,
                   const struct admin_invite *invite, const struct admin_invite *previous,
                   const char *dir, char harm[ADMIN_REVIEW_TEXT_SIZE],
@@ -117,8 +133,9 @@ static int review(const struct tls_context *context, const struct tls_context *o
     if (previous == NULL)
         return 0;
     if (old != NULL)
-        admin_review_lockouts(old, context, hosts, harm);
+        admin_review_lockouts(old, context, hosts, false /* is_ca_agreed */, harm);
     compare_cluster_keys(invite, previous, harm);
+    find_revived(invite, previous, harm);
     return 0;
 }
 

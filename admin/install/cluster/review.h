@@ -28,9 +28,11 @@ bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEX
  * NULL, only those count that it has. */
 size_t admin_review_lacking(const struct tls_context *context, const struct tls_context *old,
                             struct admin_review_hosts hosts, char ret_list[TLS_TEXT_SIZE]);
-/* Appends a sentence for each kind of client that accepts `old` and will refuse `fresh`. */
+/* Appends a sentence for each kind of client that accepts `old` and will refuse `fresh`.
+ * `is_ca_agreed`: the operator has said yes to another CA before. */
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
-                           struct admin_review_hosts hosts, char harm[ADMIN_REVIEW_TEXT_SIZE]);
+                           struct admin_review_hosts hosts, bool is_ca_agreed,
+                           char harm[ADMIN_REVIEW_TEXT_SIZE]);
 
 /* Names the harm, which may be empty, and passes the gate admin_agree. */
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm);

@@ -374,15 +374,13 @@ static int stage_step(const struct install *install, const struct step *step,
 static int stage_all(const struct install *install, struct admin_batch *batch)
 {
     struct base_builder text = base_builder_empty(base_allocator_system());
-    base_builder_format(&text, "%" PRIu64 "\n", install->invite->made_ms);
-    int code = admin_setup_note(install->writer, "invite-made", base_builder_bytes(&text), batch);
+    int code = admin_setup_keys_note(install->machine, install->writer, install->invite, batch);
     for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++) {
         if (install->keys.files[i].path[0] != '\0')
             code = admin_setup_file_stage(install->writer, &install->keys.files[i], batch);
     }
     for (size_t i = 0; code == 0 && i < install->count; i++)
         code = stage_step(install, &install->steps[i], batch);
-    base_builder_clear(&text);
     admin_setup_wishes_write(install->wishes, &text);
     if (code == 0)
         code = admin_setup_note(install->writer, "options", base_builder_bytes(&text), batch);

@@ -1,9 +1,11 @@
 #include "admin/install/setup/keys.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/install/cluster/retired.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/run.h"
 #include "lib/net/fields.h"
@@ -17,6 +19,88 @@ struct plan {
     const struct admin_invite *invite;
     struct admin_setup_file *files;
 };
+
+/* ---- Outdated invites ---- */
+
+#define RETIRED_NOTE "invite-retired"
+
+struct comparison { /* The secrets of an invite and those of the machine. */
+    struct admin_retired known;
+    struct admin_secrets installed, invited;
+    const struct admin_retired *told;
+};
+
+static void known_read(const struct admin_setup_machine *machine, struct admin_retired *ret_known)
+{
+    static struct net_small_file note;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    ret_known->count = 0;
+    admin_setup_path(path, "%s/" RETIRED_NOTE, machine->notes);
+    if (net_small_file_read(path, error, &note) == TORC_OK)
+        admin_retired_read(base_bytes_of(note.bytes, note.size), ret_known);
+}
+
+static void compare(const struct admin_setup_machine *machine, const struct admin_invite *invite,
+                    struct comparison *ret_comparison)
+{
+    static struct admin_invite found;
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
+        admin_setup_path(path, "%s/%s", machine->etc, admin_invite_names[i]);
+        if (net_small_file_read_text(path, error, &found.files[i]) != TORC_OK)
+            found.files[i].size = 0;
+    }
+    if (!net_cluster_file_parse(admin_invite_content(&found, ADMIN_INVITE_CLUSTER_FILE), error,
+                                &found.cluster))
+        found.cluster.key_count = 0;
+    admin_secrets_of(&found, &ret_comparison->installed);
+    explicit_bzero(&found, sizeof(found));
+    admin_secrets_of(invite, &ret_comparison->invited);
+    known_read(machine, &ret_comparison->known);
+    ret_comparison->told = &invite->retired;
+}
+
+/* Whether the invite's profile has had the machine's secret, and has replaced it. An old copy never has. */
+static bool replaces(const struct comparison *both, enum admin_secret kind)
+{
+    return admin_retired_hits(both->told, kind, &both->installed, &both->invited);
+}
+
+/* A rotation names its CA "torc ID DATE". That also tells the order of CAs from before invites had tags. */
+static bool has_earlier_ca(const struct comparison *both)
+{
+    static const char prefix[] = "/CN=torc ";
+    const char *invited = both->invited.issuer, *installed = both->installed.issuer;
+    return strncmp(invited, prefix, strlen(prefix)) == 0 &&
+           strncmp(invited, installed, strlen(prefix) + (size_t)2 * NET_CLUSTER_ID_SIZE) == 0 &&
+           strcmp(invited, installed) < 0;
+}
+
+static bool revives(const struct comparison *both, enum admin_secret kind)
+{
+    return !replaces(both, kind) &&
+           (admin_retired_hits(&both->known, kind, &both->invited, &both->installed) ||
+            (kind == ADMIN_SECRET_CA && has_earlier_ca(both)));
+}
+
+int admin_setup_keys_note(const struct admin_setup_machine *machine,
+                          const struct admin_setup_writer *writer,
+                          const struct admin_invite *invite, struct admin_batch *batch)
+{
+    struct admin_retired known;
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    known_read(machine, &known);
+    for (size_t i = 0; i < invite->retired.count; i++)
+        admin_retired_add(&known, invite->retired.tags[i]);
+    base_builder_format(&text, "%" PRIu64 "\n", invite->made_ms);
+    int code = admin_setup_note(writer, "invite-made", base_builder_bytes(&text), batch);
+    base_builder_clear(&text);
+    admin_retired_write(&known, &text);
+    if (code == 0 && known.count > 0)
+        code = admin_setup_note(writer, RETIRED_NOTE, base_builder_bytes(&text), batch);
+    base_builder_fini(&text);
+    return code;
+}
 
 int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
                                   const struct admin_setup_writer *writer,
@@ -34,8 +118,21 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
                             "`torc-setup stop`, and delete this directory and the nodes' data",
                             machine->etc, net_fields_hex(found.cluster, NET_CLUSTER_ID_SIZE, text),
                             net_fields_hex(invite->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+    struct comparison both;
+    bool is_successor = false;
+    compare(machine, invite, &both);
+    /* With a retired TLS key, the machine only keeps its certificate. */
+    for (enum admin_secret kind = 0; kind < ADMIN_SECRET_TLS_KEY && !writer->force; kind++) {
+        if (revives(&both, kind))
+            return admin_refuse("this invite has %s that was replaced, so it is from an old copy "
+                                "of the profile; nothing was changed. Use the present profile. "
+                                "--force brings the old secret back",
+                                admin_secret_names[kind]);
+        is_successor |= replaces(&both, kind) &&
+                        !admin_retired_hits(&both.known, kind, &both.invited, &both.installed);
+    }
     admin_setup_path(path, "%s/invite-made", machine->notes);
-    if (writer->force || net_small_file_read(path, error, &note) != TORC_OK)
+    if (writer->force || is_successor || net_small_file_read(path, error, &note) != TORC_OK)
         return 0;
     snprintf(text, sizeof(text), "%.*s", (int)(note.size < 20 ? note.size : 20),
              (const char *)note.bytes);
@@ -157,26 +254,31 @@ static const char *first_lost_name(const struct plan *plan, const struct tls_con
 }
 
 /* A profile that was rebuilt from another machine, or from a copy, writes new invites with an old certificate. That
- * certificate lacks the names that were added since. Returns true if the installed pair stays for this reason. */
-static bool keep_newer_certificate(const struct plan *plan, const struct tls_context *fresh)
+ * certificate lacks the names that were added since. Or its key was replaced, maybe because it was stolen. Returns
+ * true if the installed pair stays for such a reason. */
+static bool keep_newer_certificate(const struct plan *plan, const struct comparison *both,
+                                   const struct tls_context *fresh)
 {
     char text[TLS_TEXT_SIZE];
     struct tls_context *old = plan->writer->force ? NULL : load_installed(plan);
     bool goes_back = old != NULL && admin_review_is_usable(old, text) &&
                      tls_inspect_same_issuer(old, fresh) && !tls_inspect_is_newer(fresh, old);
+    bool is_retired = old != NULL && revives(both, ADMIN_SECRET_TLS_KEY);
     tls_context_free(old);
     const char *lost = goes_back ? first_lost_name(plan, fresh) : NULL;
-    if (lost == NULL)
+    if (lost == NULL && !is_retired)
         return false;
-    printf("kept %s and its key, since the invite's certificate is older and lacks %s; --force "
+    printf("kept %s and its key, since the invite's certificate is older and %s%s; --force "
            "replaces them\n",
-           plan->files[ADMIN_INVITE_TLS_CERT].path, lost);
+           plan->files[ADMIN_INVITE_TLS_CERT].path, lost != NULL ? "lacks " : "was replaced",
+           lost != NULL ? lost : "");
     plan->files[ADMIN_INVITE_TLS_CERT] = plan->files[ADMIN_INVITE_TLS_KEY] =
         (struct admin_setup_file){0};
     return true;
 }
 
-static int compare_certificates(const struct plan *plan, const struct tls_context *fresh)
+static int compare_certificates(const struct plan *plan, const struct comparison *both,
+                                const struct tls_context *fresh)
 {
     struct admin_setup_file *cert = &plan->files[ADMIN_INVITE_TLS_CERT];
     struct admin_setup_file *key = &plan->files[ADMIN_INVITE_TLS_KEY];
@@ -185,11 +287,12 @@ static int compare_certificates(const struct plan *plan, const struct tls_contex
     struct tls_context *old = load_installed(plan);
     if (old == NULL)
         return 0;
-    admin_review_lockouts(old, fresh, own, harm);
-    tls_context_free(old);
+    /* The profile has asked for a yes when it replaced the CA. */
+    admin_review_lockouts(old, fresh, own, replaces(both, ADMIN_SECRET_CA), harm);
     /* This may be the last copy of the pair that clients accept. */
-    if (harm[0] != '\0')
+    if (harm[0] != '\0' || !tls_inspect_same_issuer(old, fresh))
         cert->keeps_old = key->keeps_old = true;
+    tls_context_free(old);
     admin_agree_name_cluster(plan->machine->etc, plan->invite->cluster.cluster);
     return admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Install the new certificate?", harm) ? 0
                                                                                               : 1;
@@ -206,7 +309,9 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
     /* A pair that the machine has already must not keep the operator from repairing a node. */
     bool is_new = of_key == ADMIN_SETUP_WRITTEN || of_cert == ADMIN_SETUP_WRITTEN;
     struct tls_context *fresh = admin_review_load(plan->invite, "invite", text);
-    if (is_new && fresh != NULL && keep_newer_certificate(plan, fresh)) {
+    struct comparison both;
+    compare(plan->machine, plan->invite, &both);
+    if (is_new && fresh != NULL && keep_newer_certificate(plan, &both, fresh)) {
         tls_context_free(fresh);
         return 0;
     }
@@ -217,7 +322,7 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
                             "invites",
                             text);
     else if (is_new)
-        code = compare_certificates(plan, fresh);
+        code = compare_certificates(plan, &both, fresh);
     if (code == 0 && fresh != NULL)
         *ret_expiry_ms = (uint64_t)tls_context_expiry_s(fresh) * 1000;
     if (code == 0 && fresh != NULL && host != NULL && !tls_inspect_has_name(fresh, host))

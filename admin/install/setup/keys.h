@@ -13,10 +13,14 @@ struct admin_setup_keys {
         expiry_ms; /* Unix time at which the invite's certificate expires. 0: the machine has another. */
 };
 
-/* Refuses an invite of another cluster, and one that is older than the machine's last. */
+/* Refuses an invite of another cluster, one with a retired key or CA, and one that is older than the machine's last. */
 int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
                                   const struct admin_setup_writer *writer,
                                   const struct admin_invite *invite);
+/* Stages the notes by which that function will judge later invites. */
+int admin_setup_keys_note(const struct admin_setup_machine *machine,
+                          const struct admin_setup_writer *writer,
+                          const struct admin_invite *invite, struct admin_batch *batch);
 
 /*
  * Sets the outcomes, and changes nothing. Refuses keys that would cut this machine's nodes off, and a certificate

@@ -112,7 +112,8 @@ static int setup_main(int argc, char **argv)
         {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only print what would be done", &writer.dry_run, 0,
          0},
         {"--force", ADMIN_OPTION_FLAG, NULL,
-         "replace edited files too (each stays as FILE.old), and accept an older invite, another "
+         "replace edited files too (each stays as FILE.old), and accept an outdated invite, "
+         "another "
          "--host or --port, or nodes on loopback",
          &writer.force, 0, 0},
         ADMIN_YES_OPTION};

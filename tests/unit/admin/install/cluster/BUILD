@@ -44,6 +44,7 @@ torc_unit_test(
     for name in [
         "batch_test",
         "profile_test",
+        "retired_test",
         "review_test",
     ]
 ]

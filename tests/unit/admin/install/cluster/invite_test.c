@@ -123,3 +123,21 @@ Test(admin_invite, all_files_of_a_profile_may_come_from_another_system)
     EVP_PKEY_free(key);
     tls_pem_certificates_free(certificates);
 }
+
+/* Earlier versions skip all lines before the first file, and write none. */
+Test(admin_invite, the_tags_of_retired_secrets_are_optional)
+{
+    struct base_builder out = base_builder_empty(base_allocator_system());
+    profile_make();
+    cr_assert(parse_file("prod/invite", &invite) && invite.retired.count == 0);
+    for (uint64_t tag = 1; tag <= ADMIN_RETIRED_MAX + 1; tag++)
+        admin_retired_add(&invite.retired, tag);
+    admin_invite_write(&invite, &out);
+    cr_assert(admin_invite_parse(base_builder_bytes(&out), error, &other));
+    cr_assert(other.retired.count == ADMIN_RETIRED_MAX && other.retired.tags[0] == 2);
+    const uint8_t *first = memmem(out.data, out.size, "== cluster.yaml", strlen("== cluster.yaml"));
+    cr_assert(admin_invite_parse(base_bytes_of(first, out.size - (size_t)(first - out.data)), error,
+                                 &other));
+    cr_assert_eq(other.retired.count, 0);
+    base_builder_fini(&out);
+}

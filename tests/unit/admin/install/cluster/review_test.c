@@ -42,12 +42,12 @@ Test(admin_review, another_ca_and_lost_names_lock_clients_out)
     craft((struct craft){.name = "fewer", .issuer = "root", .hosts = "DNS:a"});
     struct tls_context *own = craft_load("prod/tls"), *more = craft_load("more");
     struct tls_context *fewer = craft_load("fewer");
-    admin_review_lockouts(fewer, more, hosts, harm);
+    admin_review_lockouts(fewer, more, hosts, false, harm);
     cr_assert_str_empty(harm);
-    admin_review_lockouts(more, fewer, hosts, harm);
+    admin_review_lockouts(more, fewer, hosts, false, harm);
     cr_assert(strstr(harm, "dial b will") != NULL && strstr(harm, "another CA") == NULL);
     harm[0] = '\0';
-    admin_review_lockouts(more, own, hosts, harm);
+    admin_review_lockouts(more, own, hosts, false, harm);
     cr_assert(strstr(harm, "former CA (/CN=root)") != NULL && strstr(harm, "dial") == NULL);
     tls_context_free(own);
     tls_context_free(more);

@@ -2,6 +2,7 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/install/cluster/retired.h"
 #include "router/tls/inspect.h"
 #include "tests/unit/admin/install/setup/fixture.h"
 
@@ -13,6 +14,8 @@ static int take(void)
     struct admin_batch batch;
     int code = admin_setup_keys_plan(&machine, &writer, &wishes, &invite, &keys);
     admin_batch_begin(&batch);
+    if (code == 0)
+        code = admin_setup_keys_note(&machine, &writer, &invite, &batch);
     for (size_t i = 0; code == 0 && i < ADMIN_INVITE_FILES; i++) {
         if (keys.files[i].path[0] != '\0')
             code = admin_setup_file_stage(&writer, &keys.files[i], &batch);
@@ -109,4 +112,60 @@ Test(admin_setup_keys, only_force_or_a_newer_certificate_takes_a_name_away)
     cr_assert(take() == 0 && serves_as("lb"));
     fixture_certificate((struct craft){.shift_days = 1});
     cr_assert(take() == 0 && !serves_as("lb"));
+}
+
+static int check_and_take(void)
+{
+    return admin_setup_keys_check_invite(&machine, &writer, &invite) != 0 ? 2 : take();
+}
+
+/* The old copy writes its invite later than the profile, as a renewal does. */
+Test(admin_setup_keys, an_old_copy_brings_no_replaced_ca_back)
+{
+    static struct admin_invite old, present;
+    begin();
+    old = invite;
+    craft((struct craft){.name = "ca"});
+    fixture_certificate((struct craft){0});
+    admin_retired_inherit(&old, &invite);
+    cr_assert_eq(check_and_take(), 0, "the profile has asked already, so no yes is needed");
+    present = invite;
+    invite = old;
+    invite.made_ms++;
+    cr_assert(check_and_take() == 2 && strstr(admin_said(), "a CA that was replaced") != NULL);
+    invite = present;
+    cr_assert_eq(check_and_take(), 0);
+    invite = old; /* The present profile goes back on purpose. */
+    admin_retired_inherit(&present, &invite);
+    cr_assert_eq(check_and_take(), 0);
+}
+
+Test(admin_setup_keys, an_old_copy_brings_no_replaced_cluster_key_back)
+{
+    static struct admin_invite old;
+    begin();
+    invite.cluster.keys[invite.cluster.key_count++].bytes[0] = 1;
+    format_cluster_file();
+    cr_assert_eq(check_and_take(), 0);
+    old = invite;
+    invite.cluster.key_count--;
+    format_cluster_file();
+    admin_retired_inherit(&old, &invite);
+    cr_assert_eq(check_and_take(), 0);
+    invite = old;
+    cr_assert(check_and_take() == 2 && strstr(admin_said(), "a cluster key that was") != NULL);
+    writer.force = true;
+    cr_assert_eq(check_and_take(), 0);
+}
+
+Test(admin_setup_keys, an_old_copy_brings_no_replaced_tls_key_back)
+{
+    static struct admin_invite old;
+    begin();
+    old = invite;
+    fixture_certificate((struct craft){0});
+    admin_retired_inherit(&old, &invite);
+    cr_assert_eq(check_and_take(), 0);
+    invite = old;
+    cr_assert(check_and_take() == 0 && keys.files[ADMIN_INVITE_TLS_KEY].path[0] == '\0');
 }

@@ -205,12 +205,10 @@ int admin_index_add_main(int argc, char **argv)
 
 static int remove_index(struct command *command)
 {
-    if (!map_has_index(command)) {
-        admin_print(admin_out(),
-                    "The cluster has no index of %s. `torc-admin index list` shows its indexes.\n",
-                    command->text);
-        return 0;
-    }
+    if (!map_has_index(command))
+        return admin_fail(
+            "the cluster has no index of %s; `torc-admin index list` shows its indexes",
+            command->text);
     admin_json_plan(admin_index_json(&command->index));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Scans that need the index of %s will read all keys again.", command->text);
@@ -234,7 +232,7 @@ int admin_index_remove_main(int argc, char **argv)
         "torc-admin index remove [PREFIX] [--database N] [OPTIONS]",
         "Removes the index that `index add` has made with the same arguments. No key is deleted.\n"
         "The shards delete the rows of the index in the background, also on a full "
-        "disk.\n" STATUS_HELP("the cluster has no such index any more"),
+        "disk.\n" STATUS_HELP("the index is removed"),
         "  torc-admin index remove tenant:\n", 0, 1};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,

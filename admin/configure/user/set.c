@@ -17,7 +17,25 @@ struct setting {
     size_t rule_count;
     struct base_builder password; /* As a rule. */
     struct base_builder text;
+    bool must_be_new, is_new;
 };
+
+/* Whether a client could log in as the user, and run some command. */
+static bool is_usable(const struct setting *setting)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    struct acl_user *user =
+        acl_user_new(allocator, setting->name, base_builder_bytes(&setting->text));
+    struct acl_user *keyed =
+        acl_user_new(allocator, setting->name, base_bytes_text("off ~* &* -@all"));
+    bool has_commands = false;
+    for (size_t i = 0; i < user->selector_count; i++)
+        has_commands |= !acl_selector_covers(&keyed->selectors[0], &user->selectors[i]);
+    bool logs_in = user->is_on && (user->needs_no_password || user->passwords.count > 0);
+    acl_user_release(keyed);
+    acl_user_release(user);
+    return logs_in && has_commands;
+}
 
 static int set_plan(struct admin_users *users, void *context)
 {
@@ -30,6 +48,14 @@ static int set_plan(struct admin_users *users, void *context)
     setting->text.size = 0;
     if (!acl_rules_apply(&change, &setting->text))
         return admin_refuse("%.*s", (int)setting->text.size, (const char *)setting->text.data);
+    setting->is_new = text.size == 0;
+    if (setting->must_be_new && !setting->is_new)
+        return admin_fail("that user exists already, so nothing was changed; leave --new out");
+    /* Such rules were probably meant for another user, which would keep its rights or its password. */
+    if (setting->is_new && !setting->must_be_new && !is_usable(setting))
+        return admin_fail("there is no such user, so nothing was changed; `torc-admin user list` "
+                          "shows the names. A new user needs `on`, a password and a command, or "
+                          "else --new");
     admin_users_set(users, setting->name, base_builder_bytes(&setting->text));
     admin_users_warn(users);
     return admin_agree("Change the user?") ? 0 : 1;
@@ -81,10 +107,13 @@ int admin_user_set_main(int argc, char **argv)
     static struct admin_users users;
     struct admin_target_options where = {NULL, NULL};
     const char *password_file = NULL;
+    bool must_be_new = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--password-file", ADMIN_OPTION_TEXT, "FILE",
          "its line becomes the user's only password; -: standard input", &password_file, 0, 0},
+        {"--new", ADMIN_OPTION_FLAG, NULL, "create the user, even one that can do nothing yet",
+         &must_be_new, 0, 0},
     };
     static const struct admin_usage usage = {
         "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
@@ -92,10 +121,13 @@ int admin_user_set_main(int argc, char **argv)
         "the rules if one begins with a minus. All routers follow within 2 s. It needs a yes\n"
         "before clients lose their login or some of their rights.\n"
         "\n"
+        "A name may be misspelt. So without --new it only creates a user that is `on`, and has a\n"
+        "password (or nopass) and a command.\n"
+        "\n"
         "Exit status: 0, done; 1, something did not work, or the answer was not yes; 2, a rule is\n"
         "wrong, and nothing was done.\n"
         "\n"
-        "Fields of --json: name, rules\n",
+        "Fields of --json: name, rules, created\n",
         "  torc-admin user set default --password-file secret\n"
         "  torc-admin user set shop --password-file secret -- on '~shop:*' +@all -@dangerous\n",
         1, SIZE_MAX};
@@ -104,7 +136,8 @@ int admin_user_set_main(int argc, char **argv)
                                   &count);
     if (code >= 0)
         return code;
-    struct setting setting = {.password = base_builder_empty(base_allocator_system()),
+    struct setting setting = {.must_be_new = must_be_new,
+                              .password = base_builder_empty(base_allocator_system()),
                               .text = base_builder_empty(base_allocator_system())};
     code = setting_read(&setting, argv + 1, count, password_file);
     if (code == 0) {
@@ -113,10 +146,15 @@ int admin_user_set_main(int argc, char **argv)
             code = admin_users_change(&users, set_plan, &setting);
         admin_users_close(&users);
     }
-    if (code == 0 && admin_is_json)
-        admin_json_print(admin_user_json(setting.name, base_builder_bytes(&setting.text)));
-    else if (code == 0)
+    if (code == 0 && setting.is_new)
+        fputs("Created a new user.\n", admin_out());
+    if (code == 0 && admin_is_json) {
+        json_t *json = admin_user_json(setting.name, base_builder_bytes(&setting.text));
+        json_object_set_new(json, "created", json_boolean(setting.is_new));
+        admin_json_print(json);
+    } else if (code == 0) {
         admin_user_print(setting.name, base_builder_bytes(&setting.text));
+    }
     free(setting.rules);
     base_builder_fini(&setting.password);
     base_builder_fini(&setting.text);
@@ -127,13 +165,17 @@ int admin_user_set_main(int argc, char **argv)
 
 struct deletion {
     struct base_bytes name;
-    bool existed;
+    bool may_be_absent, existed;
 };
 
 static int delete_plan(struct admin_users *users, void *context)
 {
     struct deletion *deletion = context;
     deletion->existed = admin_users_text(users, deletion->name).size > 0;
+    /* After a misspelt name, the operator must not believe that the user is gone. */
+    if (!deletion->existed && !deletion->may_be_absent)
+        return admin_fail("there is no such user, so nothing was deleted; `torc-admin user list` "
+                          "shows the names");
     admin_users_delete(users, deletion->name);
     admin_users_warn(users);
     return admin_agree("Delete the user?") ? 0 : 1;
@@ -146,21 +188,24 @@ int admin_user_delete_main(int argc, char **argv)
         "torc-admin user delete NAME [OPTIONS]",
         "Deletes a user of Redis clients. All routers close its connections within 2 s.\n"
         "\n"
-        "Exit status: 0, the user does not exist now; 1, something did not work, or the answer "
-        "was\n"
-        "not yes.\n"
+        "Exit status: 0, the user is deleted; 1, there is no such user, something did not work, "
+        "or\n"
+        "the answer was not yes.\n"
         "\n"
         "Fields of --json: deleted (false: there was no such user)\n",
         "  torc-admin user delete shop --nodes tcp://10.0.0.1:7380\n", 1, 1};
     struct admin_command_line line = {0};
+    struct deletion deletion = {0};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(line.where),
+        {"--if-exists", ADMIN_OPTION_FLAG, NULL, "exit with 0 also if there is no such user",
+         &deletion.may_be_absent, 0, 0},
     };
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &line.positional_count);
     if (code >= 0)
         return code;
-    struct deletion deletion = {.name = base_bytes_text(argv[1])};
+    deletion.name = base_bytes_text(argv[1]);
     if (acl_name_flaw(deletion.name) != NULL)
         return admin_refuse("%s", acl_name_flaw(deletion.name));
     if (acl_name_is_default(deletion.name))

@@ -10,7 +10,7 @@ PLANS = [
     ("user set bob on nopass +get", "'bob' gets the rules", {"deleted": []}),
     ("user set alice off", "cannot log in", {"deleted": []}),
     ("user delete alice", "disconnected", {"set": [], "deleted": ["alice"]}),
-    ("user delete nobody", "No user", {"deleted": []}),
+    ("user delete nobody --if-exists", "No user", {"deleted": []}),
     ("user load users.acl", "disconnected", {"deleted": ["alice"]}),
     ("access add new --role viewer --file new.key", "goes into new.key", {"name": "new", "role": "viewer"}),
     ("access revoke reports", "locked out", {"name": "reports", "role": "reader"}),

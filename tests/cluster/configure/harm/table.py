@@ -163,7 +163,7 @@ def settings():
 
 def logins():
     admin("user set alice on +get --password-file one/password")
-    harmless("user set alice +set", "user delete nobody")
+    harmless("user set alice +set", "user delete nobody --if-exists")
     (SCRATCH / "users.acl").write_text("user alice on nopass\n")
     check("user load users.acl", ENDS, INTERRUPTS)
     agree("user set alice off", INTERRUPTS)

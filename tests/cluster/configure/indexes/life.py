@@ -67,7 +67,7 @@ def wrong_command_lines_change_nothing(cluster):
     wrong = ([], "give a prefix"), (["user:*"], "no pattern"), (["a\\b"], "backslash"), (["x" * 129], "128")
     for words, advice in wrong:
         assert advice in cluster.admin("index", "add", *words, expect=2)[1], words
-    assert "no index of prefix a in" in cluster.admin("index", "remove", "a", expect=0)[1]
+    assert "no index of prefix a in" in cluster.admin("index", "remove", "a", expect=1)[1]
     assert cluster.result("index", "add", "a", "--dry-run")["plan"] == {"prefix": "a", "database": None}
     assert cluster.result("index", "list") == {"indexes": [], "index_rows": 0, "index_removal": False}
 

@@ -23,7 +23,7 @@ def harm_is_asked_about_on_a_terminal(site):
     site.run("echo other >other")
     said = site.type("torc-admin user set default --password-file other --profile prod", answer="no", expect=1)
     assert "'default'" in said and "old password" in said
-    assert "[yes/no]" not in site.type("torc-admin user set ops on --profile prod")
+    assert "[yes/no]" not in site.type("torc-admin user set ops on --new --profile prod")
     assert "'ops'" in site.type("torc-admin user delete ops --profile prod", answer="no", expect=1)
     assert "ops" in site.run("torc-admin user list --profile prod")
     assert site.admits("a", **site.secrets())
@@ -32,7 +32,7 @@ def harm_is_asked_about_on_a_terminal(site):
 
 def scripts_give_a_yes(site):
     site.run("torc-admin access add job --role reader --file job.key --profile prod\n"
-             "torc-admin user set ops on --profile prod; torc-admin user set ops off --yes --profile prod")
+             "torc-admin user set ops on --new --profile prod; torc-admin user set ops off --yes --profile prod")
     assert "is revoked" in site.run("torc-admin access revoke job --yes --profile prod")
     assert "Deleted" in site.run("torc-admin user delete ops --yes --profile prod")
 

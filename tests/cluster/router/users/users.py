@@ -2,6 +2,7 @@
 """Users on real nodes and routers."""
 
 import json
+import re
 import shutil
 import signal
 
@@ -170,6 +171,10 @@ def check_the_tool(cluster):
                   ["load", file], ["set", "u", "--password-file", "/dev/null"]):
         assert SECRET not in cluster.admin("user", *words, expect=2)[1]
     set_password(cluster, "default")
+    for words in (["set", "shpo", "nocommands"], ["set", "shpo", "on", "nopass", "~*"], ["delete", "shpo"],
+                  ["set", "shpo", "--password-file", cluster.dir / "password"]):
+        assert "no such user" in cluster.admin("user", *words, expect=1)[1]
+    cluster.admin("user", "delete", "shpo", "--if-exists", expect=0)
     set_password(cluster, "old", "on", "+ping")
     set_password(cluster, "shop", "on", "+ping")
     old, shop = (wait_for_login(address(cluster), name, SECRET) for name in ("old", "shop"))
@@ -218,15 +223,27 @@ def users_survive_a_restore(cluster):
     shutil.rmtree(cluster.dir / "data1")
     cluster.id, cluster.storages = cluster.id[::-1], {}
     cluster.create(count=1, shards=2)
-    set_password(cluster, "mine")
+    set_password(cluster, "mine", "--new")
     mine = users_of(cluster)
-    for words in ([backup, "--keep-users"], [plain]):
+    for words in ([backup, "--keep-users"], [plain], [backup]):
         cluster.admin("restore", *words, "--overwrite", "--yes", expect=0)
         assert users_of(cluster) == mine
-    cluster.admin("restore", backup, "--overwrite", "--yes", expect=0)
+    cluster.admin("restore", backup, "--overwrite", "--replace-users", "--yes", expect=0)
     assert users_of(cluster) == users
     assert wait_for_login(address(cluster), "shop", SECRET)("GET", "shop:1") == "kept"
     assert Client(address(cluster))("GET", "shop:1").startswith("-NOAUTH")
+
+    # A new cluster takes the users, but keeps the password that it was made with.
+    cluster.stop(1, "router")
+    shutil.rmtree(cluster.dir / "data1")
+    cluster.storages = {}
+    cluster.create(count=1)
+    cluster.admin("user", "set", "default", "#" + "a" * 64, "--yes", expect=0)
+    cluster.admin("restore", backup, "--yes", expect=0)
+    assert users_of(cluster)["shop"] == users["shop"]
+    assert re.findall(r"#(\w+)", users_of(cluster)["default"]) == ["a" * 64]
+    set_password(cluster, "default")
+    wait_for_login(address(cluster), "default", SECRET)
 
     # Without stored users the cluster is as before.
     assert Client(address(cluster), SECRET).all(["ACL", "DELUSER", "shop"], ["CONFIG", "SET", "requirepass", ""]) == [
@@ -234,11 +251,11 @@ def users_survive_a_restore(cluster):
     assert Client(address(cluster)).all(["MULTI"], ["AUTH", "default", ""], ["EXEC"])[2] == ["OK"]
 
     # A backup whose `default` was open must not take the password of another cluster away.
-    cluster.admin("user", "set", "guest", "on", expect=0)
+    cluster.admin("user", "set", "guest", "on", "--new", expect=0)
     cluster.admin("backup", cluster.dir / "open", expect=0)
     set_password(cluster, "default")
     mine = users_of(cluster)
-    cluster.admin("restore", cluster.dir / "open", "--overwrite", "--yes", expect=0)
+    cluster.admin("restore", cluster.dir / "open", "--overwrite", "--replace-users", "--yes", expect=0)
     assert users_of(cluster) == mine and "nopass" not in mine["default"]
 
     # The same holds if other rules make that user open. An open cluster takes the user.
@@ -247,10 +264,11 @@ def users_survive_a_restore(cluster):
     cluster.admin("backup", cluster.dir / "flagged", expect=0)
     set_password(cluster, "default")
     mine = users_of(cluster)
-    assert "default stays" in cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)[1]
+    assert "default stays" in cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--replace-users",
+                                            "--yes", expect=0)[1]
     assert users_of(cluster) == mine
     cluster.admin("user", "set", "default", "nopass", "allchannels", "--yes", expect=0)
-    cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--yes", expect=0)
+    cluster.admin("restore", cluster.dir / "flagged", "--overwrite", "--replace-users", "--yes", expect=0)
     assert users_of(cluster) == opened
 
 

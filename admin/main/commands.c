@@ -194,7 +194,7 @@ const struct admin_main_command admin_main_commands[] = {
     {&security, "cluster cert", "renew the routers' certificate, or add hosts to it",
      admin_cluster_cert_main, false, INTERRUPTS | ONLY_TEXT},
     {&security, "cluster rotate", "keys|clients: replace the secrets of a profile",
-     admin_cluster_rotate_main, false, INTERRUPTS},
+     admin_cluster_rotate_main, false, ENDS | INTERRUPTS},
     {&security, "cluster adopt", "make and add the keys of a running cluster",
      admin_cluster_adopt_main, true, HARMLESS},
     {&security, "cluster keys", "make the key files of a new cluster", admin_cluster_keys_main,

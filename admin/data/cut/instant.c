@@ -199,6 +199,9 @@ static void leaders_note(struct admin_instant *instant)
 {
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
+    if (instant->newest_version == 0)
+        fail(instant, ADMIN_CUT_FAILED,
+             "no node answers: all are down or cut off, or refuse this key");
     instant->next_group = instant->map.next_group;
     result->lacks_sums = instant->map.feature_level < CLUSTER_LEVEL_GUARDS;
     for (uint32_t g = 1; g < instant->map.group_count; g++)

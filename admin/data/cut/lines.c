@@ -172,6 +172,19 @@ bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_n
                          &envelope) == TORC_OK;
 }
 
+void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t size)
+{
+    for (const struct line *line = lines->list; line < lines->list + LINES_MAX; line++) {
+        enum net_refusal refusal =
+            line->peer != NULL ? net_peer_refusal(line->peer) : NET_REFUSAL_NONE;
+        if (refusal >= NET_REFUSAL_CLOSED) {
+            admin_text_add(text, size, "; this process is locked out: the node at %s %s",
+                           line->address, net_refusal_text(refusal));
+            return;
+        }
+    }
+}
+
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us)
 {
     uv_update_time(&lines->loop);

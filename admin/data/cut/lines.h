@@ -28,6 +28,8 @@ bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *
 bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_node *node,
                            enum wire_type type, const ProtobufCMessage *body,
                            struct base_bytes payload);
+/* Appends "; the node at ADDRESS" and its reason, if a node refuses this process in the handshake. */
+void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t size);
 /* Delivers the messages that have come. Without any, it waits for some for at most this time. */
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us);
 /* Ends the present wait, or else the next one. Other threads and signal handlers may call it. */

@@ -22,6 +22,7 @@ cc_library(
         "//lib/base:jansson",
         "//lib/base:whole_file",
         "//lib/net:address",
+        "//lib/net:caller",
         "//lib/net:key",
         "//ring/cluster",
         "//router/acl",

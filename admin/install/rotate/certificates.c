@@ -197,7 +197,6 @@ int admin_certificates_check(struct admin_rotate *rotation)
         return 1;
     if (!is_own || !admin_certificates_rotate(rotation))
         return 0;
-    admin_rotate_need_routers(rotation);
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
         uint64_t expiry_s = router->report != NULL ? router->report->certificate_expiry_s : 0;
@@ -206,6 +205,25 @@ int admin_certificates_check(struct admin_rotate *rotation)
             admin_rotate_wait_for(rotation, "the router at %s still has another certificate",
                                   router->address);
     }
+    return 0;
+}
+
+int admin_certificates_check_profile(struct admin_rotate *rotation)
+{
+    bool is_own = false, has_other = false, has_same = false;
+    if (present_read(rotation, &is_own) != 0)
+        return 1;
+    if (!is_own || !admin_rotate_exists(rotation->folder.profile, "ca.key"))
+        return 0;
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        const struct admin_router *router = &rotation->routers.list[i];
+        uint64_t expiry_s = admin_router_expiry_ms(router) / 1000;
+        has_same |= expiry_s == (uint64_t)present.expiry_s;
+        has_other |= expiry_s != 0 && admin_rotate_has_router(rotation, router);
+    }
+    if (has_other && !has_same)
+        admin_rotate_wait_for(rotation, "no router has this profile's certificate. Use the present "
+                                        "profile, or install this one's invite first");
     return 0;
 }
 

@@ -17,6 +17,8 @@ bool admin_certificates_rotate(const struct admin_rotate *rotation);
 int admin_certificates_switch(const struct admin_rotate *rotation);
 /* Waits for the routers that serve with another certificate than the profile's. */
 int admin_certificates_check(struct admin_rotate *rotation);
+/* Waits if the profile may be an old copy, whose ca.crt would give the clients a retired CA again. */
+int admin_certificates_check_profile(struct admin_rotate *rotation);
 /* Takes the old CA out of ca.crt. */
 int admin_certificates_retire(const struct admin_rotate *rotation);
 

@@ -1,12 +1,81 @@
 /*
  * The steps of `cluster rotate clients`. Between the first two, clients may use the old or the new secrets.
  */
+#include <string.h>
+
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/configure/trust/sites.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/install/rotate/certificates.h"
 #include "admin/install/rotate/passwords.h"
+
+enum { RECENT_LOGIN_MS = 15 * 60 * 1000 };
+
+/* ---- Clients with old passwords ---- */
+
+/* A router that has not seen the last change of the users would judge its clients wrongly. */
+static int check_reports(struct admin_rotate *rotation)
+{
+    admin_rotate_need_routers(rotation);
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        const struct admin_router *router = &rotation->routers.list[i];
+        if (admin_rotate_has_router(rotation, router) && router->report != NULL &&
+            router->report->old_logins != NULL &&
+            router->report->old_logins->users_version < rotation->users.record.version)
+            admin_rotate_wait_for(rotation,
+                                  "the router at %s has not reported the newest users yet",
+                                  router->address);
+    }
+    return 0;
+}
+
+/* Writes a sentence, or nothing. `with_past`: also about clients that have left, since many connect for each request. */
+static void old_logins_write(const struct admin_rotate *rotation, const struct admin_router *router,
+                             bool with_past, char ret_text[ADMIN_SAID_SIZE])
+{
+    char age[ADMIN_NUMBER_SIZE];
+    const Torc__Wire__OldLogins *old = router->report != NULL ? router->report->old_logins : NULL;
+    ret_text[0] = '\0';
+    if (!admin_rotate_has_router(rotation, router) || rotation->users.record.user_count == 0)
+        return;
+    if (old == NULL && with_past)
+        admin_text_add(ret_text, ADMIN_SAID_SIZE,
+                       "The router at %s is too old to tell who uses an old password. ",
+                       router->address);
+    if (old != NULL && old->connections > 0)
+        admin_text_add(ret_text, ADMIN_SAID_SIZE,
+                       "The router at %s has %u connection%s with an old password: %s. ",
+                       router->address, old->connections, old->connections == 1 ? "" : "s",
+                       old->names);
+    if (old != NULL && with_past && old->last_name[0] != '\0' && old->last_age_ms < RECENT_LOGIN_MS)
+        admin_text_add(ret_text, ADMIN_SAID_SIZE,
+                       "%s has logged in at %s with an old password %s ago. ", old->last_name,
+                       router->address, admin_duration(old->last_age_ms, age));
+    if (ret_text[0] != '\0')
+        ret_text[strlen(ret_text) - 1] = '\0';
+}
+
+/* Returns whether it has named any. */
+static bool warn_of_old_logins(const struct admin_rotate *rotation, bool with_past)
+{
+    char text[ADMIN_SAID_SIZE];
+    bool has_any = false;
+    for (size_t i = 0; i < rotation->routers.count; i++) {
+        old_logins_write(rotation, &rotation->routers.list[i], with_past, text);
+        if (text[0] != '\0')
+            admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s", text);
+        has_any |= text[0] != '\0';
+    }
+    return has_any;
+}
+
+static void show_old_logins(const struct admin_rotate *rotation)
+{
+    if (!warn_of_old_logins(rotation, true /* with_past */))
+        fputs("No client is connected with an old password, or has used one for 15 minutes.\n",
+              rotation->out);
+}
 
 /* ---- Step 1 ---- */
 
@@ -54,6 +123,7 @@ static int lock_old_out(struct admin_rotate *rotation)
         return 1;
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Clients that still have an old password cannot log in any more.");
+    show_old_logins(rotation);
     if (!admin_agree("Do all clients have the new secrets?"))
         return 1;
     return admin_certificates_switch(rotation) != 0 ? 1 : admin_passwords_retire(rotation);
@@ -84,15 +154,28 @@ static void advise_to_install(const struct admin_rotate *rotation)
 {
     if (!admin_certificates_rotate(rotation))
         return;
-    admin_rotate_print_install(rotation, "--yes " /* The CA changes. */, false /* restarts */);
+    admin_rotate_print_install(rotation, false /* restarts */);
     advise_on_other_sites(rotation);
 }
 
 /* ---- Step 3 ---- */
 
+static int check_switched(struct admin_rotate *rotation)
+{
+    return check_reports(rotation) != 0 ? 1 : admin_certificates_check(rotation);
+}
+
 /* `user load` may have brought an old password back. */
 static int delete_old(struct admin_rotate *rotation)
 {
+    /* As in Redis, a connection stays logged in when its password is removed. It may be a thief's. */
+    if (warn_of_old_logins(rotation, false /* with_past */))
+        fputs(
+            "These connections stay logged in until CLIENT KILL or a restart of their router ends "
+            "them.\n",
+            rotation->out);
+    if (!admin_agree("End the rotation anyway?"))
+        return 1;
     if (admin_passwords_print_foreign(
             rotation, "These users have no password, or one that this rotation has not made. Check "
                       "them with `torc-admin user list`:\n") != 0 ||
@@ -108,17 +191,15 @@ static int delete_old(struct admin_rotate *rotation)
 
 static void advise_at_end(const struct admin_rotate *rotation)
 {
-    fputs("The clients' secrets are rotated. Connections that logged in earlier stay open until "
-          "their\nrouter restarts. Make a new copy of the profile.\n",
-          rotation->out);
+    fputs("The clients' secrets are rotated. Make a new copy of the profile.\n", rotation->out);
 }
 
 static const struct admin_rotate_step steps[] = {
-    {"make a new CA and new passwords, beside the old ones", NULL, add_new, advise_to_hand_out,
-     false, true},
-    {"switch to the new CA, and remove the old passwords", NULL, lock_old_out, advise_to_install,
-     true, true},
-    {"delete the old CA", admin_certificates_check, delete_old, advise_at_end, false, false},
+    {"make a new CA and new passwords, beside the old ones", admin_certificates_check_profile,
+     add_new, advise_to_hand_out, NULL, true},
+    {"switch to the new CA, and remove the old passwords", check_reports, lock_old_out,
+     advise_to_install, show_old_logins, true},
+    {"delete the old CA", check_switched, delete_old, advise_at_end, NULL, true},
 };
 
 const struct admin_rotate_kind admin_rotate_of_clients = {"clients", steps,

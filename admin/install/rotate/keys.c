@@ -10,6 +10,7 @@
 #include "admin/cli/report.h"
 #include "admin/install/cluster/commands.h"
 #include "admin/install/cluster/files.h"
+#include "admin/install/rotate/callers.h"
 #include "admin/install/rotate/probe.h"
 
 enum key { CLUSTER, ROUTER, ADMIN, KEY_COUNT };
@@ -21,6 +22,11 @@ struct keys {
     struct net_key_pair old[KEY_COUNT], new[KEY_COUNT];
     bool is_rebuilt; /* The old admin key is unknown. */
 };
+
+static struct {                    /* The nodes' last answers about their callers. */
+    bool is_seen[ACCESS_KEYS_MAX]; /* By the keys of the record: a process uses it now. */
+    bool is_blind;                 /* A node is too old to tell. */
+} last_look;
 
 static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
 {
@@ -101,6 +107,52 @@ static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
     }
 }
 
+static void visit_unprepared(struct admin_rotate *rotation,
+                             const struct admin_rotate_caller *caller, void *keys)
+{
+    if (caller->key != NULL)
+        last_look.is_seen[caller->key - rotation->users.record.keys] = true;
+    if (!admin_rotate_trusts(caller, &((const struct keys *)keys)->new[CLUSTER].public_half))
+        admin_rotate_wait_for(rotation, "%s lacks the new cluster.yaml, or is too old to tell",
+                              caller->name);
+}
+
+static void visit_with_old_key(struct admin_rotate *rotation,
+                               const struct admin_rotate_caller *caller, void *context)
+{
+    const struct keys *keys = context;
+    if (caller->key != NULL ? is_old(keys, caller->key)
+                            : !net_key_equal(&caller->facts->key, &keys->new[CLUSTER].public_half))
+        admin_rotate_wait_for(
+            rotation, "%s still runs with that old key; restart it with the new one", caller->name);
+}
+
+static void visit_trusting_old(struct admin_rotate *rotation,
+                               const struct admin_rotate_caller *caller, void *keys)
+{
+    if (admin_rotate_trusts(caller, &((const struct keys *)keys)->old[CLUSTER].public_half))
+        admin_rotate_wait_for(rotation, "%s still trusts the old cluster key in its cluster.yaml",
+                              caller->name);
+}
+
+static void need_callers(struct admin_rotate *rotation, admin_rotate_visit *visit,
+                         struct keys *keys)
+{
+    memset(&last_look, 0, sizeof(last_look));
+    last_look.is_blind = !admin_rotate_callers(rotation, visit, keys);
+}
+
+static void warn_of_unchecked(const struct admin_rotate *rotation)
+{
+    for (size_t i = 0; i < rotation->without.count; i++)
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s was not checked, and may be locked out.",
+                   rotation->without.items[i]);
+    if (last_look.is_blind)
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
+                   "Nodes of an earlier version cannot tell which services and libtorc programs "
+                   "this locks out, such as the history's recorder.");
+}
+
 /* ---- Step 1 ---- */
 
 /* The old keys are kept before the first new one exists. Later, the profile may have a new one. */
@@ -161,9 +213,18 @@ static int add_new(struct admin_rotate *rotation)
 
 static void advise_of_cluster_file(const struct admin_rotate *rotation)
 {
-    admin_rotate_print_install(rotation, "" /* options */, false /* restarts */);
-    fprintf(rotation->out, "libtorc programs and other operators need the new %s/cluster.yaml.\n",
+    admin_rotate_print_install(rotation, false /* restarts */);
+    const struct access_record *record = &rotation->users.record;
+    fprintf(rotation->out,
+            "Copy the new %s/cluster.yaml to all who have their own: the history's recorder, a "
+            "standby\n"
+            "loader, an importer, consoles, backups, libtorc programs and other operators.\n",
             rotation->folder.profile);
+    for (uint32_t i = 0; i < record->key_count; i++) {
+        if (!admin_admission_has_named(&record->keys[i]))
+            fprintf(rotation->out, "  key '%s': %s\n", record->keys[i].name,
+                    admin_rotate_holder(record->keys[i].role));
+    }
 }
 
 /* ---- Step 2 ---- */
@@ -174,14 +235,33 @@ static int check_admitted(struct admin_rotate *rotation)
     if (keys_read(rotation, &keys) != 0)
         return 1;
     need_new_key(rotation, &keys, NULL /* listener */, "does not admit the new cluster key");
+    need_callers(rotation, visit_unprepared, &keys);
     return 0;
 }
 
 static int switch_to_new(struct admin_rotate *rotation)
 {
+    const struct access_record *record = &rotation->users.record;
     struct keys keys;
-    /* Somebody may have revoked a new key, and no router would start with it. */
-    if (keys_read(rotation, &keys) != 0 || admit(rotation, &keys) != 0 ||
+    if (keys_read(rotation, &keys) != 0)
+        return 1;
+    warn_of_unchecked(rotation);
+    for (uint32_t i = 0; i < record->key_count && !last_look.is_blind; i++) {
+        const struct access_key *key = &record->keys[i];
+        if (!last_look.is_seen[i] && !is_old(&keys, key) && !is_among(key, keys.new) &&
+            !admin_rotate_leaves_out(rotation, key))
+            admin_harm(ADMIN_INTERRUPTS_CLIENTS,
+                       "The key '%s' (%s) is not in use now. Unless its holder has the new "
+                       "cluster.yaml, it is locked out when the nodes restart.",
+                       key->name, admin_rotate_holder(key->role));
+    }
+    for (enum key key = ROUTER; key < KEY_COUNT; key++) {
+        if (access_record_find_key(record, keys.new[key].public_half.bytes) == NULL)
+            admin_harm(ADMIN_ENDS_PROTECTION,
+                       "Somebody has revoked the new %s, and this admits it again.",
+                       new_files[key]);
+    }
+    if (!admin_agree("Hand out the new keys?") || admit(rotation, &keys) != 0 ||
         install(rotation, CLUSTER) != 0 || install(rotation, ROUTER) != 0)
         return 1;
     return admin_cluster_invites_write(rotation->folder.profile);
@@ -189,7 +269,10 @@ static int switch_to_new(struct admin_rotate *rotation)
 
 static void advise_restart(const struct admin_rotate *rotation)
 {
-    admin_rotate_print_install(rotation, "" /* options */, true /* restarts */);
+    admin_rotate_print_install(rotation, true /* restarts */);
+    fprintf(rotation->out,
+            "Restart each service that runs with a key of the profile, such as %s/admin.key.\n",
+            rotation->folder.profile);
 }
 
 /* ---- Step 3 ---- */
@@ -210,6 +293,7 @@ static int check_switched(struct admin_rotate *rotation)
             admin_rotate_wait_for(rotation, "the router at %s still runs with the old key '%s'",
                                   router->address, key->name);
     }
+    need_callers(rotation, visit_with_old_key, &keys);
     return 0;
 }
 
@@ -243,8 +327,7 @@ static int lock_old_out(struct admin_rotate *rotation)
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "This locks out the old cluster key%s, and so all older copies of the profile.",
                names);
-    for (size_t i = 0; i < rotation->without.count; i++)
-        admin_harm(ADMIN_INTERRUPTS_CLIENTS, "That includes %s.", rotation->without.items[i]);
+    warn_of_unchecked(rotation);
     if (!rotation->routers.is_complete)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                    "These nodes cannot tell whether all routers have the new key.");
@@ -267,6 +350,7 @@ static int check_refused(struct admin_rotate *rotation)
     if (keys_read(rotation, &keys) != 0)
         return 1;
     need_nodes(rotation);
+    need_callers(rotation, visit_trusting_old, &keys);
     const Torc__Wire__ChangeAccess back = revocation_of(rotation, &keys);
     for (size_t i = 0; i < back.n_revoke_keys; i++)
         admin_rotate_wait_for(rotation,
@@ -314,11 +398,11 @@ static void advise_at_end(const struct admin_rotate *rotation)
 
 static const struct admin_rotate_step steps[] = {
     {"make new keys, and admit them beside the old ones", NULL, add_new, advise_of_cluster_file,
-     false, true},
+     NULL, true},
     {"give the nodes and routers their new keys", check_admitted, switch_to_new, advise_restart,
-     false, false},
-    {"lock the old keys out", check_switched, lock_old_out, advise_of_cluster_file, false, true},
-    {"delete the old keys", check_refused, list_others, advise_at_end, false, false},
+     NULL, true},
+    {"lock the old keys out", check_switched, lock_old_out, advise_of_cluster_file, NULL, true},
+    {"delete the old keys", check_refused, list_others, advise_at_end, NULL, false},
 };
 
 const struct admin_rotate_kind admin_rotate_of_keys = {"keys", steps,

@@ -31,7 +31,7 @@ static void print_next(const struct command *command)
     for (size_t i = 0; i < rotation->without.count; i++)
         admin_text_add(without, sizeof(without), " --without %s", rotation->without.items[i]);
     admin_print(rotation->out, "Then run `torc-admin cluster rotate %s%s%s`.\n", kind->name,
-                kind->steps[taken].needs_finish ? " --finish" : "", without);
+                kind->steps[taken].show != NULL ? " --finish" : "", without);
 }
 
 static int refuse_unsafe(const struct command *command)
@@ -44,7 +44,9 @@ static int refuse_unsafe(const struct command *command)
         admin_print(stderr, "  %s\n", json_string_value(json_array_get(rotation->obstacles, i)));
     if (count > OBSTACLES_SHOWN_MAX)
         fprintf(stderr, "  and %zu more\n", count - OBSTACLES_SHOWN_MAX);
-    fputs("If a machine is gone for good, leave it out with --without HOST.\n", stderr);
+    fputs("To lock out a machine or a program instead, add --without HOST, or --without KEY with "
+          "the name of its key.\n",
+          stderr);
     if (rotation->folder.taken > 0)
         print_next(command);
     return ADMIN_ROTATE_WAITS;
@@ -81,9 +83,10 @@ static int take_next(struct command *command)
     int code = await_safe(command, step);
     if (code != 0)
         return code;
-    if (step->needs_finish && !rotation->finishes) {
+    if (step->show != NULL && !rotation->finishes) {
         fprintf(rotation->out, "Step %u of %u was done before, and nothing was changed.\n",
                 number - 1, kind->step_count);
+        step->show(rotation);
         print_next(command);
         return 0;
     }
@@ -138,7 +141,8 @@ static const struct admin_usage usage = {
     "\n"
     "Each run checks that the cluster has followed the last step, takes the next one, and prints\n"
     "what you do then. So you can repeat it at any time, also after Ctrl-C. It asks before it\n"
-    "begins, and before it locks anybody out.\n"
+    "begins, and before it locks anybody out. `keys` waits for each node, router, service and\n"
+    "libtorc program that still needs an old key. `clients` names the clients with old passwords.\n"
     "\n"
     "Exit status:\n"
     "  0  the step is done; the output says whether it was the last one\n"
@@ -166,7 +170,7 @@ int admin_cluster_rotate_main(int argc, char **argv)
         {"--finish", ADMIN_OPTION_FLAG, NULL,
          "for `clients`: all of them have the new ca.crt and passwords", &rotation->finishes, 0, 0},
         {"--without", ADMIN_OPTION_TEXTS, "HOST",
-         "do not wait for this host, node or router, which is lost; it is locked out",
+         "do not wait for this host, node, router or access key; it is locked out",
          &rotation->without, 0, 0},
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait until a step is safe (20s)", &command.patience_ms, 0, BASE_DAY_MS},

@@ -43,8 +43,14 @@ void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ..
 {
     va_list arguments;
     va_start(arguments, format);
-    json_array_append_new(rotation->obstacles, json_vsprintf(format, arguments));
+    json_t *text = json_vsprintf(format, arguments);
     va_end(arguments);
+    size_t at = 0, count = json_array_size(rotation->obstacles);
+    while (at < count && !json_equal(json_array_get(rotation->obstacles, at), text))
+        at++;
+    if (at == count)
+        json_array_append(rotation->obstacles, text);
+    json_decref(text);
 }
 
 bool admin_rotate_has_node(const struct admin_rotate *rotation, const struct cluster_map_node *node)
@@ -96,13 +102,12 @@ static void print_loop(const struct admin_rotate *rotation)
     fputs("; do ssh $host sudo torc-setup ", rotation->out);
 }
 
-void admin_rotate_print_install(const struct admin_rotate *rotation, const char *options,
-                                bool restarts)
+void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts)
 {
     fprintf(rotation->out, "Install the new invite on every machine%s:\n",
             restarts ? ", and then restart one after the other" : "");
     print_loop(rotation);
-    fprintf(rotation->out, "%s<", options);
+    fputc('<', rotation->out);
     admin_word_write(rotation->folder.profile, rotation->out);
     fputs("/invite; done\n", rotation->out);
     if (restarts) {

@@ -16,7 +16,7 @@ enum { ADMIN_ROTATE_WAITS = 3 }; /* The exit status if the next step is not safe
 
 struct admin_rotate { /* It is large: keep it in static memory. */
     struct admin_rotate_folder folder;
-    struct admin_texts without; /* Nodes and hosts that the checks leave out. */
+    struct admin_texts without; /* Nodes, hosts and access keys that the checks leave out. */
     bool finishes;
     FILE *out; /* For people. */
 
@@ -36,8 +36,9 @@ struct admin_rotate_step {
     int (*take)(struct admin_rotate *rotation);
     /* Prints what the operator does after the step. */
     void (*advise)(const struct admin_rotate *rotation);
-    bool needs_finish; /* No program can check that the step is safe, so it needs --finish. */
-    bool asks;         /* `take` passes a gate of admin/cli/frame.h before it changes anything. */
+    /* Not NULL: no program can prove that the step is safe, so it needs --finish. A run without that calls this. */
+    void (*show)(const struct admin_rotate *rotation);
+    bool asks; /* `take` passes a gate of admin/cli/frame.h before it changes anything. */
 };
 
 struct admin_rotate_kind {
@@ -51,6 +52,7 @@ extern const struct admin_rotate_kind admin_rotate_of_keys, admin_rotate_of_clie
 int admin_rotate_look(struct admin_rotate *rotation);
 void admin_rotate_close(struct admin_rotate *rotation);
 
+/* Adds an obstacle, unless it is known. */
 void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -63,7 +65,6 @@ bool admin_rotate_has_router(const struct admin_rotate *rotation,
 void admin_rotate_need_routers(struct admin_rotate *rotation);
 
 /* Prints the commands that install the invite on all hosts, and that restart them if `restarts`. */
-void admin_rotate_print_install(const struct admin_rotate *rotation, const char *options,
-                                bool restarts);
+void admin_rotate_print_install(const struct admin_rotate *rotation, bool restarts);
 
 #endif /* TORC_ADMIN_INSTALL_ROTATE_ROTATION_H */

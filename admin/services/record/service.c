@@ -283,8 +283,12 @@ static void on_recorded(void *context, const struct admin_history_state *state)
 static void on_note(void *context, const char *event, bool is_warning, const char *text)
 {
     enum base_log_level level = is_warning ? BASE_LOG_WARN : BASE_LOG_INFO;
-    if (is_warning || ((struct service *)context)->order->ret_single == NULL)
-        admin_service_log(level, event, "%s", text);
+    const struct service *service = context;
+    char refusal[ADMIN_SAID_SIZE] = "";
+    if (is_warning)
+        admin_lines_add_refusal(service->lines, refusal, sizeof(refusal));
+    if (is_warning || service->order->ret_single == NULL)
+        admin_service_log(level, event, "%s%s", text, refusal);
 }
 
 static int64_t suspended_ms(void)

@@ -51,7 +51,7 @@ def keys_are_turned_on(cluster):
         cluster.admin("status", expect=1)
     with cluster.using(cluster.keys / "admin.key"):
         assert cluster.admin(*adopt, "--check", expect=0)[1].endswith("none")
-        cluster.tool("user", "set", "guest", "--", "on", "nopass")
+        cluster.tool("user", "set", "guest", "--new", "--", "on", "nopass")
         cluster.admin(*adopt, expect=0)
         assert "added: user guest" in cluster.admin(*adopt, "--check", expect=3)[1]
         assert "has keys already" in cluster.admin("cluster", "adopt", cluster.dir / "second", expect=2)[1]

@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """Types the procedures of docs/run/keys.md while a client writes. Each case needs a cluster of its own."""
 
+import atexit
+import re
 import shutil
+import subprocess
 
 import machines
 from machines import Load
@@ -18,8 +21,35 @@ def add_shop(site):
     site.run("echo old-secret | torc-admin user set shop --password-file - --profile prod -- on '~*' +@all")
 
 
+class Recorder:
+    """Runs on the machine r, which is no machine of the cluster."""
+
+    def __init__(self, site, key):
+        self.site, self.log = site, site.dir / "recorder.log"
+        site.run(f"mkdir -p r; cp {key} r/key; cp prod/cluster.yaml r")
+        with open(self.log, "w") as log:
+            self.process = subprocess.Popen(
+                "torc-admin history record archive --cluster-file r/cluster.yaml --key-file r/key".split(),
+                cwd=site.dir, env=site.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        atexit.register(self.stop)
+        self.await_point()
+
+    def newest(self):
+        said = self.site.run("torc-admin history list archive", expect=None)
+        return max(map(int, re.findall(r"point (\d+) \(", said)), default=0)
+
+    def await_point(self):
+        before = self.newest()
+        wait_until(lambda: self.newest() > before, "the history has a new point")
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait()
+
+
 def replace_all(site, load, hosts, own_ca=""):
     """`own_ca` is what the clients have beside the profile's ca.crt."""
+    site.run("mkdir -p r")
     text = site.type(blocks_under(PAGE, "Replacing the keys")[0].replace("a b d", " ".join(hosts)))
     assert "every node refuses the old ones" in text
     begin, finish = blocks_under(PAGE, "Replacing the clients' secrets")
@@ -88,7 +118,14 @@ def a_stolen_machine(site):
     assert len(site.admin("status")["routers"]) == 3
     zones = {node["host"]: node["zone"] for node in site.admin("status")["nodes"]}
     assert zones[site.hosts["d"]] == "north", zones
+    site.run("torc-admin access add history --role backup --file history.key --profile prod")
+    recorder = Recorder(site, "history.key")
     replace_all(site, load, "abd")
+    recorder.await_point()
+    site.run("cp old/cluster.yaml r")
+    wait_until(lambda: "this process is locked out" in recorder.log.read_text(), "the recorder says why it fails")
+    recorder.stop()
+    site.run("torc-admin access revoke history --yes --profile prod")
     check_old_secrets_are_refused(site, "abd")
 
 
@@ -99,13 +136,15 @@ def steps_that_are_left_out(site):
         wait_until(lambda: text in (said := site.run(f"{ROTATE} --patience 0", expect=3)) or print(said), text)
         assert (site.dir / "prod/invite").read_bytes() == invite
 
-    def invite(hosts, options=""):
-        site.run(f"for host in {hosts}; do ssh $host sudo torc-setup {options} <prod/invite; done")
+    def invite(hosts):
+        site.run(f"for host in {hosts}; do ssh $host sudo torc-setup <prod/invite; done")
 
     load, c = Load(site, "abc"), f"{site.hosts['c']}:{site.port}"
     site.run("torc-admin cluster rotate keys --profile prod", expect=1)
     site.run("torc-admin cluster rotate clients --finish --yes --profile prod", expect=2)
     assert not list((site.dir / "prod").glob("rotation*"))
+    recorder = Recorder(site, "prod/admin.key")
+    shutil.copytree(site.dir / "prod", site.dir / "copy")
     site.run(ROTATE)
     # As if it had been killed just before its end.
     (site.dir / "prod/rotation-keys/step").unlink()
@@ -113,8 +152,11 @@ def steps_that_are_left_out(site):
     assert len(site.admin("access list")["keys"]) == 4
     invite("a b")
     refuses(f"{c} does not admit the new cluster key")
-    site.run(f"{ROTATE} --without c --dry-run")
+    site.run(f"{ROTATE} --without c --without admin --dry-run")
     invite("c")
+    refuses("(key 'admin') lacks the new cluster.yaml")
+    site.run("cp prod/cluster.yaml r; torc-admin access add nightly --role backup --file nightly.key --profile prod")
+    assert "'nightly'" in site.run(ROTATE.replace(" --yes", ""), expect=1)
     site.run(ROTATE)
     invite("a b c")
     site.run("for host in a b; do ssh $host sudo torc-setup restart --wait; done")
@@ -122,20 +164,34 @@ def steps_that_are_left_out(site):
     site.run("ssh c sudo torc-setup restart node-1 --wait")
     refuses("still runs with the old key 'router'")
     site.run("ssh c sudo torc-setup restart router-1 --wait")
+    refuses("(key 'admin') still runs with that old key")
+    recorder.stop()
+    recorder = Recorder(site, "prod/admin.key")
     site.run(ROTATE)
     invite("a b")
     refuses(f"{c} does not refuse the old cluster key")
     invite("c")
+    refuses("(key 'admin-2') still trusts the old cluster key")
+    site.run("cp prod/cluster.yaml r")
     assert site.admin("cluster rotate keys")["done"]
+    recorder.await_point()
+    site.run("cp -a prod second; torc-admin cluster cert --profile second; torc-admin cluster cert --profile copy")
+    assert "no router has" in site.run("torc-admin cluster rotate clients --profile second --yes --timeout 0", expect=3)
+    assert "old copy" in site.run("ssh a sudo torc-setup --yes <copy/invite", expect=2)
 
     clients = "torc-admin cluster rotate clients --profile prod --yes"
+    old = site.client("a", **site.secrets())
+    assert old.ping()
     site.run(clients)
     load.give(**site.secrets())
-    site.run(f"{clients} --finish")
-    invite("a b", "--yes")
+    assert re.search(r"has \d connections? with an old password: default@127", site.run(clients))
+    assert "default@127" in site.run(f"{clients} --finish")
+    invite("a b")
     assert f"{site.hosts['c']}:{site.port + 10} still has another" in site.run(f"{clients} --patience 2", expect=3)
-    invite("c", "--yes")
-    site.run(clients)
+    invite("c")
+    assert "stay logged in" in site.run(clients.replace(" --yes", ""), expect=1)
+    old.connection_pool.disconnect()
+    wait_until(lambda: "are rotated" in site.run(clients.replace(" --yes", ""), expect=None), "the rotation ends")
     load.check()
 
 

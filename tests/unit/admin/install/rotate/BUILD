@@ -14,6 +14,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         ],
     )
     for name in [
+        "callers_test",
         "certificates_test",
         "folder_test",
         "rotation_test",

@@ -118,7 +118,7 @@ int admin_user_set_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
         "Creates a user of Redis clients, or adds rules to it, as ACL SETUSER does. Put -- before\n"
-        "the rules if one begins with a minus. All routers follow within 2 s. It needs a yes\n"
+        "the rules if one begins with a minus. It ends once all routers follow. It needs a yes\n"
         "before clients lose their login or some of their rights.\n"
         "\n"
         "A name may be misspelt. So without --new it only creates a user that is `on`, and has a\n"
@@ -186,7 +186,7 @@ int admin_user_delete_main(int argc, char **argv)
     static struct admin_users users;
     static const struct admin_usage usage = {
         "torc-admin user delete NAME [OPTIONS]",
-        "Deletes a user of Redis clients. All routers close its connections within 2 s.\n"
+        "Deletes a user of Redis clients. All routers close its connections.\n"
         "\n"
         "Exit status: 0, the user is deleted; 1, there is no such user, something did not work, "
         "or\n"

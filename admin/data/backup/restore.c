@@ -12,6 +12,7 @@
 #include "admin/data/backup/settings.h"
 #include "admin/data/backup/shift.h"
 #include "admin/data/backup/users.h"
+#include "lib/access/change.h"
 #include "admin/data/backup/writer.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
@@ -148,6 +149,17 @@ static int check_empty(const struct restore *restore, uint64_t count)
     return 0;
 }
 
+/* The nodes would refuse the users only when the cluster is closed, and its keys are deleted. */
+static bool refuses_first_user(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->refuses_users && !reply->has_unguarded_users)
+            return true;
+    }
+    return false;
+}
+
 /* Whether it may take this backup. */
 static int check_target(const struct restore *restore, uint64_t count)
 {
@@ -161,6 +173,9 @@ static int check_target(const struct restore *restore, uint64_t count)
         admin_level_require(map->feature_level, CLUSTER_LEVEL_ACCESS,
                             "the backup's users, which --keep-users leaves out") != 0)
         return 1;
+    if (sets_users(restore) && refuses_first_user(&restore->view.status))
+        return admin_fail(
+            "the backup has users, which --keep-users leaves out: " ACCESS_USERS_NEED_KEYS);
     if (check_types(restore) != 0)
         return 1;
     if (manifest->code_rows > 0 && admin_level_require(map->feature_level, CLUSTER_LEVEL_CACHES,

@@ -204,7 +204,8 @@ def users_need_keys(cluster):
     assert remedy in client("CONFIG", "SET", "requirepass", SECRET) and remedy in client("ACL", "SETUSER", "u")
     assert remedy in cluster.admin("user", "set", "default", "resetkeys", "--yes", expect=1)[1]
     assert client.all(["CONFIG", "SET", "requirepass", ""], ["SET", "kept", 1]) == ["OK", "OK"]
-    assert list(users_of(cluster)) == ["default"]
+    assert remedy in cluster.admin("restore", cluster.dir / "backup", "--overwrite", "--yes", expect=1)[1]
+    assert client("GET", "kept") == "1" and list(users_of(cluster)) == ["default"]
 
 
 def users_survive_a_restore(cluster):
@@ -238,6 +239,7 @@ def users_survive_a_restore(cluster):
     shutil.rmtree(cluster.dir / "data1")
     cluster.storages = {}
     cluster.create(count=1)
+    cluster.client().flushall()
     cluster.admin("user", "set", "default", "#" + "a" * 64, "--yes", expect=0)
     cluster.admin("restore", backup, "--yes", expect=0)
     assert users_of(cluster)["shop"] == users["shop"]

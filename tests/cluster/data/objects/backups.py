@@ -89,7 +89,7 @@ def real_server(cluster):
         cluster.run("restore", place, "--missing", "--yes")
         assert cluster.contents() == {**before, b"large0": b"newer"}
         cluster.client().execute_command("ACL", "DELUSER", "reader")
-        cluster.run("restore", place, "--overwrite", "--yes")
+        cluster.run("restore", place, "--overwrite", "--replace-users", "--yes")
         wait_until(lambda: "reader" in cluster.client().acl_users(), "the user is back")
         wait_until(cluster.serves, "the cluster is open")
         assert cluster.contents() == before

@@ -125,7 +125,7 @@ def check_rotation_in_the_wrong_order():
     assert "no longer lists" in publish(only_old.replace(old, new), answer="no", expect=1)
     assert "torc-setup --yes <" in publish(only_old.replace(old, new), "--yes")
     assert "would be cut off" in invite("a", expect=2)
-    publish(f"{only_old}  - {new}\n")
+    assert "brings back a cluster key" in publish(f"{only_old}  - {new}\n", "--yes")
     invite("a")
     publish(only_old.replace(old, new))
     assert "still runs with its former cluster key" in invite("a", expect=2)

@@ -144,7 +144,7 @@ const struct admin_main_command admin_main_commands[] = {
      admin_node_replace_main, true, ENDS | MOVES},
     {&repair, "node address", "tell the cluster a node's new address", admin_node_address_main,
      true, PLANS},
-    {&repair, "node zone", "ID NAME: put a node into a zone", admin_node_zone_main, true, PLANS},
+    {&repair, "node zone", "ID NAME: put a node into a zone", admin_node_zone_main, true, ENDS},
     {&repair, "replica list", "the replicas: voters, learners, copies under way",
      admin_replica_list_main, true, HARMLESS},
     {&repair, "replica replace", "rebuild one replica, or move it", admin_replica_replace_main,

@@ -89,6 +89,17 @@ void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
     cluster_map_fini(&later);
 }
 
+void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster_map_node *node,
+                             const char *zone)
+{
+    struct cluster_map later;
+    cluster_map_init(&later, map->allocator);
+    cluster_map_copy(&later, map);
+    snprintf(later.nodes[node - map->nodes].zone, CLUSTER_ZONE_SIZE, "%s", zone);
+    warn_of_spread(map, &later);
+    cluster_map_fini(&later);
+}
+
 uint32_t admin_rule_violations(const struct cluster_map *map)
 {
     struct cluster_spread spread;

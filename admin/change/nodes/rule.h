@@ -14,6 +14,9 @@ int admin_rule_check_level(const struct cluster_map *map);
  * (NULL: none) joins. With both, also says how many of the leaver's replicas do not fit on the joiner. */
 void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
                      const struct cluster_map_node *joiner);
+/* Names the harm if the rule gets looser when this node of the map gets the zone, which may be empty. */
+void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster_map_node *node,
+                             const char *zone);
 /* The number of groups that break the rule. */
 uint32_t admin_rule_violations(const struct cluster_map *map);
 /* Prints what is left to do, if anything: a node keeps zones from counting, or groups break the rule. */

@@ -33,7 +33,9 @@ static int set_zone(struct admin_order *order)
                           node->id, reply->zone);
     admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node->id, "zone",
                               admin_json_label(node->zone), "zone_then", admin_json_label(zone)));
-    if (admin_order_stops_dry("The cluster stores the node's zone. No replica moves."))
+    admin_rule_warn_of_zone(&view->map, node, zone);
+    if (admin_order_stops_dry("The cluster stores the node's zone. No replica moves.") ||
+        !admin_agree("Change the zone?"))
         return 1;
     Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;

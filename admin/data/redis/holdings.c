@@ -185,9 +185,6 @@ static void file_print(const struct admin_rdb *file, FILE *out)
     if (!facts->has_checksum)
         fputs("  warning: it has no checksum (`rdbchecksum no`), so damage may go unnoticed\n",
               out);
-    if (facts->is_aof_base)
-        fputs("  warning: it is the base of an append-only file, and lacks all later writes\n",
-              out);
 }
 
 static void keys_print(const struct admin_holdings *holdings, FILE *out)

@@ -160,6 +160,13 @@ static int survey(struct import *import)
     source_name(import);
     admin_holdings_print(holdings, admin_out());
     admin_excluded_print(&import->excluded, admin_out());
+    for (size_t i = 0; i < import->wish->file_count; i++) {
+        if (import->wish->files[i].facts.is_aof_base && !import->wish->is_trial)
+            return admin_refuse(
+                "%s is the base of an append-only file, and lacks all later writes. `redis-cli "
+                "--rdb FILE` gets a whole snapshot, and --trial imports this one",
+                import->wish->files[i].path);
+    }
     if (holdings->lack_count > 0 && import->follower != NULL)
         return 2;
     if (holdings->lack_count > 0 && !import->wish->skips)

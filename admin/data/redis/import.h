@@ -15,6 +15,7 @@ enum { ADMIN_EXIT_WRITTEN_AFTERWARDS = 3 }; /* The cluster is open, and may lack
 
 struct admin_import_wish {
     bool overwrite, skips, only_checks;
+    bool is_trial; /* The cluster opens although its copy may lack writes. */
     struct admin_view *view;
     struct admin_workspace space;
     struct admin_rdb *files; /* They are open, and the caller closes them. */

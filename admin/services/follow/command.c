@@ -103,8 +103,8 @@ static int options_check(struct command *command, size_t count, size_t address_c
                             "no file");
     if ((wish->scans || wish->throttle != 0) && (command->finishes || address_count == 0))
         return admin_refuse("--scan and --throttle take an address, and do not belong to --finish");
-    if (wish->is_trial && (command->follows || command->finishes || address_count == 0))
-        return admin_refuse("--trial takes an address, and neither --follow nor --finish");
+    if (wish->import.is_trial && (command->follows || command->finishes))
+        return admin_refuse("--trial belongs to neither --follow nor --finish");
     if (command->follows && wish->spool == NULL && !wish->scans)
         return admin_refuse("--follow needs --spool DIR, a directory on a local disk for the "
                             "snapshot and for the writes that the cluster does not have yet. With "
@@ -146,7 +146,7 @@ static int exclusions_read(struct command *command)
 static int snapshots_fetch(void *context, struct admin_import_wish *import)
 {
     struct command *command = context;
-    if (!import->only_checks && !command->wish.is_trial &&
+    if (!import->only_checks && !command->wish.import.is_trial &&
         !admin_quiet_begin(&command->quiet, &command->wish.source))
         return admin_fail("%s. Nothing was imported; --trial accepts a copy that may lack writes",
                           command->quiet.error);
@@ -164,7 +164,7 @@ static const char *snapshots_doubt(void *context, enum admin_import_stage stage)
 {
     struct command *command = context;
     struct admin_quiet *quiet = &command->quiet;
-    if (command->wish.is_trial ||
+    if (command->wish.import.is_trial ||
         (stage == ADMIN_IMPORT_AFTER_KEYS ? admin_quiet_confirm(quiet) : admin_quiet_holds(quiet)))
         return NULL;
     /* Once the cluster is open, the operator may shut the source down. */
@@ -229,8 +229,8 @@ static int options_read(struct command *command, int argc, char **argv, size_t *
          &wish->scans, 0, 0},
         {"--throttle", ADMIN_OPTION_RATE, "RATE", "a scan reads at most so much (32MiB/s)",
          &wish->throttle, THROTTLE_MIN, INT64_MAX},
-        {"--trial", ADMIN_OPTION_FLAG, NULL,
-         "open the cluster although the source is still written", &wish->is_trial, 0, 0},
+        {"--trial", ADMIN_OPTION_FLAG, NULL, "accept a copy that lacks the source's later writes",
+         &wish->import.is_trial, 0, 0},
         {"--finish", ADMIN_OPTION_FLAG, NULL, "wait for the last write, and open the cluster",
          &command->finishes, 0, 0},
         {"--pause-writers", ADMIN_OPTION_DURATION, "DURATION",

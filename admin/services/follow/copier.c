@@ -49,7 +49,7 @@ static enum admin_follow_outcome copy_discard(struct copier_primary *primary, co
 {
     struct copier *copier = primary->copier;
     if (state_of(primary) == ADMIN_COPY_IS_STALE ||
-        (copier->follower->wish->is_trial && copier->has_passed))
+        (copier->follower->wish->import.is_trial && copier->has_passed))
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
     if (copier->follower->wish->is_alone && copier->has_passed) {
@@ -442,8 +442,8 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
             return outcome;
         if (state_count(copier, ADMIN_COPY_IS_WHOLE) < copier->next.count)
             continue;
-        const int code = follower->wish->is_trial ? trial_end(copier->site)
-                                                  : admin_follow_finish(follower->wish);
+        const int code = follower->wish->import.is_trial ? trial_end(copier->site)
+                                                         : admin_follow_finish(follower->wish);
         if (code != ADMIN_FINISH_BEHIND) {
             follower->code = code;
             return ADMIN_FOLLOW_DONE;

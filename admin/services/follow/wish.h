@@ -16,7 +16,6 @@ struct admin_follow_wish {
     bool restarts;
     bool scans;           /* The import uses no PSYNC. */
     bool is_alone;        /* It scans without --follow, so it also does the work of --finish. */
-    bool is_trial;        /* The cluster opens although its copy may lack writes. */
     uint64_t throttle;    /* Bytes per second that a scan reads. */
     uint64_t pause_ms;    /* 0: the operator has stopped the writers. */
     uint64_t sample_keys; /* 0: as many as half a second allows. */

@@ -82,6 +82,7 @@ def labels_change(cluster):
     for node, zone in zip(range(3, 7), "yyzz"):
         said = cluster.says(0, "node", "zone", node, zone)
     assert "do not count" not in said and "".join(cluster.column("zone").values()) == "xxyyzz"
+    assert "zones would no longer count" in cluster.says(1, "node", "zone", 3, "--none")
     assert "no node is in this zone" in cluster.says(1, "leader", "prefer", "w")
     cluster.says(0, "leader", "prefer", "y")
     assert set(cluster.shard_leaders()) == {3, 4}

@@ -489,6 +489,9 @@ def written_source(rig):
         rig.admin(*plain, expect=0)
 
     assert rig.torc("FLUSHALL") == "OK"
+    rig.server(203, "--appendonly", "yes", "--appenddirname", "aof")
+    base = next((cluster.dir / "aof").glob("*.base.rdb"))
+    assert "lacks all later writes" in rig.admin("import", base, "--yes", expect=2)
     do(source, [["ACL", "SETUSER", "default", "-info"]])
     assert "only a primary can confirm" in rig.admin(*of_replica, expect=1) and not is_closed(cluster)
 

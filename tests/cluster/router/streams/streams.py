@@ -117,7 +117,7 @@ def producers_as_in_redis(cluster, torc, program):
         assert told[0] == told[1], (words, told)
     do(redis, [["FLUSHALL"]])
     ids = fill(redis)
-    admin_json(cluster, "import", redis.save(), "--yes", "--overwrite", "--yes")
+    admin_json(cluster, "import", redis.save(), "--yes", "--overwrite")
     copy_check(torc, ids, facts(redis))
     redis.stop()
 

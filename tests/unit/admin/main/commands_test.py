@@ -19,7 +19,7 @@ HARMLESS = {
     "history list", "history extract", "history check", "history feed", "standby verify",
 }
 # These show a plan with --dry-run, and never need a yes.
-ONLY_PLAN = {"dev grow", "kubernetes", "shard remove", "node address", "node zone", "leader balance", "access add"}
+ONLY_PLAN = {"dev grow", "kubernetes", "shard remove", "node address", "leader balance", "access add"}
 
 
 @functools.cache

@@ -394,7 +394,7 @@ int admin_shard_add_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin shard add [--count N] [--replicas R] [--consensus NAME] [OPTIONS]",
         "Adds shards to a running cluster, on the nodes that have the fewest replicas. It shows\n"
-        "what it will do and asks, then waits until the new shards serve. Clients notice nothing.\n"
+        "what it will do, and then waits until the new shards serve. Clients notice nothing.\n"
         "A new shard owns no keys: `torc-admin rebalance` gives it its share. Called again, it\n"
         "adds more. Of two commands that plan the same shard at once, one adds it and the other\n"
         "fails. Once it has asked, Ctrl-C stops only the waiting.\n"

@@ -274,7 +274,7 @@ static int run(struct command *command)
 static const struct admin_usage usage = {
     "torc-admin init --profile DIR | --nodes ADDRESS,... [OPTIONS]",
     "Makes a new, empty cluster of formatted nodes that run. It finds the other nodes of their\n"
-    "machines, shows all, and asks. Then it gives them numbers and the initial configuration: the\n"
+    "machines, and shows all. Then it gives them numbers and the initial configuration: the\n"
     "nodes, the shards with their replicas, and the vnodes of each shard. When something is\n"
     "wrong, it says all that is, and no node has changed. The same command again changes nothing.\n"
     "With another map it makes the cluster anew, as long as no client has ever written to it.\n"

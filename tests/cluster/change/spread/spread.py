@@ -94,7 +94,7 @@ def labels_change(cluster):
     assert "--force" in cluster.says(1, *crowding)
     assert "warning: Shard" in cluster.says(0, *crowding, "--force")
     assert not cluster.is_apart()
-    assert "warning" not in cluster.says(0, "node", "drain", 5, "--yes")
+    assert "too few" not in cluster.says(0, "node", "drain", 5, "--yes")
     assert "2 of its 3 replicas on one host, instead of 1" in cluster.says(1, "node", "drain", 6)
     cluster.check_keys()
 

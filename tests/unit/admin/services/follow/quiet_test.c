@@ -63,7 +63,7 @@ Test(quiet, a_restart_is_noticed)
     expect_error("has restarted");
 }
 
-/* The replica has not got the primary's last write yet. */
+/* The last write has not reached the replica. */
 Test(quiet, the_primary_of_a_replica_counts)
 {
     struct mock *replica = mock_start();

@@ -247,7 +247,8 @@ enum wire_answer_status {
     /* The request ran. Each operation has a result. detail: how often databases were swapped. */
     WIRE_DONE = 1,
     WIRE_CHECK_FAILED, /* A CHECK failed, so nothing was changed. Final. detail: its index. */
-    WIRE_TOO_LATE,     /* This copy of the request ran after its last time, and did nothing. */
+    /* This copy of the request came after its last time, and did nothing. detail: 0, or enum wire_late_detail. */
+    WIRE_TOO_LATE,
     /* The group does not own a key. detail: vnode << 32 | group that owns it, or 0. */
     WIRE_MOVED,
     WIRE_NOT_LEADER, /* Not proposed. detail: the node that probably leads, or 0. */
@@ -276,6 +277,12 @@ enum {
 enum wire_busy_detail {
     WIRE_BUSY_KEY = 1 << 16, /* The key is locked or moves, and the request cannot wait for it. */
     WIRE_BUSY_STUCK,         /* The same, and the key has been locked for a second or more. */
+};
+
+/* Details of WIRE_TOO_LATE which say what has become of the other copies. Without one, a further copy may get one. */
+enum wire_late_detail {
+    WIRE_LATE_NEVER_RAN = 1 << 16, /* No copy has run, and none will. */
+    WIRE_LATE_FORGOTTEN,           /* The leader no longer knows. */
 };
 
 /* Why a part of a long transaction has failed: the high half of the detail of WIRE_CHECK_FAILED. */

@@ -265,6 +265,13 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
     }
 }
 
+bool router_call_needs_outcome(void *context, const void *call_of)
+{
+    const struct router_call *call = call_of;
+    return call != NULL && call->type->needs_outcome != NULL &&
+           call->type->needs_outcome(context, call);
+}
+
 bool router_call_is_unwanted(void *context, const void *call_of, bool may_have_run)
 {
     const struct router_call *call = call_of;

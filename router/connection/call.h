@@ -37,6 +37,8 @@ struct router_call_type {
     /* As the courier's sink.is_unwanted. NULL: all its writes are sent. */
     bool (*is_unwanted)(const struct router *router, const struct router_call *call,
                         bool may_have_run);
+    /* As the courier's sink.needs_outcome. NULL: its writes end at their deadline. */
+    bool (*needs_outcome)(const struct router *router, const struct router_call *call);
     /* Ends the wait of a blocking command: its client has left or was released, or the router stops. */
     void (*release)(struct router *router, const struct router_call *call);
     /* Hands the waits of a request to all calls that it has served (waits.h). NULL: only to this one. */
@@ -112,6 +114,7 @@ void router_call_tally(struct router_call *call, const struct router_outcome *ou
 void router_call_done(void *context, void *call, uint32_t part,
                       const struct router_outcome *outcome);
 bool router_call_is_unwanted(void *context, const void *call, bool may_have_run);
+bool router_call_needs_outcome(void *context, const void *call);
 /* The sink's hint that router_call_done will get the call soon. */
 void router_call_expect(const void *call);
 
@@ -127,6 +130,13 @@ static inline bool router_call_is_abandoned(const struct router *router,
                                             const struct router_call *call)
 {
     return call->wants_reply && router_has_departed(router, call->connection);
+}
+
+/* Whether the client has asked for the call's reply, and is still there. */
+static inline bool router_call_is_awaited(const struct router *router,
+                                          const struct router_call *call)
+{
+    return call->wants_reply && !router_has_departed(router, call->connection);
 }
 
 /* Whether the connection's first call keeps all later commands from beginning. */

@@ -46,6 +46,8 @@ struct wire_waits;
  * seven eighths of what it allows. */
 enum { ROUTER_TIMEOUT_MS_MAX = 50000 };
 
+enum { ROUTER_OUTCOME_WAIT_S = 60 }; /* See sink.needs_outcome. */
+
 /* Size of the address of a seed, with its NUL. Addresses in cluster maps are shorter. */
 enum { ROUTER_ADDRESS_SIZE_MAX = 256 };
 _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
@@ -117,6 +119,9 @@ struct router_courier_sink {
      * router_outcome_withdrawn, unless an earlier copy `may_have_run`. Such a write waits for its deadline, and
      * is sent all the same if a wanted write shares its request or waits behind it. May be NULL. */
     bool (*is_unwanted)(void *context, const void *call, bool may_have_run);
+    /* Whether the answer to the call's write may have the only copy of some data. Such a write is not sent to a silent
+     * leader. If it may have run, it waits for its outcome up to ROUTER_OUTCOME_WAIT_S beyond its deadline. May be NULL. */
+    bool (*needs_outcome)(void *context, const void *call);
     /* See router_courier_explain. A request of the call that was made at `began_us` has ended, and `done`
      * follows. `waits` adds up to the time since then; NULL: the request was fast. */
     void (*waited)(void *context, void *call, uint64_t began_us, const struct wire_waits *waits);

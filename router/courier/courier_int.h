@@ -81,6 +81,8 @@ struct router_request {
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */
     bool in_doubt;
+    uint8_t
+        extra_s; /* By so many seconds its deadline has been put off, to wait for its outcome. */
     /* Requests of one owner with one key_hash keep their order. */
     uint64_t number, owner, key_hash;
     /* For a whole request: where in `bytes` the operation begins whose key decides the group. */
@@ -662,7 +664,12 @@ void router_request_finish(struct router_courier *courier, struct router_request
 
 /* ---- failure.c ---- */
 
-/* Ends a request whose deadline has passed, or that came too late. */
+/* Whether the request writes, and sink.needs_outcome holds for one of its callers. */
+bool router_request_needs_outcome(const struct router_courier *courier,
+                                  const struct router_request *request);
+/* Ends a request whose deadline has passed, or lets it wait for its outcome. */
+void router_request_expire(struct router_courier *courier, struct router_request *request);
+/* Ends a request that has no answer. */
 void router_request_fail(struct router_courier *courier, struct router_request *request);
 
 /* ---- reshape.c ---- */

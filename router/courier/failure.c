@@ -92,21 +92,29 @@ static struct router_group *missing_participant(const struct router_courier *cou
     return NULL;
 }
 
-void router_request_fail(struct router_courier *courier, struct router_request *request)
+static bool may_have_run(const struct router_request *request)
 {
-    if (request->group != NULL && request->deadline_us <= courier->now_us &&
-        request->group->answered_us < request->created_us)
+    return request->writes && (request->in_doubt || request->state == ROUTER_REQUEST_SENT);
+}
+
+/* Lets the work behind a request that has timed out end together, and not one timeout after the other. */
+static void stall_note(const struct router_courier *courier, const struct router_request *request)
+{
+    if (request->group != NULL && request->group->answered_us < request->created_us)
         request->group->given_up_us = courier->now_us;
     /* The commit of a transaction may have had only a moment. */
     if (request->lane != NULL &&
         courier->now_us - request->created_us >=
             (uint64_t)courier->config.request_timeout_ms * 500 &&
-        request->deadline_us <= courier->now_us &&
         request->lane->answered_us <= request->created_us)
         request->lane->stalled_us = courier->now_us;
-    bool may_happen = request->writes &&
-                      (request->in_doubt || request->state == ROUTER_REQUEST_SENT) &&
-                      !TORC_MUTANT(NOTHING_DONE_EARLY);
+}
+
+void router_request_fail(struct router_courier *courier, struct router_request *request)
+{
+    if (request->deadline_us <= courier->now_us)
+        stall_note(courier, request);
+    bool may_happen = may_have_run(request) && !TORC_MUTANT(NOTHING_DONE_EARLY);
     bool refused = (courier->choice.stopped || courier->users.holds_map) && !may_happen;
     struct router_group *missing = missing_participant(courier, request);
     struct router_group *at_fault = missing != NULL ? missing : request->group;
@@ -121,6 +129,9 @@ void router_request_fail(struct router_courier *courier, struct router_request *
                   : missing->leader == ROUTER_NO_LEADER ? "no leader was found"
                                                         : "the leader did not answer",
         .group = at_fault == NULL ? 0 : at_fault->id,
+        .timeout_ms = request->extra_s == 0
+                          ? 0
+                          : (uint32_t)((courier->now_us - router_request_began_us(request)) / 1000),
     };
     if (may_happen)
         courier->counters.unknown++;
@@ -134,4 +145,41 @@ void router_request_fail(struct router_courier *courier, struct router_request *
         at_fault->timeouts.reason = outcome.reason;
     }
     router_request_finish(courier, request, &outcome, NULL);
+}
+
+/* ---- Waiting for an outcome ---- */
+
+/* Older nodes cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
+ * commit, and the recipient of a part of a read is no caller. */
+bool router_request_needs_outcome(const struct router_courier *courier,
+                                  const struct router_request *request)
+{
+    const struct wire_request ops = router_request_encoded(request);
+    if (!request->writes || request->is_part || request->is_question ||
+        courier->sink.needs_outcome == NULL || courier->map == NULL ||
+        courier->map->feature_level < CLUSTER_LEVEL_SAFE || wire_request_is_staged(&ops))
+        return false;
+    for (size_t i = 0; i < request->recipient_count; i++) {
+        if (request->recipients[i].writes &&
+            courier->sink.needs_outcome(courier->sink.context, request->recipients[i].call))
+            return true;
+    }
+    return false;
+}
+
+/* The last time stays, so no further copy runs: each only asks for the outcome. The wait goes by seconds, since the
+ * client may leave. A stall of this process counts as one of them, and so an answer in its socket is still read. */
+void router_request_expire(struct router_courier *courier, struct router_request *request)
+{
+    enum { SECOND_US = 1000 * 1000 };
+    if (!may_have_run(request) || request->extra_s == ROUTER_OUTCOME_WAIT_S ||
+        !router_request_needs_outcome(courier, request)) {
+        router_request_fail(courier, request);
+        return;
+    }
+    if (request->extra_s++ == 0)
+        stall_note(courier, request);
+    router_deadlines_remove(courier, request);
+    request->deadline_us = courier->now_us + SECOND_US;
+    router_deadlines_add(courier, request);
 }

@@ -23,6 +23,7 @@ enum condition {
     /* The group's clock has jumped since the request got its last time, so that time is wrong. */
     JUMPED_AHEAD = 1 << 3,
     JUMPED_BACK = 1 << 4,
+    AWAITED = 1 << 5, /* It is a write in doubt whose caller needs the outcome. */
 };
 
 /* Whether a copy of the request may have run, or may still run, after this refusal. */
@@ -39,6 +40,7 @@ enum step {
     SLOW_LANE,   /* As PAUSE_LANE, and the window shrinks. */
     AWAIT_KEY,   /* Only this request waits: locked_keys.c. */
     AWAIT_TIME,  /* Only this request waits, and may then be refused: no_time.c. */
+    ASK_AGAIN,   /* Only this request waits, until the leader can tell its outcome. */
     FOLLOW_KEY,  /* The request goes to the key's new owner, once the courier knows one. */
     RENEW,       /* The request gets a new number and last time. */
     SEND_SINGLY, /* Each operation gets its own request, since the leader may allow some of them. */
@@ -89,6 +91,12 @@ static const struct refusal refusals[] = {
     {WIRE_TOO_EARLY,  ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the leader's clock did not catch up"},
     {WIRE_TOO_LATE,   ANY,                 NO_DOUBT | JUMPED_AHEAD, RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
+    {WIRE_TOO_LATE,   WIRE_LATE_NEVER_RAN, ALWAYS,                  END_LATE,      RULED_OUT, WIRE_CAUSE_RETRIES,
+     "the request arrived too late"},
+    {WIRE_TOO_LATE,   WIRE_LATE_FORGOTTEN, ALWAYS,                  END_LATE,      AS_BEFORE, WIRE_CAUSE_RETRIES,
+     "the request arrived too late"},
+    {WIRE_TOO_LATE,   ANY,                 AWAITED,                 ASK_AGAIN,     AS_BEFORE, WIRE_CAUSE_RETRIES,
+     "the request arrived too late"},
     {WIRE_TOO_LATE,   ANY,                 ALWAYS,                  END_LATE,      AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the request arrived too late"},
 
@@ -115,7 +123,8 @@ static unsigned conditions_of(const struct router_courier *courier,
     if (!request->in_doubt)
         conditions |= NO_DOUBT;
     else if (request->writes)
-        conditions |= WRITE_IN_DOUBT;
+        conditions |=
+            WRITE_IN_DOUBT | (router_request_needs_outcome(courier, request) ? AWAITED : 0);
     if (request->stale) /* A stale read has no last time. */
         return conditions;
     if (jump_ms > CLOCK_JUMP_MS)
@@ -206,6 +215,10 @@ static void step_take(struct router_courier *courier, struct router_request *req
         break;
     case AWAIT_TIME:
         router_request_lacks_time(courier, request);
+        break;
+    case ASK_AGAIN:
+        router_request_postpone(courier, request,
+                                courier->now_us + (uint64_t)courier->config.probe_ms * 1000);
         break;
     case FOLLOW_KEY:
         follow_key(courier, request);

@@ -45,7 +45,6 @@ static bool has_wanted_write(const struct router_courier *courier, const struct 
     return false;
 }
 
-/* An earlier copy may run until the deadline, so the request can neither change nor end before. */
 static void keep_back(struct router_courier *courier, struct router_request *request)
 {
     router_request_postpone(courier, request,
@@ -95,6 +94,7 @@ static bool request_withdraw(struct router_courier *courier, struct router_reque
     size_t count = request->writes && !request->is_part ? unwanted_count(courier, request) : 0;
     if (count == 0 || (request->in_doubt && has_wanted_write(courier, request)))
         return false;
+    /* An earlier copy may run until the deadline, so the request can neither change nor end before. */
     if (request->in_doubt) {
         keep_back(courier, request);
         return true;
@@ -109,17 +109,31 @@ static bool request_withdraw(struct router_courier *courier, struct router_reque
     return true;
 }
 
+/* A copy for a leader that has died would leave the write in doubt, and its client would wait for a minute. */
+static bool awaits_leader(struct router_courier *courier, struct router_group *group,
+                          struct router_request *request)
+{
+    if (request->in_doubt || !router_request_needs_outcome(courier, request))
+        return false;
+    request->reason = "the leader did not answer";
+    keep_back(courier, request);
+    router_leader_probe(courier, group);
+    return true;
+}
+
 void router_requests_withdraw(struct router_courier *courier, struct router_group *group)
 {
     if (courier->sink.is_unwanted == NULL || group->leader == ROUTER_NO_LEADER)
         return;
     const struct router_replica *leader = &group->replicas[group->leader];
     const struct router_request *kept = NULL;
+    bool is_silent = group->asked_us != 0 && router_courier_misses_leader(courier, group->id);
     for (uint64_t sequence = leader->sequence; sequence < leader->credit;) {
         struct router_request *request = kept != NULL ? kept->next : group->waiting.first;
         if (request == NULL)
             return;
-        if (!request_withdraw(courier, request)) {
+        if (!request_withdraw(courier, request) &&
+            !(is_silent && awaits_leader(courier, group, request))) {
             kept = request;
             sequence++;
         }

@@ -1,5 +1,6 @@
 /*
- * router/courier/withdraw -- keeps back the writes that their callers no longer want (sink.is_unwanted).
+ * router/courier/withdraw -- keeps back the writes that their callers no longer want (sink.is_unwanted), and
+ * those that must not go to a silent leader (sink.needs_outcome).
  */
 #ifndef TORC_ROUTER_COURIER_WITHDRAW_H
 #define TORC_ROUTER_COURIER_WITHDRAW_H

@@ -59,6 +59,11 @@ static bool key_is_unwanted(const struct router *router, const struct router_cal
     return router_command_takes(call->command) && router_call_is_abandoned(router, call);
 }
 
+static bool key_needs_outcome(const struct router *router, const struct router_call *call)
+{
+    return router_command_takes(call->command) && router_call_is_awaited(router, call);
+}
+
 /* ---- Beginning ---- */
 
 /* Whether the operation's result may come from the cache. */
@@ -75,7 +80,8 @@ static bool is_cached(const struct router *router, const struct router_call *cal
 static void operation_begin(struct router *router, struct router_connection *connection,
                             const struct router_command *command, const struct router_plan *plan)
 {
-    static const struct router_call_type type = {.done = key_done, .is_unwanted = key_is_unwanted};
+    static const struct router_call_type type = {
+        .done = key_done, .is_unwanted = key_is_unwanted, .needs_outcome = key_needs_outcome};
     struct router_call *call = router_command_call(router, connection, command, &type);
     (void)base_builder_resize(&call->state, sizeof(struct key_call));
     struct key_call *state = state_of(call);

@@ -66,6 +66,7 @@ struct router_courier_sink router_sink(struct router *router)
                                         .wrote = router_cache_wrote,
                                         .expect = router_call_expect,
                                         .is_unwanted = router_call_is_unwanted,
+                                        .needs_outcome = router_call_needs_outcome,
                                         .waited = router_call_waited};
 }
 

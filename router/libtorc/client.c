@@ -308,6 +308,13 @@ static bool on_is_unwanted(void *context, const void *tag, bool may_have_run)
            client->engine_sink.is_unwanted(client->engine_sink.context, tag, may_have_run);
 }
 
+static bool on_needs_outcome(void *context, const void *tag)
+{
+    const struct libtorc_client *client = context;
+    return client->engine != NULL && !is_own(tag) &&
+           client->engine_sink.needs_outcome(client->engine_sink.context, tag);
+}
+
 /* ---- Calls ---- */
 
 /* `tag` NULL: all commands, and for good. */
@@ -433,10 +440,13 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
     client->allocator = allocator;
     client->config = *config;
     client->unbegun_at_us = client->drained_at_us = BASE_NEVER;
-    client->courier = router_courier_new(
-        allocator, config,
-        (struct router_courier_sink){
-            .done = on_outcome, .context = client, .wake = on_wake, .is_unwanted = on_is_unwanted});
+    client->courier =
+        router_courier_new(allocator, config,
+                           (struct router_courier_sink){.done = on_outcome,
+                                                        .context = client,
+                                                        .wake = on_wake,
+                                                        .is_unwanted = on_is_unwanted,
+                                                        .needs_outcome = on_needs_outcome});
     client->relay = router_relay_new(client->courier);
     return client;
 }

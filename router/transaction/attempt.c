@@ -213,7 +213,7 @@ static void begin(struct router_batch *batch)
         deadline_renew(batch->router, at);
         TORC_ASSERT(at->batch == NULL && !at->is_withdrawn);
         at->batch = batch;
-        at->is_void = at->has_taken = at->has_written = false;
+        at->is_void = at->has_taken = at->has_written = at->script_has_removed = false;
         if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
             at->reply.size = 0;
         at->deferred.size = at->monitored.size = at->called.size = 0;

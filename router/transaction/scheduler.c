@@ -92,6 +92,7 @@ static const struct router_call_type call_type = {.done = router_attempt_done,
                                                   .work_free = transaction_free,
                                                   .work_size = transaction_size,
                                                   .is_unwanted = router_withdrawal_is_due,
+                                                  .needs_outcome = router_withdrawal_needs_outcome,
                                                   .release = router_waiter_release,
                                                   .waited = router_attempt_waited};
 

@@ -286,9 +286,11 @@ void service_start_write(struct shard_service *service, const struct wire_reques
                               SERVICE_PART_AGAIN);
         return;
     }
+    /* A late copy goes into the log, which refuses it. That moves the clock, so the next copy learns the outcome. */
+    bool is_late = request->last_time < service->leadership.stamp;
     /* A flush would wait here for one arriving vnode after the other. Only its attempts make the senders pause. */
     bool spans =
-        request->op_count > 1 && !wire_request_is_staged(request) &&
+        !is_late && request->op_count > 1 && !wire_request_is_staged(request) &&
         (shard_request_locks_all(request) || !shard_moves_await(service->moves, request)) &&
         spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */

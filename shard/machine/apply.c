@@ -291,6 +291,30 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
     return status;
 }
 
+/* Answers a copy whose last time the applied entries have passed, so that no entry can run it any more. False: this
+ * group cannot tell the outcome, since another one has the records, or a prepared attempt may still commit. */
+static bool late_copy_answer(struct shard_run *run, const struct wire_request *request)
+{
+    struct shard_machine *machine = run->machine;
+    const struct txn_age age = {request->last_time, request->client.high, request->client.low,
+                                request->number};
+    struct shard_record record;
+    enum torc_status status = shard_records_recall(&machine->records, request, &record);
+    if (status == TORC_OK) {
+        (void)shard_answer_again(run, request, record.answer);
+        return true;
+    }
+    uint32_t vnode = shard_request_plan(machine, request).record_vnode;
+    if (vnode == SHARD_RECORD_VNODE_NONE || !shard_vnode_owned(machine, vnode) ||
+        txn_participant_holds(machine->participant, &age))
+        return false;
+    machine->counters.too_late++;
+    (void)shard_answer_refusal(run, request->client, request->number, WIRE_TOO_LATE,
+                               status == TORC_NOT_FOUND ? WIRE_LATE_NEVER_RAN
+                                                        : WIRE_LATE_FORGOTTEN);
+    return true;
+}
+
 enum torc_status shard_machine_admit(struct shard_machine *machine,
                                      const struct wire_request *request, uint64_t stamp,
                                      struct shard_outcomes *outcomes)
@@ -299,9 +323,11 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
         return TORC_INVALID;
     TORC_ASSERT(wire_request_writes(request));
     struct shard_record record;
+    struct shard_run run = {.machine = machine, .outcomes = outcomes};
     uint64_t clock = machine->state.clock;
+    if (request->last_time < clock && late_copy_answer(&run, request))
+        return TORC_EXISTS;
     if (shard_records_find(&machine->records, request->client, request->number, clock, &record)) {
-        struct shard_run run = {.machine = machine, .outcomes = outcomes};
         (void)shard_answer_again(&run, request, record.answer);
         return TORC_EXISTS;
     }

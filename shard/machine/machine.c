@@ -47,6 +47,7 @@ static enum torc_status records_load(struct shard_machine *machine)
             break;
     }
     store_iterator_free(iterator);
+    shard_records_note_forgotten(&machine->records, machine->state.clock);
     return status == TORC_NOT_FOUND ? TORC_OK : status;
 }
 

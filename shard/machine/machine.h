@@ -124,7 +124,7 @@ void shard_machine_expect(struct shard_machine *machine, const struct wire_reque
  * Decides whether the leader may propose a client's request that writes. `stamp` is the clock that
  * the leader would give to an entry now. It is needed because the clock of an idle group stands
  * still, and may be far behind.
- * TORC_EXISTS: the request is a retry. The recorded answer was added to `outcomes`: do not propose.
+ * TORC_EXISTS: the request is a retry, or too late. Its answer was added to `outcomes`: do not propose.
  * TORC_BUSY: the request records have reached their limit.
  * TORC_INVALID: the request's last time is too far ahead, or the request is marked as internal.
  * Only the leader itself makes internal requests.

@@ -162,6 +162,8 @@ static void draw_limits(struct sim_options *options)
     limits->request_size_max =
         (uint32_t)draw(prng, least, small ? least + 100 : LIMITS_REQUEST_SIZE_MAX);
     options->node.records_bytes_max = chance(prng, 200) ? draw(prng, 2000, 200000) : 4 << 20;
+    options->node.memory.memory_records =
+        options->node.records_bytes_max; /* For expired records. */
     options->node.request_time_max_ms =
         chance(prng, 500) ? draw(prng, options->request_timeout_ms / 2, 10000) : 60000;
 }

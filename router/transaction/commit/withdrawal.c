@@ -25,17 +25,42 @@ static bool is_unwanted(const struct router *router, const struct router_transac
                                         router_waiter_is_over(router, transaction->waiter)));
 }
 
+static bool sends_commit(const struct router_batch *batch)
+{
+    return (batch->phase == ROUTER_PHASE_DIRECT || router_batch_has_run(batch)) &&
+           !router_staging_is_committed(batch);
+}
+
 bool router_withdrawal_is_due(const struct router *router, const struct router_call *call,
                               bool may_have_run)
 {
     const struct router_batch *batch = ((const struct router_transaction *)call->work)->batch;
     size_t count = 0;
-    if ((batch->phase != ROUTER_PHASE_DIRECT && !router_batch_has_run(batch)) ||
-        router_staging_is_committed(batch))
+    if (!sends_commit(batch))
         return false;
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
         count += is_unwanted(router, at, may_have_run);
     return may_have_run ? count == batch->count : count > 0;
+}
+
+/* Whether its reply may have the only copy of some data. Queues also pop by a read and a removal, as with LRANGE and
+ * LTRIM. A script that returns no string has nothing to lose by that. A receipt is a second copy. */
+static bool hands_out(const struct router_transaction *transaction)
+{
+    const struct base_builder *reply = &transaction->reply;
+    return transaction->receipt == NULL &&
+           (transaction->takes || transaction->has_taken || transaction->reads_and_removes ||
+            (transaction->script_has_removed && reply->size > 0 &&
+             memchr(reply->data, '$', reply->size) != NULL));
+}
+
+bool router_withdrawal_needs_outcome(const struct router *router, const struct router_call *call)
+{
+    const struct router_batch *batch = ((const struct router_transaction *)call->work)->batch;
+    const struct router_transaction *at = sends_commit(batch) ? batch->first : NULL;
+    while (at != NULL && !(hands_out(at) && router_call_is_awaited(router, at->call)))
+        at = at->next_in_batch;
+    return at != NULL;
 }
 
 bool router_withdrawal_has_happened(const struct router_batch *batch)

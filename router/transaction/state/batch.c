@@ -148,6 +148,7 @@ void router_batch_note_write(struct router_batch *batch, bool adds)
 {
     batch->fills |= adds && !batch->eval.has_removed;
     batch->eval.has_removed |= !adds && batch->eval.script != NULL;
+    batch->current->script_has_removed |= batch->eval.has_removed;
 }
 
 uint8_t router_batch_adding_flags(const struct router_batch *batch)

@@ -197,10 +197,14 @@ static bool changes_nothing(const struct router_command *command)
 /* A blocking command that finds nothing must begin to wait, so its words show nothing. Nor do a script's. */
 static void takes_note(struct router_transaction *transaction)
 {
-    bool has_script = false;
+    bool has_script = false, has_read = false;
     transaction->may_only_take = true;
     for (size_t i = 0; i < transaction->statements.count; i++) {
         const struct router_command *command = transaction->statements.list[i].command;
+        transaction->reads_and_removes |=
+            has_read &&
+            (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_DENYOOM)) == ROUTER_FLAG_WRITE;
+        has_read |= (command->flags & ROUTER_FLAG_READONLY) != 0;
         if (router_command_takes(command))
             transaction->takes =
                 transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);

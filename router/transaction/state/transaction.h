@@ -88,8 +88,9 @@ struct router_transaction {
     bool is_exec, is_pipelined;
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
-    bool takes;         /* Its words show takes, whatever else it does. */
-    bool may_only_take; /* Its words show no other write, but its scripts may have one. */
+    bool takes;             /* Its words show takes, whatever else it does. */
+    bool may_only_take;     /* Its words show no other write, but its scripts may have one. */
+    bool reads_and_removes; /* Its words show a read, and behind it a write that adds nothing. */
     /* The client's user when the transaction began. It holds a reference, so all its runs have the same
      * rights, whoever else is in the batch. NULL: no users were stored. */
     struct acl_user *user;
@@ -137,6 +138,7 @@ struct router_transaction {
     struct router_lookups lookups;
     bool is_void;                /* Nothing takes effect, and `reply` is all of the reply. */
     bool has_taken, has_written; /* A take has changed a key. Another command has. */
+    bool script_has_removed;     /* A script has called a command that writes and adds nothing. */
 
     /* For catalog.c. */
     unsigned code_needs;    /* enum router_code_needs. 0: it has all that it needs. */

@@ -9,7 +9,10 @@ enum {
     BLOCK_HEAD_SIZE = 8,
     RECORD_HEAD_SIZE = 40,
     TABLE_SPARSE_SHARE = 16, /* A table with fewer records for its slots is made anew. */
-    ID_SIZE = 24,            /* Client and number, the first bytes of a record. */
+    /* The expired blocks of all groups take at most this share of the budget, and at most so many bytes. */
+    EXPIRED_SHARE = 8,
+    EXPIRED_SIZE_MAX = 32 << 20,
+    ID_SIZE = 24, /* Client and number, the first bytes of a record. */
 };
 
 struct shard_record_node {
@@ -28,6 +31,7 @@ struct shard_record_block {
     size_t size, capacity;
     size_t memory_size; /* Allocated size of this struct and its nodes. */
     uint32_t count, count_max;
+    struct shard_record_block *next_expired;
     struct shard_record_node nodes[];
 };
 
@@ -88,6 +92,11 @@ static void block_free(struct shard_records *records, struct shard_record_block 
     shard_chunks_give(&records->chunks, block, block->memory_size);
 }
 
+static size_t memory_of(const struct shard_record_block *block)
+{
+    return block->capacity + block->memory_size;
+}
+
 static void block_reserve(struct shard_records *records, struct shard_record_block *block,
                           size_t size)
 {
@@ -110,6 +119,10 @@ void shard_records_fini(struct shard_records *records)
         block_free(records, records->open);
     for (size_t i = 0; i < records->heap_count; i++)
         block_free(records, records->heap[i]);
+    for (struct shard_record_block *at = records->expired_first, *next; at != NULL; at = next) {
+        next = at->next_expired;
+        block_free(records, at);
+    }
     base_array_free(records->allocator, records->heap, &records->heap_capacity,
                     sizeof(struct shard_record_block *));
     base_hash_table_fini(&records->table);
@@ -162,6 +175,12 @@ static bool table_has(const struct shard_records *records, const struct shard_re
     return false;
 }
 
+static void table_add_block(struct base_hash_table *table, struct shard_record_block *block)
+{
+    for (uint32_t i = 0; i < block->count; i++)
+        base_hash_table_add(table, block->nodes[i].hash, base_hash_pointer(&block->nodes[i]));
+}
+
 void shard_records_trim(struct shard_records *records, size_t keep_max)
 {
     TORC_ASSERT(records->open == NULL);
@@ -171,13 +190,13 @@ void shard_records_trim(struct shard_records *records, size_t keep_max)
     if (table->slot_count * sizeof(*table->slots) <= keep_max ||
         table->count >= table->slot_count / TABLE_SPARSE_SHARE)
         return;
+    size_t count = table->count;
     base_hash_table_fini(table);
-    base_hash_table_reserve(table, records->count);
-    for (size_t i = 0; i < records->heap_count; i++) {
-        struct shard_record_block *block = records->heap[i];
-        for (uint32_t k = 0; k < block->count; k++)
-            base_hash_table_add(table, block->nodes[k].hash, base_hash_pointer(&block->nodes[k]));
-    }
+    base_hash_table_reserve(table, count);
+    for (size_t i = 0; i < records->heap_count; i++)
+        table_add_block(table, records->heap[i]);
+    for (struct shard_record_block *at = records->expired_first; at != NULL; at = at->next_expired)
+        table_add_block(table, at);
 }
 
 static void id_write(uint8_t id[ID_SIZE], struct wire_client_id client, uint64_t number)
@@ -198,7 +217,7 @@ void shard_records_prefetch(const struct shard_records *records, struct wire_cli
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
                         uint64_t number, uint64_t clock, struct shard_record *ret_record)
 {
-    if (records->count == 0)
+    if (records->table.count == 0)
         return false;
     uint8_t id[ID_SIZE];
     id_write(id, client, number);
@@ -215,6 +234,21 @@ bool shard_records_find(const struct shard_records *records, struct wire_client_
         return true;
     }
     return false;
+}
+
+enum torc_status shard_records_recall(const struct shard_records *records,
+                                      const struct wire_request *request,
+                                      struct shard_record *ret_record)
+{
+    if (shard_records_find(records, request->client, request->number, 0 /* clock */, ret_record))
+        return TORC_OK;
+    return request->last_time > records->forgotten_time ? TORC_NOT_FOUND : TORC_UNKNOWN;
+}
+
+void shard_records_note_forgotten(struct shard_records *records, uint64_t clock)
+{
+    if (clock > records->forgotten_time)
+        records->forgotten_time = clock;
 }
 
 /* ---- The heap: closed blocks by the time at which they expire ---- */
@@ -338,11 +372,19 @@ uint64_t shard_records_first_time(const struct shard_records *records)
     return records->heap_count > 0 ? records->heap[0]->last_time : 0;
 }
 
-bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_t *ret_slot)
+/* Each group has a share of its own, so that busy groups cannot push out the answers of a stalled one. */
+static uint64_t expired_bytes_max(const struct shard_records *records)
 {
-    if (!shard_records_due(records, clock))
-        return false;
-    struct shard_record_block *block = heap_pop(records);
+    const struct shard_records_budget *budget = records->budget;
+    if (budget == NULL)
+        return 0;
+    uint64_t all = budget->bytes_max / EXPIRED_SHARE;
+    return (all < EXPIRED_SIZE_MAX ? all : EXPIRED_SIZE_MAX) / budget->groups;
+}
+
+static void oldest_forget(struct shard_records *records)
+{
+    struct shard_record_block *block = records->expired_first;
     for (uint32_t i = 0; i < block->count; i++) /* Together, the slots come in the time of a few. */
         base_hash_table_prefetch(&records->table, block->nodes[i].hash);
     for (uint32_t i = 0; i < block->count; i++) {
@@ -350,11 +392,27 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
         bool removed = base_hash_table_remove(&records->table, node->hash, base_hash_pointer(node));
         TORC_ASSERT(removed);
     }
+    shard_records_note_forgotten(records, block->last_time);
+    records->expired_first = block->next_expired;
+    records->expired_bytes -= memory_of(block);
+    block_free(records, block);
+}
+
+bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_t *ret_slot)
+{
+    if (!shard_records_due(records, clock))
+        return false;
+    struct shard_record_block *block = heap_pop(records);
     TORC_ASSERT(records->count >= block->count && records->bytes >= block->size);
     records->count -= block->count;
     bytes_set(records, records->bytes - block->size);
     *ret_slot = block->slot;
-    block_free(records, block);
+    *(records->expired_first != NULL ? &records->expired_last->next_expired
+                                     : &records->expired_first) = block;
+    records->expired_last = block;
+    records->expired_bytes += memory_of(block);
+    while (records->expired_bytes > expired_bytes_max(records))
+        oldest_forget(records);
     return true;
 }
 
@@ -472,4 +530,11 @@ void shard_records_check(const struct shard_records *records)
     }
     TORC_ASSERT(records->open == NULL);
     TORC_ASSERT(count == records->count && bytes == records->bytes);
+    bytes = 0;
+    for (const struct shard_record_block *at = records->expired_first; at != NULL;
+         at = at->next_expired) {
+        count += at->count;
+        bytes += memory_of(at);
+    }
+    TORC_ASSERT(count == records->table.count && bytes == records->expired_bytes);
 }

@@ -8,6 +8,10 @@
  * whose own last time has passed is no longer found, even if its block still exists. So it does not
  * matter when exactly a block is deleted.
  *
+ * After a stall, a sender may ask for the outcome of a request whose last time has passed. So the newest deleted
+ * blocks stay in memory as *expired* blocks, up to a size. They differ between replicas, and so must never
+ * decide what an entry does: only shard_records_recall sees them.
+ *
  * A block's value: u8 version, 3 zero, u32 count, then for each record u64 client high, u64 low,
  * u64 number, u64 last time, u32 vnode, u32 answer size, answer.
  */
@@ -59,6 +63,10 @@ struct shard_records {
     uint32_t open_count_max;
     uint64_t count; /* Number of records. */
     uint64_t bytes; /* Size of the values of all blocks. */
+    /* The expired blocks, the oldest first. `count` and `bytes` do not include them, but the table does. */
+    struct shard_record_block *expired_first, *expired_last;
+    uint64_t expired_bytes;
+    uint64_t forgotten_time; /* No record with a later last time is missing from the table. */
 };
 
 /* `allocator` is borrowed for its life. */
@@ -79,7 +87,14 @@ uint64_t shard_records_allowance(const struct shard_records *records);
  * `clock`. */
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
                         uint64_t number, uint64_t clock, struct shard_record *ret_record);
-/* Has the processor load what that search will read, while the caller does something else. */
+/* For a request whose last time has passed. TORC_OK: this is its record. TORC_NOT_FOUND: it never had one here.
+ * TORC_UNKNOWN: its record may have been forgotten. */
+enum torc_status shard_records_recall(const struct shard_records *records,
+                                      const struct wire_request *request,
+                                      struct shard_record *ret_record) TORC_MUST_CHECK;
+/* Notes that records with last times up to this clock may be missing, as after a restart. */
+void shard_records_note_forgotten(struct shard_records *records, uint64_t clock);
+/* Has the processor load what a search will read, while the caller does something else. */
 void shard_records_prefetch(const struct shard_records *records, struct wire_client_id client,
                             uint64_t number);
 

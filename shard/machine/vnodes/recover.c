@@ -197,6 +197,7 @@ static void vnode_settle(struct shard_run *run, uint32_t vnode, uint64_t owner_e
     /* Lost entries may have written and deleted any key, so no WATCH of an absent key may hold. */
     if (owner_epoch != 0 && (before != MOVE_OWNED || machine->loss.waits)) {
         state->deleted = run->clock;
+        shard_records_note_forgotten(&machine->records, run->clock);
         shard_deleted_keys_add_vnode(run, vnode);
     }
     if (before == MOVE_SEALED)

@@ -220,6 +220,7 @@ cc_library(
     )
     for name in [
         "connection/waits_test",
+        "courier/outcome_wait_test",
         "courier/settled_test",
         "courier/split_read_test",
         "courier/waits_test",

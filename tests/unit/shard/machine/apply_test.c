@@ -344,6 +344,38 @@ Test(machine_apply, admission)
     fixture_fini(&fixture);
 }
 
+static uint64_t late_detail(struct fixture *fixture, const struct wire_request *request)
+{
+    shard_outcomes_clear(fixture->outcomes);
+    cr_assert_eq(shard_machine_admit(fixture->machine, request, fixture->stamp, fixture->outcomes),
+                 TORC_EXISTS);
+    struct wire_answer answer = fixture_answer(fixture, request->number);
+    cr_assert_eq(answer.status, WIRE_TOO_LATE);
+    return answer.detail;
+}
+
+/* A restart loses the expired records, so the leader must no longer say that a late request never ran. */
+Test(machine_apply, a_late_copy_learns_only_what_is_certain)
+{
+    struct fixture fixture;
+    fixture_init(&fixture);
+    struct wire_op add = op_add("k", 1);
+    uint8_t bytes[256];
+    struct wire_request request;
+    size_t size =
+        wire_request_begin(bytes, sizeof(bytes), fixture_client(), 900, fixture.stamp + minute, 0);
+    size += wire_op_write(bytes + size, sizeof(bytes) - size, &add);
+    wire_request_end(bytes, size, 1);
+    cr_assert_eq(wire_request_read(base_bytes_of(bytes, size), &fixture.config.limits, &request),
+                 TORC_OK);
+    fixture_sleep(&fixture, 61 * 1000);
+    fixture_do_op(&fixture, op_put("k", "1"));
+    cr_assert_eq(late_detail(&fixture, &request), WIRE_LATE_NEVER_RAN);
+    fixture_reopen(&fixture);
+    cr_assert_eq(late_detail(&fixture, &request), WIRE_LATE_FORGOTTEN);
+    fixture_fini(&fixture);
+}
+
 /* When the records have reached their limit, new requests are refused, and retries are still
  * answered. When records have expired, new requests are admitted again. */
 Test(machine_apply, records_are_bounded)

@@ -232,3 +232,33 @@ Test(records, trimming_keeps_the_records)
     shard_records_fini(&records);
     counting_fini(&counting);
 }
+
+/* The newest expired records are recalled, but never found. Of the older ones nothing is claimed. */
+Test(records, expired_records_are_recalled_up_to_a_size)
+{
+    enum { COUNT = 1000 };
+    struct counting counting;
+    struct shard_records records;
+    struct shard_records_budget budget = {.bytes_max = 256 << 10};
+    struct shard_record record;
+    shard_records_init(&records, counting_init(&counting));
+    shard_records_share(&records, &budget);
+    for (uint64_t i = 1, slot; i <= COUNT; i++) {
+        shard_records_open(&records, 1);
+        add(&records, i, i);
+        (void)shard_records_close(&records, i);
+        cr_assert(shard_records_expire(&records, i + 1, &slot));
+    }
+    shard_records_trim(&records, 0);
+    shard_records_check(&records);
+    cr_assert(budget.bytes == 0 && !has(&records, COUNT, COUNT + 1));
+    cr_assert_leq(records.expired_bytes, budget.bytes_max / 8);
+    struct wire_request request = {.client = client, .number = COUNT, .last_time = COUNT};
+    cr_assert_eq(shard_records_recall(&records, &request, &record), TORC_OK);
+    request.number++;
+    cr_assert_eq(shard_records_recall(&records, &request, &record), TORC_NOT_FOUND);
+    request.number = request.last_time = 1;
+    cr_assert_eq(shard_records_recall(&records, &request, &record), TORC_UNKNOWN);
+    shard_records_fini(&records);
+    counting_fini(&counting);
+}

@@ -26,6 +26,7 @@ KINDS = {"delete data": DELETES, "end a protection": ENDS, "interrupt clients": 
          "take a doubtful argument": DOUBTFUL, "move data": MOVES}
 # These harms need clusters of other kinds.
 ELSEWHERE = {
+    ("cluster rotate", ENDS),  # tests/cluster/install/lost/procedures.py
     ("node zone", ENDS),  # tests/cluster/change/spread/spread.py
     ("init", DELETES),  # tests/cluster/shard/birth/no_numbers.py
     ("grow", ENDS), ("grow", MOVES), ("replace", ENDS), ("replace", MOVES),  # tests/cluster/change/resize

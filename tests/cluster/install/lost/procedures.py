@@ -156,7 +156,11 @@ def steps_that_are_left_out(site):
     invite("c")
     refuses("(key 'admin') lacks the new cluster.yaml")
     site.run("cp prod/cluster.yaml r; torc-admin access add nightly --role backup --file nightly.key --profile prod")
-    assert "'nightly'" in site.run(ROTATE.replace(" --yes", ""), expect=1)
+    keys = site.admin("access list")["keys"]
+    new = next(key["name"] for key in keys if key["role"] == "router" and key["name"] != "router")
+    site.run(f"torc-admin access revoke {new} --yes --profile prod")
+    said = site.run(ROTATE.replace(" --yes", ""), expect=1)
+    assert "'nightly'" in said and "admits it again" in said, said
     site.run(ROTATE)
     invite("a b c")
     site.run("for host in a b; do ssh $host sudo torc-setup restart --wait; done")

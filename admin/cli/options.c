@@ -10,6 +10,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "lib/base/program.h"
 #include "lib/base/wording.h"
 
@@ -219,20 +220,6 @@ int admin_options_span(const struct admin_option *options, size_t option_count, 
     return argc;
 }
 
-static bool number_read(const char *text, uint64_t *ret_number)
-{
-    uint64_t number = 0;
-    if (*text == '\0' || strlen(text) > 18)
-        return false;
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        number = number * 10 + (uint64_t)(*text - '0');
-    }
-    *ret_number = number;
-    return true;
-}
-
 /* Stores the value of an option. Returns 0, or 2 after it has printed why it refuses the value. */
 static int option_take(const struct admin_option *option, const char *value)
 {
@@ -242,7 +229,8 @@ static int option_take(const struct admin_option *option, const char *value)
         return 0;
     case ADMIN_OPTION_NUMBER: {
         uint64_t number;
-        if (!number_read(value, &number) || number < option->min || number > option->max)
+        if (!base_number_read_unsigned(base_bytes_text(value), &number) || number < option->min ||
+            number > option->max)
             return admin_refuse("%s is '%s'; it must be a whole number from %" PRIu64
                                 " to %" PRIu64,
                                 option->name, value, option->min, option->max);

@@ -1,5 +1,6 @@
 #include "admin/data/history/time/times.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,28 +12,17 @@
 #define DURATION_MS_MAX (36525 * BASE_DAY_MS)
 
 static const char no_form[] = "is no time. Write " ADMIN_HISTORY_TIME_FORMS;
+static const char no_date[] =
+    "is not in the calendar. The order is year-month-day hours:minutes:seconds";
 
 /* ---- Pieces of text. These move *at behind what they have read. ---- */
 
-static bool is_digit(char letter)
+static bool digits_take(const char **at, size_t count_max, uint64_t *ret_number)
 {
-    return letter >= '0' && letter <= '9';
-}
-
-static bool digits_take(const char **at, int count_min, int count_max, uint64_t *ret_number)
-{
-    int count = 0;
-    for (*ret_number = 0; count < count_max && is_digit(**at); count++)
-        *ret_number = *ret_number * 10 + (uint64_t)(*(*at)++ - '0');
-    return count >= count_min;
-}
-
-static bool field_take(const char **at, int count_min, int count_max, int *ret_number)
-{
-    uint64_t number;
-    bool good = digits_take(at, count_min, count_max, &number);
-    *ret_number = (int)number;
-    return good;
+    const size_t count = strspn(*at, "0123456789");
+    *ret_number = strtoull(*at, NULL, 10);
+    *at += count;
+    return count > 0 && count <= count_max;
 }
 
 static bool word_take(const char **at, const char *word)
@@ -42,39 +32,21 @@ static bool word_take(const char **at, const char *word)
     return is_there;
 }
 
-static void spaces_skip(const char **at)
-{
-    *at += strspn(*at, " ");
-}
-
 static bool is_end(const char *at)
 {
-    spaces_skip(&at);
-    return *at == '\0';
+    return at[strspn(at, " ")] == '\0';
 }
 
 /* Takes ".5" or ",123456", if it is there. Digits beyond milliseconds are dropped. */
 static uint64_t fraction_take(const char **at)
 {
     uint64_t ms = 0;
-    if ((**at != '.' && **at != ',') || !is_digit((*at)[1]))
+    if ((**at != '.' && **at != ',') || !isdigit((unsigned char)(*at)[1]))
         return 0;
     ++*at;
-    for (uint64_t weight = 100; is_digit(**at); weight /= 10)
+    for (uint64_t weight = 100; isdigit((unsigned char)**at); weight /= 10)
         ms += weight * (uint64_t)(*(*at)++ - '0');
     return ms;
-}
-
-/* ---- Durations ---- */
-
-static bool duration_take(const char **at, uint64_t *ret_ms)
-{
-    const struct base_units_form form = {.quantity = BASE_MILLISECONDS, .refuses_months = true};
-    uint64_t ms;
-    if (base_units_take(form, at, &ms) != NULL || ms > DURATION_MS_MAX)
-        return false;
-    *ret_ms = ms;
-    return true;
 }
 
 /* ---- Dates ---- */
@@ -83,59 +55,40 @@ struct date {
     struct tm fields;
     uint64_t ms;
     bool has_day, has_zone;
-    long offset_s;
 };
 
-static bool day_take(const char **at, struct tm *fields)
+/* strptime also takes one digit for two. But "14:2" may be 14:02, or what is left of 14:20. */
+static bool fields_take(const char **at, const char *format, struct tm *fields)
 {
-    if (!field_take(at, 4, 4, &fields->tm_year) || !word_take(at, "-") ||
-        !field_take(at, 2, 2, &fields->tm_mon) || !word_take(at, "-") ||
-        !field_take(at, 2, 2, &fields->tm_mday))
-        return false;
-    fields->tm_year -= 1900;
-    fields->tm_mon--;
-    return true;
+    *at = strptime(*at, format, fields);
+    return *at != NULL && isdigit((unsigned char)(*at)[-2]);
 }
 
-static bool clock_take(const char **at, struct date *date)
+/* Returns NULL, or what is wrong. */
+static const char *date_read(const char *at, struct date *date)
 {
-    struct tm *fields = &date->fields;
-    if (!field_take(at, 1, 2, &fields->tm_hour) || !word_take(at, ":") ||
-        !field_take(at, 2, 2, &fields->tm_min))
-        return false;
-    if (!word_take(at, ":"))
-        return true;
-    bool good = field_take(at, 2, 2, &fields->tm_sec);
-    date->ms = fraction_take(at);
-    return good;
-}
-
-static bool zone_take(const char **at, struct date *date)
-{
-    int hours, minutes = 0;
-    spaces_skip(at);
-    date->has_zone = !is_end(*at);
-    if (!date->has_zone || word_take(at, "Z") || word_take(at, "UTC"))
-        return true;
-    bool is_west = word_take(at, "-");
-    if ((!is_west && !word_take(at, "+")) || !field_take(at, 2, 2, &hours))
-        return false;
-    if ((word_take(at, ":") || is_digit(**at)) && !field_take(at, 2, 2, &minutes))
-        return false;
-    date->offset_s = (is_west ? -60L : 60L) * (hours * 60 + minutes);
-    return hours < 24 && minutes < 60;
-}
-
-static bool date_take(const char *at, struct date *date)
-{
-    date->has_day = strspn(at, "0123456789") == 4;
-    if (date->has_day && !day_take(&at, &date->fields))
-        return false;
+    const size_t digit_count = strspn(at, "0123456789");
+    date->has_day = digit_count == 4 && at[4] == '-';
+    if (!date->has_day && at[digit_count] != ':')
+        return no_form;
+    if (date->has_day && !fields_take(&at, "%Y-%m-%d", &date->fields))
+        return no_date;
     if (date->has_day && is_end(at))
-        return true;
+        return NULL;
     if (date->has_day && !word_take(&at, "T") && !word_take(&at, " "))
-        return false;
-    return clock_take(&at, date) && zone_take(&at, date) && is_end(at);
+        return no_form;
+    if (!fields_take(&at, "%H:%M", &date->fields))
+        return at == NULL || isdigit((unsigned char)*at) ? no_date : no_form;
+    if (*at == ':') {
+        if (!fields_take(&at, ":%S", &date->fields))
+            return no_date;
+        date->ms = fraction_take(&at);
+    }
+    at += strspn(at, " ");
+    date->has_zone = *at != '\0';
+    if (date->has_zone && !word_take(&at, "Z") && !word_take(&at, "UTC"))
+        at = strptime(at, "%z", &date->fields);
+    return at != NULL && is_end(at) && labs(date->fields.tm_gmtoff) < 86400 ? NULL : no_form;
 }
 
 long admin_history_zone_offset_s(uint64_t unix_ms)
@@ -173,20 +126,20 @@ static const char *date_to_unix(const struct date *date, uint64_t *ret_ms)
     time_t seconds = timegm(&fields);
     if (fields.tm_mon != date->fields.tm_mon || fields.tm_mday != date->fields.tm_mday ||
         fields.tm_hour != date->fields.tm_hour || fields.tm_min != date->fields.tm_min)
-        return "is not in the calendar. The order is year-month-day hours:minutes:seconds";
+        return no_date;
     if (fields.tm_year <= 70)
         return "is before the year 1971";
     uint64_t wall_ms = (uint64_t)seconds * 1000 + date->ms;
     if (!date->has_zone)
         return local_to_unix(wall_ms, ret_ms);
-    *ret_ms = wall_ms - (uint64_t)(date->offset_s * 1000);
+    *ret_ms = wall_ms - (uint64_t)(date->fields.tm_gmtoff * 1000);
     return NULL;
 }
 
 /* Sets the day to that of 12 hours ago, or to today if the time would then be longer ago. */
 static void day_choose(struct date *date, uint64_t now_ms)
 {
-    long offset_s = date->has_zone ? date->offset_s : admin_history_zone_offset_s(now_ms);
+    long offset_s = date->has_zone ? date->fields.tm_gmtoff : admin_history_zone_offset_s(now_ms);
     time_t now_s = (time_t)(now_ms / 1000) + offset_s;
     time_t given_s = (date->fields.tm_hour * 60L + date->fields.tm_min) * 60 + date->fields.tm_sec;
     struct tm day = {.tm_mday = 1};
@@ -202,31 +155,30 @@ const char *admin_history_moment_read(const char *text, uint64_t now_ms,
                                       struct admin_history_moment *ret_moment)
 {
     struct admin_history_moment moment = {.kind = ADMIN_MOMENT_TIME, .moves = true};
+    const struct base_units_form duration = {.quantity = BASE_MILLISECONDS, .refuses_months = true};
     struct date date = {.ms = 0};
     const char *flaw = NULL;
     uint64_t number;
-    spaces_skip(&text);
+    text += strspn(text, " ");
     const char *latest = text, *point = text, *unix_time = text, *ago = text;
     if ((word_take(&latest, "latest") || word_take(&latest, "now")) && is_end(latest)) {
         moment.kind = ADMIN_MOMENT_LATEST;
-    } else if (digits_take(&point, 1, 18, &number) && is_end(point)) {
+    } else if (digits_take(&point, 18, &number) && is_end(point)) {
         moment = (struct admin_history_moment){.kind = ADMIN_MOMENT_POINT, .point = number};
-    } else if (word_take(&unix_time, "@") && digits_take(&unix_time, 1, 11, &number)) {
+    } else if (word_take(&unix_time, "@") && digits_take(&unix_time, 11, &number)) {
         moment.time_ms = number * 1000 + fraction_take(&unix_time);
         moment.moves = false;
         flaw = is_end(unix_time) ? NULL : no_form;
-    } else if (duration_take(&ago, &number)) {
+    } else if (base_units_take(duration, &ago, &number) == NULL && number <= DURATION_MS_MAX) {
         moment.time_ms = now_ms > number ? now_ms - number : 0;
         flaw = is_end(ago) ? "is a duration. Add ' ago', as in '10m ago'"
                : word_take(&ago, "ago") && is_end(ago) ? NULL
                                                        : no_form;
-    } else if (date_take(text, &date)) {
+    } else if ((flaw = date_read(text, &date)) == NULL) {
         moment.moves = !date.has_day;
         if (!date.has_day)
             day_choose(&date, now_ms);
         flaw = date_to_unix(&date, &moment.time_ms);
-    } else {
-        flaw = no_form;
     }
     if (flaw == NULL)
         *ret_moment = moment;

@@ -15,6 +15,7 @@
 #include "admin/client/keys.h"
 #include "admin/devcluster/ready.h"
 #include "admin/devcluster/run_file.h"
+#include "admin/devcluster/start.h"
 #include "admin/devcluster/supervisor.h"
 
 enum {
@@ -171,6 +172,8 @@ int admin_dev_restart_main(int argc, char **argv)
                             dev.history ? ", the recorder is h1" : "");
     snprintf(request, sizeof(request), "restart %s", argv[1]);
     code = admin_keys_load(dev.dir);
+    if (code == 0 && !admin_dev_is_recorder(&dev, index))
+        code = admin_dev_check_settings(&dev, index);
     if (code != 0)
         return code;
     if (admin_supervisor_ask(&dev, request, ASK_RESTART_MS, reason) != 0) {

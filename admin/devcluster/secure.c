@@ -59,7 +59,11 @@ static int make_certificates(const struct admin_dev *dev)
 int admin_secure_make_files(const struct admin_dev *dev)
 {
     TORC_ASSERT(dev->secure);
-    int code = make_keys(dev);
+    char password[PATH_MAX];
+    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, password);
+    int code = admin_password_check(password);
+    if (code == 0)
+        code = make_keys(dev);
     return code == 0 ? make_certificates(dev) : code;
 }
 

@@ -73,6 +73,19 @@ static int settings_check(const struct admin_dev *dev, const char *binary, size_
     return program_run((char *const *)(uintptr_t)argv, output);
 }
 
+int admin_dev_check_settings(const struct admin_dev *dev, size_t index)
+{
+    static const struct admin_texts none;
+    static struct admin_binaries binaries;
+    static char output[PROGRAM_OUTPUT_SIZE_MAX];
+    if (admin_dev_find_binaries(&binaries) != 0)
+        return 2;
+    const char *binary = admin_dev_is_router(dev, index) ? binaries.router : binaries.shard;
+    if (settings_check(dev, binary, index, &none, output) == 0)
+        return 0;
+    return admin_refuse("the process would not start, so nothing was stopped:\n%s", output);
+}
+
 /* Returns true if a program has the setting that "name=value" sets. `output` comes from a
  * successful check, which prints every setting as "name: value". */
 static bool setting_known(const char *output, const char *assignment)

@@ -19,6 +19,10 @@ int admin_dev_sort_sets(const struct admin_dev *dev, const struct admin_binaries
                         const struct admin_texts *sets, struct admin_texts *ret_shard,
                         struct admin_texts *ret_router);
 
+/* Lets a node or the router check its settings, keys and certificate. Returns 0, or 2 after it has printed why the
+ * process would not start. */
+int admin_dev_check_settings(const struct admin_dev *dev, size_t index);
+
 /* Checks that every port of the cluster can be bound. Returns 0, or 1 after it has printed the
  * first port that cannot be. */
 int admin_dev_check_ports(const struct admin_dev *dev);

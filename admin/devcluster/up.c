@@ -356,9 +356,16 @@ static int loaded_compare(struct up *up, const struct admin_digest *digest)
 static int data_fill(struct up *up, const struct admin_digest *digest, const char *digest_path)
 {
     struct admin_dataset dataset = up->data;
-    int code = up->load_file == NULL ? admin_dataset_read_default(&dataset) : 0;
-    if (code != 0)
-        return code;
+    int code = 0;
+    if (up->load_file == NULL && !admin_dataset_read_sample(&dataset)) {
+        printf("there is no sample data to load, since `apt-cache dumpavail` lists no packages; "
+               "--load FILE loads a file\n");
+        return digest->state != ADMIN_DIGEST_LOADING
+                   ? 0
+                   : admin_fail("loading %s was interrupted: --load the same data, or pass "
+                                "--no-load to continue with what is there",
+                                digest->source);
+    }
     if (digest->state == ADMIN_DIGEST_LOADING && !admin_digest_matches(digest, &dataset))
         code = admin_fail("loading %s was interrupted, and that data is not what %s has now, "
                           "so it cannot be resumed: --load the same data, or remove %s and "
@@ -671,8 +678,7 @@ int admin_dev_up_main(int argc, char **argv)
         {"--load", ADMIN_OPTION_TEXT, "FILE", "load \"key<TAB>value\" lines or stanzas",
          &up.load_file, 0, 0},
         {"--verbatim", ADMIN_OPTION_FLAG, NULL,
-         "with --load: the file has no comments, and quotes belong to keys and values",
-         &up.verbatim, 0, 0},
+         "with --load: quotes, # and further TABs belong to keys and values", &up.verbatim, 0, 0},
         {"--no-load", ADMIN_OPTION_FLAG, NULL, "load nothing, and do not look at what was loaded",
          &up.no_load, 0, 0},
         {"--set", ADMIN_OPTION_TEXTS, "NAME=VALUE",
@@ -687,10 +693,10 @@ int admin_dev_up_main(int argc, char **argv)
         "torc-admin dev up [OPTIONS]",
         "Starts a cluster on this machine: torc-shard processes and a torc-router on loopback, in\n"
         "one directory. The first start makes the data directories and fills the cluster (every\n"
-        "stanza of `apt-cache dumpavail`, else the word list, else the manual pages); a later one\n"
-        "keeps the data as it is. Stays until Ctrl-C unless --detach. If the cluster runs "
-        "already,\n"
-        "--detach starts the processes that are down.\n"
+        "stanza of `apt-cache dumpavail`); a later one keeps the data as it is. Stays until "
+        "Ctrl-C\n"
+        "unless --detach. If the cluster runs already, --detach starts the processes that are "
+        "down.\n"
         "A process that exits stays down, and why is said, unless --respawn.\n",
         "  torc-admin dev up\n"
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"

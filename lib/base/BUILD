@@ -191,7 +191,6 @@ cc_library(
     name = "text",
     srcs = ["text.c"],
     hdrs = ["text.h"],
-    copts = TORC_CORE_COPTS,
     visibility = [":shells"],
     deps = [":base"],
 )

@@ -49,24 +49,16 @@ enum torc_status net_small_file_read(const char *path, char error[NET_KEY_ERROR_
 enum torc_status net_small_file_read_text(const char *path, char error[NET_KEY_ERROR_SIZE],
                                           struct net_small_file *ret_file)
 {
-    uint8_t text[BASE_TEXT_ROOM(sizeof(ret_file->bytes))];
-    size_t size = 0;
     enum torc_status status = net_small_file_read(path, error, ret_file);
     if (status != TORC_OK)
         return status;
     const char *flaw = base_text_read(base_bytes_of(ret_file->bytes, ret_file->size),
-                                      BASE_TEXT_WORDS, text, &size);
-    if (flaw == NULL && size > sizeof(ret_file->bytes))
-        flaw = "its text has more than 16KiB";
-    if (flaw == NULL) {
-        memcpy(ret_file->bytes, text, size);
-        ret_file->size = size;
-    } else {
-        snprintf(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
-        explicit_bzero(ret_file, sizeof(*ret_file));
-    }
-    explicit_bzero(text, sizeof(text)); /* It may be a secret key. */
-    return flaw == NULL ? TORC_OK : TORC_INVALID;
+                                      BASE_TEXT_WORDS, ret_file->bytes, &ret_file->size);
+    if (flaw == NULL)
+        return TORC_OK;
+    snprintf(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
+    explicit_bzero(ret_file, sizeof(*ret_file)); /* It may be a secret key. */
+    return TORC_INVALID;
 }
 
 static enum torc_status write_whole(const struct base_whole_file *file, struct base_bytes content,

@@ -77,12 +77,14 @@ static BIO *read_file(const char *role, const char *path, const struct base_byte
         int written = BIO_write(bytes, content->data, (int)content->size);
         TORC_ASSERT((size_t)written == content->size);
     }
-    if (flaw == NULL)
-        flaw = make_plain(bytes);
+    const char *hint = "";
+    if (flaw == NULL && (flaw = make_plain(bytes)) != NULL)
+        hint = ". It must be PEM; `openssl x509` and `openssl pkey` convert a binary file with "
+               "`-inform der`";
     ERR_clear_error();
     if (flaw == NULL)
         return bytes;
-    (void)snprintf(text, TLS_TEXT_SIZE, "%s %s cannot be read: %s", role, path, flaw);
+    (void)snprintf(text, TLS_TEXT_SIZE, "%s %s cannot be read: %s%s", role, path, flaw, hint);
     BIO_free(bytes);
     return NULL;
 }
@@ -125,7 +127,7 @@ STACK_OF(X509) * tls_pem_certificates_of(const char *role, const char *path,
     if (at_end)
         (void)snprintf(text, TLS_TEXT_SIZE,
                        "%s %s has no certificate: expected PEM, with a line BEGIN CERTIFICATE and "
-                       "no indentation. `openssl x509 -inform der` converts a binary file",
+                       "no indentation",
                        role, path);
     else
         (void)snprintf(text, TLS_TEXT_SIZE, "%s %s is damaged or cut short in certificate %d: %s%s",

@@ -1,14 +1,13 @@
 #include "admin/configure/access/admission.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "lib/access/codec.h"
 #include "router/acl/user.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 #include "lib/base/text.h"
+#include "lib/net/small_file.h"
 
 void admin_admission_init(struct admin_admission *plan, const struct access_record *record)
 {
@@ -73,24 +72,39 @@ int admin_admission_set_password(struct admin_admission *plan, const char *passw
     return 0;
 }
 
+static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR_SIZE],
+                                      char ret_password[ADMIN_PASSWORD_SIZE])
+{
+    struct net_small_file file;
+    ret_password[0] = '\0';
+    enum torc_status status = net_small_file_read(path, error, &file);
+    if (status != TORC_OK)
+        return status;
+    const char *flaw = base_text_read(base_bytes_of(file.bytes, file.size), BASE_TEXT_VALUES,
+                                      file.bytes, &file.size);
+    if (flaw == NULL && file.size >= ADMIN_PASSWORD_SIZE - 1)
+        flaw = "it is too long for a password";
+    if (flaw == NULL)
+        (void)snprintf(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", (int)file.size, file.bytes);
+    else
+        (void)snprintf(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
+    ret_password[strcspn(ret_password, "\n")] = '\0';
+    explicit_bzero(&file, sizeof(file));
+    return flaw == NULL ? TORC_OK : TORC_INVALID;
+}
+
 bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
 {
-    uint8_t file[4 * ADMIN_PASSWORD_SIZE], text[BASE_TEXT_ROOM(sizeof(file))];
-    size_t size = 0;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t file_size = fd >= 0 ? read(fd, file, sizeof(file)) : 0;
-    if (fd >= 0)
-        close(fd);
-    bool fits = file_size > 0 && (size_t)file_size < sizeof(file) &&
-                base_text_read(base_bytes_of(file, (size_t)file_size), BASE_TEXT_VALUES, text,
-                               &size) == NULL &&
-                size < ADMIN_PASSWORD_SIZE - 1;
-    (void)snprintf(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", fits ? (int)size : 0,
-                   (const char *)text);
-    ret_password[strcspn(ret_password, "\r\n")] = '\0';
-    explicit_bzero(file, sizeof(file));
-    explicit_bzero(text, sizeof(text));
-    return ret_password[0] != '\0';
+    char error[NET_KEY_ERROR_SIZE];
+    return password_read(path, error, ret_password) == TORC_OK && ret_password[0] != '\0';
+}
+
+int admin_password_check(const char *path)
+{
+    char error[NET_KEY_ERROR_SIZE], password[ADMIN_PASSWORD_SIZE];
+    enum torc_status status = password_read(path, error, password);
+    explicit_bzero(password, sizeof(password));
+    return status == TORC_OK || status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
 }
 
 /* The password goes through the environment, since other users can read a process's arguments. */

@@ -38,8 +38,11 @@ bool admin_admission_has_named(const struct access_key *key);
 /* Gives `default` this password alone. Returns 0, or 1 after it has printed what is wrong. */
 int admin_admission_set_password(struct admin_admission *plan, const char *password);
 
-/* Reads the first line of the file. False: it is missing, empty or too long. */
+/* Reads the first line of the file. False: it is missing, empty or unreadable. */
 bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE]);
+/* Returns 0, or 2 after it has printed why the file, which exists, is unreadable. Call it before any change, or
+ * such a file would pass for a missing one. */
+int admin_password_check(const char *path);
 /* Prints the beginning of a shell command with which redis-cli reaches a router, without host and port. */
 void admin_admission_print_client(const char *password_path, const char *authority_path, FILE *out);
 

@@ -24,13 +24,19 @@ uint64_t admin_sites_own(const char *profile)
                : 0;
 }
 
-static size_t ids_read(const char *profile, struct wire_id ret_ids[ADMIN_SITES_MAX])
+/* `error` is empty, unless the file exists and cannot be read. */
+static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
+                       struct wire_id ret_ids[ADMIN_SITES_MAX])
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char path[PATH_MAX];
     size_t count = 0;
-    if (!path_make(profile, "sites", path) ||
-        net_small_file_read_text(path, error, &file) != TORC_OK)
+    enum torc_status status = path_make(profile, "sites", path)
+                                  ? net_small_file_read_text(path, error, &file)
+                                  : TORC_NOT_FOUND;
+    if (status == TORC_OK || status == TORC_NOT_FOUND)
+        error[0] = '\0';
+    if (status != TORC_OK)
         return 0;
     for (size_t at = 0, end; at < file.size && count < ADMIN_SITES_MAX; at = end + 1) {
         const uint8_t *newline = memchr(file.bytes + at, '\n', file.size - at);
@@ -43,7 +49,10 @@ static size_t ids_read(const char *profile, struct wire_id ret_ids[ADMIN_SITES_M
 size_t admin_sites_read(const char *profile, uint64_t ret_tags[ADMIN_SITES_MAX])
 {
     struct wire_id ids[ADMIN_SITES_MAX];
-    size_t count = ids_read(profile, ids);
+    char error[NET_KEY_ERROR_SIZE];
+    size_t count = ids_read(profile, error, ids);
+    if (error[0] != '\0')
+        fprintf(stderr, "warning: the other sites are unknown: %s\n", error);
     for (size_t i = 0; i < count; i++)
         ret_tags[i] = admin_sites_tag(ids[i].bytes);
     return count;
@@ -64,9 +73,11 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
 {
     struct wire_id ids[ADMIN_SITES_MAX + 1];
     char path[PATH_MAX], digits[ID_DIGITS + 1];
+    size_t count = ids_read(profile, error, ids);
+    if (error[0] != '\0') /* A new file would lose its sites. */
+        return false;
     if (admin_sites_has(profile, admin_sites_tag(id)))
         return true;
-    size_t count = ids_read(profile, ids);
     memcpy(ids[count++].bytes, id, NET_CLUSTER_ID_SIZE);
     struct base_builder text = base_builder_empty(base_allocator_system());
     /* Each rehearsal with a new standby adds a line, so a full file drops its oldest. */

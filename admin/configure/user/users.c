@@ -193,30 +193,17 @@ static int bytes_read(const char *path, size_t size_max, struct base_builder *ou
     return code;
 }
 
-static int text_make(const char *path, struct base_bytes bytes, enum base_text_kind kind,
-                     struct base_builder *out)
-{
-    uint8_t *text = base_builder_resize(out, BASE_TEXT_ROOM(bytes.size));
-    const char *flaw = base_text_read(bytes, kind, text, &out->size);
-    if (flaw != NULL)
-        return admin_refuse("%s: %s", path, flaw);
-    if (kind == BASE_TEXT_VALUES && (base_text_has_mark(bytes) || base_text_is_wide(bytes)))
-        admin_print(stderr,
-                    "warning: %s has a byte order mark, or is in UTF-16. Clients must send its "
-                    "text in UTF-8, without the mark.\n",
-                    path);
-    return 0;
-}
-
 int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,
                      struct base_builder *out)
 {
-    struct base_builder bytes = base_builder_empty(base_allocator_system());
-    int code = bytes_read(path, size_max, &bytes);
-    if (code == 0)
-        code = text_make(path, base_builder_bytes(&bytes), kind, out);
-    base_builder_fini(&bytes);
-    return code;
+    int code = bytes_read(path, size_max, out);
+    if (code != 0)
+        return code;
+    if (kind == BASE_TEXT_VALUES && base_text_has_mark(base_builder_bytes(out)))
+        admin_print(stderr, "warning: %s has a byte order mark. Clients must not send the mark.\n",
+                    path);
+    const char *flaw = base_text_read(base_builder_bytes(out), kind, out->data, &out->size);
+    return flaw == NULL ? 0 : admin_refuse("%s: %s", path, flaw);
 }
 
 /* An unreadable user shows its stored text, which is all that this version knows of it. */

@@ -38,7 +38,7 @@ typedef int admin_users_plan(struct admin_users *users, void *context);
 int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context);
 
 /* Reads the text of a file, or of standard input for "-". For values, it warns if the bytes begin with a byte
- * order mark or are wide: a client that sends the file's bytes as its password is then refused. */
+ * order mark: a client that sends the file's bytes as its password is then refused. */
 int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,
                      struct base_builder *out);
 /* Prints the user as a line of an ACL file. Control bytes become \xNN. */

@@ -38,12 +38,16 @@ static struct base_bytes default_rules(const struct access_record *record)
     return user != NULL ? user->rules : base_bytes_text(ACL_DEFAULT_TEXT);
 }
 
+static bool password_path(char ret_path[PATH_MAX])
+{
+    const char *profile = admin_keys_profile();
+    return profile != NULL && snprintf(ret_path, PATH_MAX, "%s/password", profile) < PATH_MAX;
+}
+
 static bool read_profile_password(char ret_password[ADMIN_PASSWORD_SIZE])
 {
     char path[PATH_MAX];
-    const char *profile = admin_keys_profile();
-    return profile != NULL && snprintf(path, sizeof(path), "%s/password", profile) < PATH_MAX &&
-           admin_password_read(path, ret_password);
+    return password_path(path) && admin_password_read(path, ret_password);
 }
 
 static bool add_password(struct plan *plan, const char *password)
@@ -143,7 +147,7 @@ static bool is_new(const struct access_record *record, bool is_source)
 static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
                      const Torc__Wire__Map *map)
 {
-    char cluster[33] = "";
+    char cluster[33] = "", path[PATH_MAX];
     plan_begin(plan);
     if (!admin_archive_users(wish->dir, wish->manifest, &plan->backup))
         return 2;
@@ -153,6 +157,8 @@ static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
         admin_id_text(map->cluster.data, WIRE_ID_SIZE, cluster);
     plan->changes_nothing =
         !wish->replaces && !is_new(&plan->present, strcmp(cluster, wish->manifest->cluster) == 0);
+    if (!plan->changes_nothing && password_path(path) && admin_password_check(path) != 0)
+        return 2;
     if (!plan->changes_nothing && !wish->replaces && wish->read_newest != NULL &&
         !wish->read_newest(&plan->backup))
         return admin_fail("the newest users of the history cannot be read, and those of the point "

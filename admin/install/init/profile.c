@@ -52,8 +52,10 @@ int admin_profile_open(struct admin_profile *profile, const char *dir)
     int code = key_read(dir, "router.key", &profile->router);
     if (code == 0)
         code = key_read(dir, "admin.key", &profile->admin);
-    if (code == 0 && !admin_password_read(path_of(dir, "password", path), profile->password))
-        code = admin_refuse("%s is missing, empty or too long" FILES_HELP, path);
+    if (code == 0)
+        code = admin_password_check(path_of(dir, "password", path));
+    if (code == 0 && !admin_password_read(path, profile->password))
+        code = admin_refuse("%s is missing or empty" FILES_HELP, path);
     return code;
 }
 

@@ -178,6 +178,15 @@ static int check(struct stop *stop)
 
 static int decide(struct stop *stop, const char *key_file)
 {
+    static struct net_small_file settings;
+    char error[NET_KEY_ERROR_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE];
+    /* Without its settings a node would pass for one outside the cluster, whose stop harms nobody. */
+    for (size_t i = 0; i < stop->count; i++) {
+        if (net_small_file_read_text(stop->running[i]->settings, error, &settings) == TORC_OK)
+            continue;
+        snprintf(harm, sizeof(harm), "This stop cannot be checked: %.400s.", error);
+        return ask(stop, harm);
+    }
     admin_name_wait_allow(wait_ms_of(stop->guard));
     enum reach reach = view_open(stop, key_file);
     if (reach == NO_ANSWER)

@@ -166,6 +166,19 @@ static bool installed_key(const struct plan *plan, struct net_key *ret_key)
     return true;
 }
 
+/* No process could start with a file that stays, and that it cannot read. */
+static int check_kept_text(const struct admin_setup_file *file)
+{
+    static struct net_small_file found;
+    char error[NET_KEY_ERROR_SIZE];
+    if (file->outcome != ADMIN_SETUP_KEPT ||
+        net_small_file_read(file->path, error, &found) != TORC_OK)
+        return 0; /* The router takes certificates that are too large for this check. */
+    enum torc_status status = net_small_file_read_text(file->path, error, &found);
+    explicit_bzero(&found, sizeof(found));
+    return status == TORC_OK ? 0 : admin_refuse("%s; nothing was changed", error);
+}
+
 /* A rotation that skips this machine unnoticed cuts its processes off at a later step. */
 static int check_kept_keys(const struct plan *plan, const struct net_cluster_file *installed)
 {
@@ -368,6 +381,10 @@ int admin_setup_keys_plan(const struct admin_setup_machine *machine,
         if (plan.files[i].path[0] != '\0' &&
             admin_setup_files_plan(writer, &plan.files[i], i == ADMIN_INVITE_TLS_KEY ? 2 : 1) != 0)
             return 1;
+    }
+    for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++) {
+        if (plan.files[i].path[0] != '\0' && check_kept_text(&plan.files[i]) != 0)
+            return 2;
     }
     if (check_cluster_keys(&plan) != 0)
         return 2;

@@ -69,6 +69,10 @@ def commands_find_their_key():
     assert "default" in dev("admin", "--", "user", "list")
     assert subprocess.run([ADMIN, "status", "--nodes", f"tcp://127.0.0.1:{PORT + 1}"], capture_output=True).returncode
     dev("restart", "s2")
+    settings = (DIR / "r1.yaml").read_text()
+    (DIR / "r1.yaml").write_text(settings, encoding="utf-16")
+    assert "save the file as UTF-8" in dev("restart", "r1", status=2) and " down " not in dev("ps")
+    (DIR / "r1.yaml").write_text(settings, encoding="utf-8-sig")
     dev("restart", "r1")
     with subprocess.Popen([ADMIN, "dev", "console", "--dir", DIR], stdout=subprocess.PIPE, text=True) as console:
         try:
@@ -100,6 +104,8 @@ def later_starts(password):
     printed = dev("up", "--detach")
     assert "no longer admits" in printed and client("mine").get("visits") == b"1" and is_refused(client(password))
     dev("down")
+    (DIR / "password").write_text("mine", encoding="utf-16")
+    assert "save the file as UTF-8" in dev("up", "--detach", status=2)
     (DIR / "password").unlink()
     (DIR / "ca.crt").unlink()
     printed_line_works(dev("up", "--secure", "--detach"), 2)

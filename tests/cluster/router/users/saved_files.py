@@ -6,7 +6,7 @@ import json
 
 from tests.cluster.lib.processes import run
 
-FORMS = [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r")]
+FORMS = [("utf-8-sig", "\r\n"), ("utf-8", "\r\n")]
 PASSWORD = "s\u00e9cret"
 
 
@@ -35,8 +35,11 @@ def files_mean_what_they_show(cluster):
     file.write_text("secret \n")
     assert "with a blank" in cluster.admin("user", "set", "default", "--yes", "--password-file", file, expect=0)[1]
     assert hash_of("secret ") in rules_of(cluster, "default")
-    file.write_bytes("secret".encode("utf-16")[:-1])
-    assert "UTF-16" in cluster.admin("user", "set", "default", "--yes", "--password-file", file, expect=2)[1]
+    for encoding in "utf-16", "utf-16-be", "latin-1":
+        file.write_bytes(f"user v on >{PASSWORD}".encode(encoding))
+        for words in ("load", file), ("set", "default", "--password-file", file):
+            assert "save the file as UTF-8" in cluster.admin("user", *words, "--yes", expect=2)[1], encoding
+    assert hash_of("secret ") in rules_of(cluster, "default")
 
 
 run(files_mean_what_they_show)

@@ -15,8 +15,8 @@ torc_planted_bugs_test(
     name = "dataset_bugs_test",
     bugs = {
         "empty": "s/key.size == 0/false/",
-        "end": "s/(stop == NULL ? end : stop) - at/(stop == NULL ? end + 1 : stop) - at/",
-        "length": "s/(colon + 2 - first.data)/(colon - first.data)/",
+        "end": "s/(newline - text) : size/(newline - text) : size + 1/",
+        "length": "s/line.size - (size_t)(at - line.data)/line.size/",
         "twice": "s/base_hash_table_add(.*;//",
     },
     core = "//admin/devcluster/data:dataset.c",

@@ -179,7 +179,7 @@ TEST_BODY(settings, ordinary_spellings_are_taken, set_up, tear_down)
         {"cluster: 00112233445566778899AABBCCDDEEFF\n", "cluster",
          "00112233445566778899aabbccddeeff"},
         {"\xef\xbb\xbflog:\r\n  level:\twarn\r\n", "log.level", "warn"},
-        {"# one\r\xef\xbb\xbflog:\t\r\t\r  level: warn\r\x1a", "log.level", "warn"},
+        {"# one\r\n\xef\xbb\xbflog:\t\r\n\t\r\n  level: warn\r", "log.level", "warn"},
     };
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         cr_assert_eq(parse(texts[i][0]), TORC_OK, "%s: %s", texts[i][0], error.text);
@@ -331,8 +331,8 @@ TEST_BODY(settings, invalid_yaml_is_refused_everywhere, set_up, tear_down)
     }
     cr_assert_eq(base_settings_parse(settings, "f.yaml", base_bytes_of("\xff\xff", 2), &error),
                  TORC_MALFORMED);
-    cr_assert_not_null(strstr(error.text, "f.yaml:1:1: this is not YAML: "));
-    cr_assert_eq(parse("insecure: true\n# caf\xe9 \n"), TORC_MALFORMED);
+    cr_assert_not_null(strstr(error.text, "f.yaml: line 1 is not UTF-8"));
+    cr_assert_eq(parse("insecure: true\n# \x1a \n"), TORC_MALFORMED);
     cr_assert_not_null(strstr(error.text, "f.yaml:2:"), "%s", error.text);
     cr_assert_not_null(strstr(error.text, "save the file as UTF-8"), "%s", error.text);
     expect_refusal("seeds: [\"tcp://a\\0b\"]\n", "f.yaml:1:9: a text must not hold a NUL byte");

@@ -39,5 +39,11 @@ Test(admission, an_editor_does_not_change_the_password)
     cr_assert_str_eq(password, "secret");
     scratch_write(dir, "password", "\n");
     cr_assert_not(admin_password_read(path, password));
+    cr_assert_eq(admin_password_check(path), 0);
+    scratch_write(dir, "password",
+                  "s\xe9"
+                  "cret\n");
+    cr_assert_not(admin_password_read(path, password));
+    cr_assert_eq(admin_password_check(path), 2);
     scratch_remove(dir);
 }

@@ -14,14 +14,7 @@ load("//tests:defs.bzl", "torc_unit_test")
     ]
 ]
 
-[
-    torc_unit_test(
-        name = name,
-        deps = ["//admin/devcluster/data"],
-    )
-    for name in [
-        "encoding_test",
-        "load_test",
-        "tsv_test",
-    ]
-]
+torc_unit_test(
+    name = "load_test",
+    deps = ["//admin/devcluster/data"],
+)

@@ -89,14 +89,14 @@ Test(admin_invite, is_not_written_with_a_cluster_key_that_is_not_listed)
     cr_assert(parse_file("prod/invite", &invite));
 }
 
-/* Rewrites the file in UTF-16, with CR at the ends of its lines. */
-static void save_wide(const char *path)
+/* Rewrites the file with a byte order mark and CRLF. */
+static void save_as_windows(const char *path)
 {
     cr_assert_eq(net_small_file_read(path, error, &text), TORC_OK, "%s", error);
     FILE *file = fopen(path, "we");
-    fputs("\xff\xfe", file);
+    fputs("\xef\xbb\xbf", file);
     for (size_t i = 0; i < text.size; i++)
-        fprintf(file, "%c%c", text.bytes[i] == '\n' ? '\r' : text.bytes[i], 0);
+        fprintf(file, "%s%c", text.bytes[i] == '\n' ? "\r" : "", text.bytes[i]);
     cr_assert_eq(fclose(file), 0);
 }
 
@@ -110,7 +110,7 @@ Test(admin_invite, all_files_of_a_profile_may_come_from_another_system)
     profile_make();
     cr_assert(admin_password_read("prod/password", before));
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
-        save_wide(paths[i]);
+        save_as_windows(paths[i]);
     cr_assert(parse_file("prod/invite", &invite), "%s", error);
     cr_assert_eq(net_key_file_read("prod/admin.key", error, &pair), TORC_OK, "%s", error);
     cr_assert_eq(net_cluster_file_read("prod/cluster.yaml", error, &cluster), TORC_OK, "%s", error);

@@ -51,6 +51,14 @@ Test(admin_setup_keys, an_unusable_certificate_does_not_replace_a_good_one)
     cr_assert(take() == 2 && strstr(admin_said(), "no complete private key") != NULL);
 }
 
+Test(admin_setup_keys, an_installed_file_that_is_not_utf8_is_refused)
+{
+    begin();
+    FILE *file = fopen("tls.crt", "ae");
+    cr_assert(fputs("# caf\xe9\n", file) >= 0 && fclose(file) == 0);
+    cr_assert(take() == 2 && strstr(admin_said(), "save the file as UTF-8") != NULL);
+}
+
 Test(admin_setup_keys, the_pair_of_another_ca_is_kept)
 {
     begin();

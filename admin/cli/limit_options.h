@@ -24,7 +24,8 @@ struct admin_limit_options { /* In bytes. 0: the option was not given. */
      &(given).request, CLUSTER_VALUE_LIMIT_MIN + CLUSTER_REQUEST_ROOM, CLUSTER_REQUEST_LIMIT_MAX}
 /* clang-format on */
 
-extern const struct wire_limits admin_limits_preset; /* Those of `init` without options. */
+/* The limits that `init` sets without options. */
+extern const struct wire_limits admin_limits_preset;
 
 /* Changes the limits as the options say. Returns 0, or 2 after it has printed what is wrong. */
 int admin_limit_options_apply(const struct admin_limit_options *given, struct wire_limits *limits);

@@ -179,7 +179,7 @@ static void consumers_expect_seen(unsigned count)
 {
     const char *at = with_shard_ask(0, "XINFO CONSUMERS s g|");
     for (; (at = strstr(at, "idle|:")) != NULL; count--)
-        cr_assert_leq(atoi(at += strlen("idle|:")), 5000, "%s", at);
+        cr_assert_leq(strtol(at += strlen("idle|:"), NULL, 10), 5000, "%s", at);
     cr_assert_eq(count, 0);
 }
 

@@ -31,6 +31,10 @@ cc_library(
         exclude = [name + ".c" for name in PARSERS],
     ),
     hdrs = glob(["*.h"]),
+    linkopts = [
+        "-lcurl",
+        "-lcrypto",
+    ],
     deps = [
         ":parsers",
         "//admin/cli",

@@ -1,13 +1,13 @@
 #include "admin/data/source/address.h"
 
+#include <curl/curl.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
+#include <openssl/evp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include "admin/cli/frame.h"
@@ -62,23 +62,15 @@ bool admin_source_move(struct admin_source *source, const char *host, uint64_t p
 /* Decodes %XX, since a user's name may have any characters. */
 static bool user_read(struct base_bytes text, char user[ADMIN_SOURCE_USER_SIZE])
 {
-    size_t size = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        long byte = text.data[i];
-        if (byte == '%') {
-            char digits[3] = "";
-            if (i + 2 >= text.size)
-                return false;
-            memcpy(digits, text.data + i + 1, 2);
-            byte = strspn(digits, "0123456789abcdefABCDEF") == 2 ? strtol(digits, NULL, 16) : 0;
-            i += 2;
-        }
-        if (byte <= ' ' || size + 1 == ADMIN_SOURCE_USER_SIZE)
-            return false;
-        user[size++] = (char)byte;
-    }
-    user[size] = '\0';
-    return size > 0;
+    int size = 0, expected = (int)text.size; /* libcurl lets a % without two digits pass. */
+    char *plain = curl_easy_unescape(NULL, (const char *)text.data, expected, &size);
+    bool good = plain != NULL && size > 0 && size < ADMIN_SOURCE_USER_SIZE;
+    for (size_t i = 0; i < text.size; i++)
+        expected -= text.data[i] == '%' ? 2 : 0;
+    for (int i = 0; good && i < size; i++)
+        good = (unsigned char)(user[i] = plain[i]) > ' ';
+    curl_free(plain);
+    return good && size == expected;
 }
 
 static bool place_read(struct admin_source *source, bool is_tls, struct base_bytes text)
@@ -137,48 +129,32 @@ static int password_set(struct admin_source *source, struct base_bytes text, con
 /* The file may be a pipe. Messages leave its path out, in case the password itself was given for it. */
 static int password_read(struct admin_source *source, const char *path)
 {
-    uint8_t file[4 * ADMIN_SOURCE_PASSWORD_SIZE], text[BASE_TEXT_ROOM(sizeof(file))];
-    size_t size = 0;
-    int fd = open(path, O_RDONLY | O_CLOEXEC), code;
-    ssize_t count = fd < 0 ? -1 : 1;
-    while (count > 0 && size < sizeof(file)) {
-        count = read(fd, file + size, sizeof(file) - size);
-        size += count > 0 ? (size_t)count : 0;
-    }
-    if (count < 0)
-        code = admin_refuse("cannot read the file of --source-password-file: %s", strerror(errno));
-    else if (base_text_read(base_bytes_of(file, size), BASE_TEXT_VALUES, text, &size) != NULL)
-        code = admin_refuse("the file of --source-password-file is not text");
-    else
-        code = password_set(source, base_bytes_of(text, size), "--source-password-file");
-    if (fd >= 0)
-        close(fd);
-    explicit_bzero(file, sizeof(file));
+    uint8_t text[2 * ADMIN_SOURCE_PASSWORD_SIZE];
+    FILE *file = fopen(path, "re");
+    size_t size = file != NULL ? fread(text, 1, sizeof(text) - 1, file) : 0;
+    const char *flaw = file == NULL || ferror(file) ? strerror(errno)
+                                                    : base_text_read(base_bytes_of(text, size),
+                                                                     BASE_TEXT_VALUES, text, &size);
+    int code = flaw != NULL
+                   ? admin_refuse("cannot read the file of --source-password-file: %s", flaw)
+                   : password_set(source, base_bytes_of(text, size), "--source-password-file");
+    if (file != NULL)
+        fclose(file);
     explicit_bzero(text, sizeof(text));
     return code;
 }
 
 static int password_ask(struct admin_source *source)
 {
-    char line[ADMIN_SOURCE_PASSWORD_SIZE + 1];
-    struct termios before, quiet;
-    if (!admin_has_terminal() || tcgetattr(STDIN_FILENO, &before) != 0)
+    char line[ADMIN_SOURCE_PASSWORD_SIZE + 1] = "", prompt[ADMIN_SOURCE_NAME_SIZE + 16];
+    if (!admin_has_terminal())
         return admin_refuse("--source-ask-password needs a terminal; use --source-password-file "
                             "or " ADMIN_SOURCE_PASSWORD_VARIABLE);
-    /* A signal would leave the terminal without echo. So Ctrl-C only ends the line, and is raised below. */
-    quiet = before;
-    quiet.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
-    quiet.c_cc[VEOL] = before.c_cc[VINTR];
-    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
-    fprintf(stderr, "Password for %s: ", source->name);
-    ssize_t size = read(STDIN_FILENO, line, sizeof(line));
-    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
-    fputc('\n', stderr);
-    if (size > 0 && (cc_t)line[size - 1] == before.c_cc[VINTR]) {
-        size = 0;
+    snprintf(prompt, sizeof(prompt), "Password for %s: ", source->name);
+    /* OpenSSL catches Ctrl-C, so that it can turn the echo on again, and then returns -2. */
+    if (EVP_read_pw_string(line, sizeof(line) - 1, prompt, 0 /* verify */) == -2)
         (void)raise(SIGINT);
-    }
-    int code = password_set(source, base_bytes_of(line, size > 0 ? (size_t)size : 0), "you");
+    int code = password_set(source, base_bytes_text(line), "you");
     explicit_bzero(line, sizeof(line));
     return code;
 }

@@ -5,6 +5,7 @@ cc_library(
     name = "commands",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
+    linkopts = ["-lcrypto"],
     visibility = [
         "//admin/main:__pkg__",
         "//admin/services/standby:__subpackages__",

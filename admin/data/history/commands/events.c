@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <openssl/evp.h>
 #include <stdlib.h>
 
 #include "admin/data/history/time/times.h"
@@ -9,15 +10,10 @@
 
 static void base64_write(FILE *out, struct base_bytes bytes)
 {
-    static const char letters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (size_t at = 0; at < bytes.size; at += 3) {
-        size_t count = bytes.size - at < 3 ? bytes.size - at : 3;
-        uint32_t group = 0;
-        for (size_t i = 0; i < count; i++)
-            group |= (uint32_t)bytes.data[at + i] << (16 - 8 * i);
-        for (size_t i = 0; i < 4; i++)
-            putc_unlocked(i <= count ? letters[group >> (18 - 6 * i) & 63] : '=', out);
+    uint8_t text[4 * 256 + 1];
+    for (size_t at = 0, size; at < bytes.size; at += size) {
+        size = bytes.size - at < 3 * 256 ? bytes.size - at : 3 * 256;
+        fwrite(text, 1, (size_t)EVP_EncodeBlock(text, bytes.data + at, (int)size), out);
     }
 }
 

@@ -12,6 +12,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import termios
 import threading
 from pathlib import Path
 
@@ -106,11 +107,12 @@ def certificates_make(folder):
 def typed_at_terminal(words):
     """Answers the question for the password. Returns all that the terminal has shown."""
     ours, theirs = pty.openpty()
-    process = subprocess.Popen(list(map(str, words)), stdin=theirs, stdout=theirs, stderr=theirs)
+    process = subprocess.Popen(list(map(str, words)), stdin=theirs, stdout=theirs, stderr=theirs, start_new_session=True)
     os.close(theirs)
     shown = b""
     while b"Password for" not in shown:
         shown += os.read(ours, 4096)
+    wait_until(lambda: not termios.tcgetattr(ours)[3] & termios.ECHO, "the echo is off")
     os.write(ours, PASSWORD.encode() + b"\n")
     with contextlib.suppress(OSError):
         while piece := os.read(ours, 4096):

@@ -31,6 +31,7 @@ cc_library(
         "-lcurl",
         "-lcrypto",
         "-lexpat",
+        "-linih",
     ],
     visibility = ["//tests:__subpackages__"],
     deps = [

@@ -1,7 +1,10 @@
 #include "admin/data/objects/s3_address.h"
 
+#include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/base/assert.h"
 
 #define LOWER_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
 #define ALPHANUMERIC     LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -45,14 +48,25 @@ const char *admin_s3_address_read(const char *location, struct admin_s3_address 
     return NULL;
 }
 
-static void add_escaped(struct base_builder *url, const char *text, bool keeps_slashes)
+void admin_s3_escape(struct base_builder *url, struct base_bytes text)
 {
-    for (; *text != '\0'; text++) {
-        if (strchr(ALPHANUMERIC "-._~", *text) != NULL || (*text == '/' && keeps_slashes))
-            base_builder_append(url, base_bytes_of(text, 1));
-        else
-            base_builder_format(url, "%%%02X", (unsigned char)*text);
+    /* With a size of 0, libcurl would look for a zero byte. */
+    char *escaped =
+        curl_easy_escape(NULL, text.size > 0 ? (const char *)text.data : "", (int)text.size);
+    TORC_ASSERT(escaped != NULL);
+    base_builder_text(url, escaped);
+    explicit_bzero(escaped, strlen(escaped));
+    curl_free(escaped);
+}
+
+/* Keeps the slashes. */
+static void path_add(struct base_builder *url, const char *path)
+{
+    for (const char *slash; (slash = strchr(path, '/')) != NULL; path = slash + 1) {
+        admin_s3_escape(url, base_bytes_of(path, (size_t)(slash - path)));
+        base_builder_text(url, "/");
     }
+    admin_s3_escape(url, base_bytes_text(path));
 }
 
 /* Amazon prefers the bucket in the host name, but its certificates match no bucket with a dot. Other stores
@@ -86,8 +100,8 @@ void admin_s3_object_url(const struct admin_s3_profile *profile,
 {
     begin_url(profile, address->bucket, url);
     base_builder_text(url, "/");
-    add_escaped(url, address->prefix, true);
-    add_escaped(url, name, true);
+    path_add(url, address->prefix);
+    path_add(url, name);
     *base_builder_grow(url, 1) = '\0';
 }
 
@@ -130,7 +144,7 @@ void admin_s3_list_url(const struct admin_s3_profile *profile,
     base_builder_text(url, is_in_host(profile, address->bucket) ? "/?" : "?");
     if (token[0] != '\0') {
         base_builder_text(url, "continuation-token=");
-        add_escaped(url, token, false);
+        admin_s3_escape(url, base_bytes_text(token));
         base_builder_text(url, "&");
     }
     /* A page of folders also has the objects beside them, so count_max says nothing about its size. One name more
@@ -139,12 +153,12 @@ void admin_s3_list_url(const struct admin_s3_profile *profile,
     base_builder_format(url, "%sencoding-type=url&list-type=2&max-keys=%u&prefix=",
                         query->folders ? "delimiter=%2F&" : "",
                         is_short ? query->count_max + 1 : ADMIN_S3_PAGE_MAX);
-    add_escaped(url, address->prefix, false);
-    add_escaped(url, range.prefix, false);
+    admin_s3_escape(url, base_bytes_text(address->prefix));
+    admin_s3_escape(url, base_bytes_text(range.prefix));
     if (token[0] == '\0' && range.after[0] != '\0') {
         base_builder_text(url, "&start-after=");
-        add_escaped(url, address->prefix, false);
-        add_escaped(url, range.after, false);
+        admin_s3_escape(url, base_bytes_text(address->prefix));
+        admin_s3_escape(url, base_bytes_text(range.after));
     }
     *base_builder_grow(url, 1) = '\0';
 }

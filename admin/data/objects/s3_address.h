@@ -23,6 +23,9 @@ struct admin_s3_address {
 /* Returns NULL, or what is wrong. That text does not quote the location, which may have a password. */
 const char *admin_s3_address_read(const char *location, struct admin_s3_address *ret_address);
 
+/* Appends the text, and escapes its slashes too. */
+void admin_s3_escape(struct base_builder *url, struct base_bytes text);
+
 /* These two replace the contents of `url`, and end it with a zero. `token` continues a list, or is "". A list may
  * have names that the query does not ask for, also behind those of the prefix. */
 void admin_s3_object_url(const struct admin_s3_profile *profile,

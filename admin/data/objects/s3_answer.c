@@ -1,6 +1,7 @@
 #include "admin/data/objects/s3_answer.h"
 
 #include <ctype.h>
+#include <curl/curl.h>
 #include <expat.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -169,10 +170,8 @@ static bool time_read(const char *text, uint64_t *ret_ms)
 static const char *grant_make(const char *const texts[GRANT_FIELD_COUNT],
                               struct admin_s3_grant *grant)
 {
-    const struct base_bytes values[] = {base_bytes_text(texts[0]), base_bytes_text(texts[1]),
-                                        base_bytes_text(texts[2])};
     grant->expiry_ms = BASE_NEVER;
-    if (!admin_s3_credentials_set(&grant->credentials, values))
+    if (!admin_s3_credentials_set(&grant->credentials, texts))
         return "has no valid AccessKeyId, SecretAccessKey or SessionToken";
     return texts[GRANT_EXPIRY][0] == '\0' || time_read(texts[GRANT_EXPIRY], &grant->expiry_ms)
                ? NULL
@@ -197,7 +196,7 @@ const char *admin_s3_grant_read_xml(struct base_bytes xml, struct admin_s3_grant
     const char *flaw =
         elements_read(xml, take_of_grant, texts)
             ? grant_make((const char *const[]){texts[0], texts[1], texts[2], texts[3]}, grant)
-            : "is no valid XML";
+            : "is no valid XML, or has a text of 16 KiB or more";
     explicit_bzero(texts, sizeof(texts));
     return flaw;
 }
@@ -270,20 +269,17 @@ static bool take_of_page(void *context, const char *path, const char *text)
 /* Amazon writes a blank as "+". A zero byte becomes a control character, which no valid name has either. */
 static bool unescape(char *key)
 {
-    char *to = key;
-    for (const char *at = key; *at != '\0'; at++) {
-        if (*at != '%') {
-            *to++ = (char)(*at == '+' ? ' ' : *at);
-            continue;
-        }
-        if (!isxdigit((unsigned char)at[1]) || !isxdigit((unsigned char)at[2]))
-            return false;
-        unsigned long byte = strtoul((const char[]){at[1], at[2], '\0'}, NULL, 16);
-        *to++ = (char)(byte != 0 ? byte : 1);
-        at += 2;
+    int size, expected = 0; /* libcurl lets a % without two digits pass. */
+    for (char *at = key; *at != '\0'; at++) {
+        *at = (char)(*at == '+' ? ' ' : *at);
+        expected += *at == '%' ? -1 : 1;
     }
-    *to = '\0';
-    return true;
+    char *plain = curl_easy_unescape(NULL, key, 0, &size);
+    TORC_ASSERT(plain != NULL);
+    for (int i = 0; i <= size; i++)
+        key[i] = (char)(plain[i] == '\0' && i < size ? 1 : plain[i]);
+    curl_free(plain);
+    return size == expected;
 }
 
 static int compare_entries(const void *a, const void *b)

@@ -9,7 +9,7 @@
 
 #include "admin/data/objects/s3_address.h"
 
-enum { ADMIN_S3_XML_SIZE_MAX = 8 << 20, ADMIN_S3_TEXT_SIZE = 4096 };
+enum { ADMIN_S3_XML_SIZE_MAX = 8 << 20 };
 
 struct admin_s3_error { /* Printable ASCII, cut if too long. */
     char code[64], message[256], region[ADMIN_S3_REGION_SIZE];

@@ -1,6 +1,5 @@
 #include "admin/data/objects/s3_issuer.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -177,18 +176,6 @@ static bool command_ask(const struct admin_objects *owner, const char *command,
 
 /* ---- A web identity ---- */
 
-static void field_add(struct base_builder *form, const char *name, struct base_bytes value)
-{
-    base_builder_format(form, "&%s=", name);
-    for (size_t i = 0; i < value.size; i++) {
-        const uint8_t byte = value.data[i];
-        if (isalnum(byte) || byte == '-' || byte == '.' || byte == '_')
-            *base_builder_grow(form, 1) = byte;
-        else
-            base_builder_format(form, "%%%02X", byte);
-    }
-}
-
 /* The kubelet replaces the file before its token expires, so each try reads it. */
 static bool token_read(const char *path, struct base_builder *token, struct admin_s3_result *result)
 {
@@ -238,10 +225,12 @@ static bool identity_ask(const struct admin_objects *owner, const struct admin_s
                         answer = token;
     bool good = token_read(issuer->token_file, &token, result);
     if (good) {
-        base_builder_text(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15");
-        field_add(&form, "RoleArn", base_bytes_text(issuer->role));
-        field_add(&form, "RoleSessionName", base_bytes_text(issuer->session_name));
-        field_add(&form, "WebIdentityToken", base_builder_bytes(&token));
+        base_builder_text(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
+        admin_s3_escape(&form, base_bytes_text(issuer->role));
+        base_builder_text(&form, "&RoleSessionName=");
+        admin_s3_escape(&form, base_bytes_text(issuer->session_name));
+        base_builder_text(&form, "&WebIdentityToken=");
+        admin_s3_escape(&form, base_builder_bytes(&token));
         const struct admin_s3_request request = {.method = ADMIN_S3_POST,
                                                  .url = issuer->endpoint,
                                                  .body = base_builder_bytes(&form),

@@ -1,6 +1,7 @@
 /*
  * admin/data/objects/s3_profile -- reads credentials, region and endpoint from the environment variables and the two
  * files that Amazon's tools use. It asks no metadata service, and leaves temporary credentials to s3_session.
+ * A setting that it does not follow, and that would change the signer or the host, is an error.
  */
 #ifndef TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H
 #define TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H
@@ -10,9 +11,10 @@
 #include "admin/data/objects/objects.h"
 
 enum { ADMIN_S3_REGION_SIZE = 64, ADMIN_S3_ENDPOINT_SIZE = 512, ADMIN_S3_TRIES_DEFAULT = 10 };
+enum { ADMIN_S3_TEXT_SIZE = 16 << 10 }; /* Limits a session token, and each text of an answer. */
 
-struct admin_s3_credentials {
-    char key_id[256], secret[256], token[8192]; /* Visible ASCII. The token may be empty. */
+struct admin_s3_credentials { /* Visible ASCII. The token may be empty. */
+    char key_id[256], secret[256], token[ADMIN_S3_TEXT_SIZE];
 };
 
 enum admin_s3_style { ADMIN_S3_STYLE_AUTO, ADMIN_S3_STYLE_PATH, ADMIN_S3_STYLE_VIRTUAL };
@@ -44,7 +46,7 @@ bool admin_s3_credentials_renew(struct admin_s3_credentials *credentials);
 
 /* Takes a key's id, its secret and its token. False: one of them is of no use in a header, or a key is missing. */
 bool admin_s3_credentials_set(struct admin_s3_credentials *credentials,
-                              const struct base_bytes values[3]);
+                              const char *const values[3]);
 
 static inline bool admin_s3_has_issuer(const struct admin_s3_profile *profile)
 {
@@ -52,10 +54,5 @@ static inline bool admin_s3_has_issuer(const struct admin_s3_profile *profile)
 }
 
 bool admin_s3_region_is_valid(const char *region);
-
-/* Finds the last `key` of `[section]` in a text whose lines end with LF. With a `group`, finds the key among the
- * indented lines below "group =". Returns no bytes if it is missing. */
-struct base_bytes admin_s3_ini_find(struct base_bytes text, const char *section, const char *group,
-                                    const char *key);
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H */

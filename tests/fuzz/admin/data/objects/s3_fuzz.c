@@ -1,5 +1,8 @@
 /* Reads any bytes as a page of a list, as an error, as credentials, as a file of profiles, and as a location. */
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "admin/data/objects/s3_answer.h"
 #include "lib/base/assert.h"
@@ -32,6 +35,21 @@ static void read_location(struct base_bytes input)
     base_builder_fini(&url);
 }
 
+/* Reading a profile runs no command, and sends no request. */
+static void read_profile(struct base_bytes input)
+{
+    static struct admin_s3_profile profile;
+    char path[32], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    int fd = memfd_create("profiles", MFD_CLOEXEC);
+    TORC_ASSERT(fd >= 0 && write(fd, input.data, input.size) == (ssize_t)input.size);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    setenv("AWS_CONFIG_FILE", path, 1);
+    setenv("AWS_SHARED_CREDENTIALS_FILE", path, 1);
+    if (admin_s3_profile_read(&profile, failure))
+        TORC_ASSERT(strchr(profile.issuer.command, '\n') == NULL);
+    close(fd);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct base_bytes input = base_bytes_of(data, size);
@@ -45,10 +63,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     admin_s3_error_read(input, &error);
     for (const char *at = error.message; *at != '\0'; at++)
         TORC_ASSERT(*at >= ' ' && *at < 0x7f);
-    for (int i = 0; i < 2; i++) {
-        struct base_bytes value =
-            admin_s3_ini_find(input, "default", i == 0 ? NULL : "s3", "region");
-        TORC_ASSERT(value.size == 0 || memchr(value.data, '\n', value.size) == NULL);
-    }
+    read_profile(input);
     return 0;
 }

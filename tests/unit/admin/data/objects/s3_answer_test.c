@@ -1,6 +1,7 @@
 #include "admin/data/objects/s3_answer.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 
 #define PAGE(inside) "<ListBucketResult>" inside "</ListBucketResult>"
 #define OBJECT(key)  "<Contents><Key>" key "</Key><Size>7</Size></Contents>"
@@ -52,4 +53,18 @@ Test(s3_answer, large_documents_are_refused)
         cr_assert_not(admin_s3_page_read(base_builder_bytes(&xml), &page));
         base_builder_fini(&xml);
     }
+}
+
+Test(s3_answer, long_tokens_of_sts_are_read_whole)
+{
+    static char xml[2 * ADMIN_S3_TEXT_SIZE];
+    static struct admin_s3_grant grant;
+    snprintf(xml, sizeof(xml),
+             "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>"
+             "<AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>"
+             "<SessionToken>%0*d</SessionToken>"
+             "</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>",
+             (int)sizeof(grant.credentials.token) - 1, 1);
+    cr_assert_null(admin_s3_grant_read_xml(base_bytes_text(xml), &grant));
+    cr_assert_eq(strlen(grant.credentials.token), sizeof(grant.credentials.token) - 1);
 }

@@ -1,6 +1,7 @@
 #include "admin/data/objects/s3_profile.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -90,7 +91,8 @@ Test(s3_profile, issuers_stand_in_for_keys)
     setenv("AWS_ENDPOINT_URL_STS", "http://127.0.0.1:1", 1);
     setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "token", 1);
     scratch_write(".aws", "config",
-                  "[profile run]\ncredential_process = get keys\n[profile pod]\nrole_arn = role\n");
+                  "[profile run]\ncredential_process = get keys\n[profile pod]\nrole_arn = role\n"
+                  "[profile other]\n");
     cr_assert(admin_s3_profile_read(&profile, failure) && !admin_s3_has_issuer(&profile));
     setenv("AWS_PROFILE", "run", 1);
     cr_assert(admin_s3_profile_read(&profile, failure) &&
@@ -115,6 +117,9 @@ Test(s3_profile, bad_values_are_refused)
         {"AWS_ENDPOINT_URL", "https://user:SECRET@store.test", "endpoint"},
         {"AWS_ENDPOINT_URL", "store.test:9000", "endpoint"},
         {"AWS_ENDPOINT_URL", "https://", "endpoint"},
+        {"AWS_ENDPOINT_URL", "https://store.test:SECRET", "endpoint"},
+        {"AWS_DEFAULT_PROFILE", "absent", "profile [absent]"},
+        {"AWS_USE_FIPS_ENDPOINT", "true", "AWS_USE_FIPS_ENDPOINT"},
         {"AWS_MAX_ATTEMPTS", "0", "1 to 100"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -129,4 +134,79 @@ Test(s3_profile, bad_values_are_refused)
     setenv("AWS_SECRET_ACCESS_KEY", "secret", 1);
     setenv("AWS_SESSION_TOKEN", "token\r\nanother: header", 1);
     cr_assert_not(admin_s3_profile_read(&profile, failure));
+}
+
+#define KEYS "aws_access_key_id = ID\naws_secret_access_key = SECRET\n"
+#define LONG "a-name-that-is-longer-than-the-names-that-libinih-keeps"
+
+Test(s3_profile, no_profile_lends_its_settings)
+{
+    static const char *const cases[][2] = {{"default", "one"},
+                                           {"live", "two"},
+                                           {"my own", "three"},
+                                           {LONG "1", "four"},
+                                           {LONG "2", "five"}};
+    scratch_write(".aws", "credentials", "");
+    scratch_write(
+        ".aws", "config",
+        "[default]\nregion = one\noutput = json\n" KEYS "[profile live]# why\nregion = two\n" KEYS
+        "[profile sso]\nsso_session = x\ncredential_process = a\n  --b\n"
+        "[profile  'my own'] ; why\nregion: three\nuse_fips_endpoint = False\n" KEYS
+        "[profile " LONG "1]\nregion = four\n" KEYS "[profile " LONG "2]\nregion = five\n" KEYS);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        setenv("AWS_PROFILE", cases[i][0], 1);
+        expect("ID", "SECRET", "", cases[i][1], "");
+    }
+}
+
+Test(s3_profile, no_value_is_cut)
+{
+    static char text[1 << 17];
+    snprintf(text, sizeof(text), "[default]\n" KEYS "aws_session_token = %016000d\n", 1);
+    scratch_write(".aws", "credentials", text);
+    cr_assert(admin_s3_profile_read(&profile, failure), "%s", failure);
+    cr_assert_eq(strlen(profile.credentials.token), 16000);
+    snprintf(text, sizeof(text), "[default]\n" KEYS "# %070000d\n", 1);
+    scratch_write(".aws", "credentials", text);
+    cr_assert(!admin_s3_profile_read(&profile, failure) && strstr(failure, "line 4 of") != NULL);
+    scratch_write(".aws", "credentials", "[default]\r\ncredential_process = a; b 'c #1' # why\r\n");
+    cr_assert(admin_s3_profile_read(&profile, failure), "%s", failure);
+    cr_assert_str_eq(profile.issuer.command, "a; b 'c #1' # why");
+}
+
+/* The variables of a pod offer another identity, which must not stand in for the profile's. */
+Test(s3_profile, nothing_that_matters_is_skipped)
+{
+    static const char *const cases[][2] = {
+        {"[default]\ncredential_process = get\n  --role SECRET\n", "line 3 of"},
+        {"[default]\ncredential_process = get\n  [ SECRET ]\n", "line 3 of"},
+        {"[default]\ncredential_process = get ; SECRET\n", "line 2 of"},
+        {"[default]\ncredential_process =\n  get --role=SECRET\n", "same line"},
+        {"[default]\nendpoint_url =\n  http://SECRET\n", "same line"},
+        {"[default]\noutput = json\n  endpoint_url = http://SECRET\n", "line 3 of"},
+        {"[default]\nendpoint_url SECRET\n", "line 2 of"},
+        {"[default] endpoint_url = http://SECRET\n", "line 1 of"},
+        {"[default]\n[profile live\n" KEYS, "line 2 of"},
+        {KEYS, "line 1 of"},
+        {"[default]\naws_secret_access_key = SECRET\n", "only one of"},
+        {"[default]\nrole_arn = pod\nsource_profile = other\n", "source_profile"},
+        {"[default]\ncredential_source = Environment\n", "credential_source"},
+        {"[default]\nsso_session = mine\n", "sso_session"},
+        {"[default]\nrole_arn = pod\n" KEYS, "role_arn"},
+        {"[default]\nrole_arn = pod\ncredential_process = get\n", "role_arn"},
+        {"[default]\nrole_arn = other\n", "different roles"},
+        {"[default]\nservices = absent\n", "[services NAME]"},
+        {"[default]\ns3 =\n  use_accelerate_endpoint = true\n", "use_accelerate_endpoint"},
+        {"[default]\ns3 =\n  addressing_style = paht\n", "addressing_style"},
+        {"[default]\nignore_configured_endpoint_urls = true\n", "ignore_configured"},
+    };
+    setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "token", 1);
+    setenv("AWS_ROLE_ARN", "pod", 1);
+    for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
+        scratch_write(".aws", "credentials", i % 2 == 0 ? cases[i / 2][0] : "");
+        scratch_write(".aws", "config", i % 2 == 1 ? cases[i / 2][0] : "");
+        cr_expect(!admin_s3_profile_read(&profile, failure) &&
+                      strstr(failure, cases[i / 2][1]) != NULL && strstr(failure, "SECRET") == NULL,
+                  "%s: %s", cases[i / 2][0], failure);
+    }
 }

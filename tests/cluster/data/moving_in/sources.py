@@ -107,7 +107,8 @@ def certificates_make(folder):
 def typed_at_terminal(words):
     """Answers the question for the password. Returns all that the terminal has shown."""
     ours, theirs = pty.openpty()
-    process = subprocess.Popen(list(map(str, words)), stdin=theirs, stdout=theirs, stderr=theirs, start_new_session=True)
+    process = subprocess.Popen(list(map(str, words)), stdin=theirs, stdout=theirs, stderr=theirs,
+                               start_new_session=True)
     os.close(theirs)
     shown = b""
     while b"Password for" not in shown:

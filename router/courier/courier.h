@@ -272,6 +272,8 @@ struct router_courier_request {
     uint16_t op_count;
     uint8_t flags;         /* WIRE_REQUEST_*. */
     bool has_reservations; /* Its transaction has reserved keys, so other writes may wait for it. */
+    /* If a key stays locked, it ends at once with NOTHING_DONE, so that its caller can send the other keys apart. */
+    bool is_divisible;
     uint32_t staleness_ms; /* With WIRE_REQUEST_STALE. */
     uint64_t deadline_us;  /* By the clock of router_courier_turn. */
     uint32_t

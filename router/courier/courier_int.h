@@ -70,6 +70,7 @@ struct router_request {
     bool is_question, has_questions;
     bool is_light;          /* See router_lanes_set_light. */
     bool has_reservations;  /* As in router_courier_request. */
+    bool is_divisible;      /* The same. */
     uint8_t queue;          /* enum router_queue, while it is THROTTLED. */
     uint8_t lane_kind;      /* enum router_lane_kind, by its operations alone. */
     bool writes;            /* An operation may change something. */

@@ -40,6 +40,12 @@ void router_request_locked(struct router_courier *courier, struct router_request
     bool is_stuck = detail == WIRE_BUSY_STUCK;
     courier->counters.busy++;
     router_request_unstick(courier, request);
+    if (is_stuck && request->is_divisible && !request->in_doubt) {
+        const struct router_outcome outcome = {
+            .type = ROUTER_NOTHING_DONE, .reason = request->reason, .group = request->group->id};
+        router_request_finish(courier, request, &outcome, NULL);
+        return;
+    }
     if (is_stuck && !stick(courier, request)) {
         request->reason = "a transaction keeps a key locked, and too many commands wait for it; "
                           "`torc-admin txn list` shows it";

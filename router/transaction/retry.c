@@ -58,10 +58,14 @@ static bool may_commit_in_parts(const struct router_batch *batch)
 
 /* ---- What follows ---- */
 
-static void halve(struct router_batch *batch)
+/* Transactions that have only shared a commit part first. Otherwise one locked key would hold up writes of others. */
+static void divide(struct router_batch *batch)
 {
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        at->batch_count_max = batch->count / 2;
+        if (batch->has_company)
+            at->avoids_company = true;
+        else
+            at->batch_count_max = batch->count / 2;
         base_builder_fini(&at->last_keys);
     }
 }
@@ -122,7 +126,7 @@ static const struct reason {
     /* Nothing was done, and one transaction may be the cause. Smaller batches single it out. So the other
      * reasons after a failure or an overflow apply only to batches of one transaction. */
     [ROUTER_RETRY_SHARED_FAILURE] =
-        {"shared_failure", FAILURE | OVERFLOW, is_shared_and_undone, halve},
+        {"shared_failure", FAILURE | OVERFLOW, is_shared_and_undone, divide},
     /* A long transaction has timed out at a shard that has a leader. The end of its batch releases its locks. */
     [ROUTER_RETRY_LOCK_WAIT] =
         {"lock_wait", FAILURE, has_waited_for_locks, NULL},

@@ -265,6 +265,7 @@ static void merge(struct router_batch *to, struct router_batch *from)
     to->count += from->count;
     to->size += from->size;
     to->traits |= from->traits;
+    to->has_company |= from->has_company;
     to->has_strangers |= from->has_strangers;
     to->count_max = from->count_max < to->count_max ? from->count_max : to->count_max;
     from->first = NULL;
@@ -308,6 +309,8 @@ static struct router_claimed *company_of(struct router_transactions *all,
                                          const struct router_transaction *transaction)
 {
     uint64_t hash = 0;
+    if (transaction->avoids_company)
+        return NULL;
     if (transaction->is_pipelined)
         return transaction->company != 0 ? place_of(all, transaction->company) : NULL;
     if (transaction->traits != ROUTER_WRITES || !transaction->takes_turns ||
@@ -390,6 +393,7 @@ static bool join(struct router *router, struct router_transaction *transaction)
         (!transaction->is_pipelined ||
          router_direct_runs(company->batch->traits | ROUTER_WRITES, 2))) {
         batch = company->batch;
+        batch->has_company = true;
         batch->has_strangers |= transaction->is_pipelined || batch->first->is_pipelined;
     }
     if (batch == NULL) {

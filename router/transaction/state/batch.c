@@ -194,6 +194,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         .op_count = (uint16_t)op_count,
         .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
         .has_reservations = batch->reserved_group != 0,
+        .is_divisible = batch->has_company && batch->phase == ROUTER_PHASE_DIRECT,
         .deadline_us = batch->deadline_us,
         .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),
         .instant = batch->phase == ROUTER_PHASE_RUNNING ? batch->instant : 0,

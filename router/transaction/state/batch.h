@@ -89,8 +89,9 @@ struct router_batch {
     struct router_transaction *first, *last;
     size_t count, count_max, size;
     struct router_batch *merged_into; /* While it is FORMING. */
-    bool has_strangers;   /* It has pipelines that have joined it only to share its commit. */
-    size_t waiting_count; /* Transactions that wait for its keys or its connections. */
+    bool has_company;                 /* Transactions have joined it only to share its commit, */
+    bool has_strangers;               /* and it has pipelines. */
+    size_t waiting_count;             /* Transactions that wait for its keys or its connections. */
     enum router_phase phase;
     bool is_light; /* It has a transaction of a light client (router/connection/throttle.h). */
     unsigned traits;

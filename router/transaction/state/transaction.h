@@ -110,6 +110,7 @@ struct router_transaction {
         room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
     bool was_displaced;      /* Its script has lost its place once (eval.c). */
     bool guesses_only_alone; /* A run with guesses has broken up its batch (retry.c). */
+    bool avoids_company;     /* A commit that it shared with other keys has failed (retry.c). */
     bool has_made_room;      /* It has left a batch once, so that others could join it (retry.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */

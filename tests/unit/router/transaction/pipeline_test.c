@@ -110,6 +110,32 @@ Test(pipeline, pipelines_to_the_same_shards_share_a_commit)
     cr_assert_eq(routed.router->stats.batches, batches + 1);
 }
 
+/* The key $2 stays locked, since its transaction has lost its coordinator. Client 1 writes it, and client 2 does not. */
+static void expect_only_client_1_to_wait(const char *first, const char *second, const char *replies)
+{
+    routed_lock_key_2();
+    trio_kill(routed.trio, 1);
+    routed_release_disk_after(3, 0 /* ms */);
+    routed_run(2 * ROUTED_TIMEOUT_MS);
+    routed_send(1, first);
+    routed_send(2, second);
+    uint64_t began_ms = trio_now_ms(routed.trio);
+    cr_assert_str_eq(replies_within(2, 20), replies);
+    cr_assert_lt(trio_now_ms(routed.trio) - began_ms, ROUTED_TIMEOUT_MS / 4);
+    cr_assert_not_null(strstr(routed_await(1), "-TIMEOUT nothing was done"));
+}
+
+Test(pipeline, a_locked_key_holds_up_no_pipeline_that_has_only_shared_its_commit)
+{
+    expect_only_client_1_to_wait("INCR $2" THEN "INCR {$3}a", "INCR {$2}b" THEN "INCR {$3}b",
+                                 ":1\r\n:1\r\n");
+}
+
+Test(pipeline, a_locked_key_holds_up_no_mset_that_has_only_shared_its_commit)
+{
+    expect_only_client_1_to_wait("MSET $2 x {$3}a x", "MSET {$2}b x {$3}b x", "+OK\r\n");
+}
+
 static void expect_only_shard_3_to_fail(void)
 {
     routed_send(0, "INCR $1" THEN "INCR $3" THEN "INCR $2" THEN "GET $3" THEN "INCR $1");

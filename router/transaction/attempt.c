@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "router/command/local/time.h"
 #include "router/connection/waits.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
@@ -261,7 +262,7 @@ static void long_deadline_renew(struct router_batch *batch)
 static void locking_deadline_renew(struct router_batch *batch)
 {
     const struct router *router = batch->router;
-    if (router->unix_us >=
+    if (router_time_us(router) >=
         batch->locks_since_unix_us + (uint64_t)router->config.long_timeout_ms * 1000)
         return;
     batch->deadline_us = router_deadline_us(router);

@@ -4,6 +4,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
+#include "router/command/local/time.h"
 #include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/code/eval.h"
@@ -552,7 +553,8 @@ void router_optimistic_remember(struct router_batch *batch)
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         at->batch_count_max = goes_alone ? 1 : at->batch_count_max;
         if (needs_lock && !goes_alone && at->locks_since_unix_us == 0)
-            at->locks_since_unix_us = batch->router->unix_us + 1; /* The clock may begin at 0. */
+            at->locks_since_unix_us =
+                router_time_us(batch->router) + 1; /* The clock may begin at 0. */
         at->takes_turns = true;
         at->conflicts++;
         at->long_conflicts += router_batch_is_long(batch);

@@ -7,6 +7,7 @@
 #include "ring/token.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
+#include "router/command/local/time.h"
 #include "router/courier/covered.h"
 #include "router/resp/reply.h"
 
@@ -85,7 +86,7 @@ static bool must_queue(struct router_batch *batch, struct base_pattern pattern, 
     router_transaction_claim(batch->router, own, key);
     own->takes_turns = true;
     /* The clock may begin at 0. */
-    batch->locks_since_unix_us = own->locks_since_unix_us = batch->router->unix_us + 1;
+    batch->locks_since_unix_us = own->locks_since_unix_us = router_time_us(batch->router) + 1;
     return other != NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "router/transaction/state/batch.h"
 
 #include "lib/base/assert.h"
+#include "router/command/local/time.h"
 
 enum {
     /* A batch yields after so many commands, or bytes of values. */
@@ -81,7 +82,7 @@ bool router_batch_go_long(struct router_batch *batch)
     if (batch->count > 1 || !router_batch_may_be_long(batch))
         return false;
     batch->first->long_since_us = router->now_us + 1; /* The clock may begin at 0. */
-    batch->first->long_since_unix_us = router->unix_us;
+    batch->first->long_since_unix_us = router_time_us(router);
     batch->first->is_slow = router_transactions_of(router)->changed = true;
     router->stats.long_transactions++;
     return true;

@@ -1,6 +1,7 @@
 #include "router/transaction/run/listing.h"
 
 #include "shard/machine/locks/stages.h"
+#include "lib/base/hlc.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -131,4 +132,31 @@ TEST_LOCKING(a_pattern_that_shards_cannot_match_is_locked_too)
     with_shard_expect(0, "EVAL \"return #redis.call('KEYS', string.rep('a', 300) .. '*')\" 0|",
                       ":0|");
     cr_assert_eq(pattern_count, 2);
+}
+
+static uint64_t stage_time_us;
+
+static void note_stage_time(const struct wire_request *request)
+{
+    struct wire_op op;
+    if (wire_request_is_staged(request) && wire_op_next(request, &(size_t){0}, &op))
+        stage_time_us = base_key_stage_id(op.key).time;
+}
+
+/* The older transaction wins a lock. So a router whose clock is behind would starve the other routers. */
+TEST_LOCKING(the_age_of_a_transaction_does_not_follow_the_wall_clock)
+{
+    static const char *const scripts[] = {
+        "EVAL \"redis.call('KEYS', 'a*') return 1\" 0|",
+        "EVAL \"for i = 1, 20 do redis.call('SET', i, 1) end return 1\" 0|"};
+    with_shard.router->config.long_key_count = 8;
+    with_shard.wall_ahead_ms = -300000;
+    with_shard_expect(0, "GET a|", "$-1|");
+    with_shard.before_write = note_stage_time;
+    for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+        uint64_t began_ms = base_hlc_to_ms(with_shard.fixture.stamp);
+        stage_time_us = 0;
+        with_shard_expect(0, scripts[i], ":1|");
+        cr_assert_geq(stage_time_us / 1000 + 1000, began_ms, "%s", scripts[i]);
+    }
 }

@@ -430,6 +430,24 @@ static void keys_note(struct router_transactions *all)
     }
 }
 
+static bool misses_any_leader(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    for (size_t i = 0; map != NULL && i < map->group_count; i++) {
+        if (router_courier_misses_leader(router->courier, map->groups[i].id))
+            return true;
+    }
+    return false;
+}
+
+/* The claim of a pattern does not lapse. The next transaction could only wait in the shards, and many of them there
+ * slow each other down until they time out. But if a shard is down, they must not fail one after the other. */
+static void pattern_keep(struct router *router, const struct router_transaction *transaction)
+{
+    if (transaction->pattern_claim != 0 && !misses_any_leader(router))
+        place_of(router_transactions_of(router), transaction->pattern_claim)->blocked = true;
+}
+
 static void form_batches(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
@@ -441,7 +459,7 @@ static void form_batches(struct router *router)
     all->lapse_at_us = BASE_NEVER;
     keys_note(all);
     for (at = all->first; at != NULL; at = at->next) {
-        claims += at->claim_count + 2;
+        claims += at->claim_count + 3; /* Its connection, its company and its pattern. */
         waiting += at->batch == NULL;
     }
     if (waiting == 0)
@@ -465,6 +483,7 @@ static void form_batches(struct router *router)
         at->batch->waiting_count = 0;
         for (size_t i = 0; i < places.count; i++)
             places.at[i]->holder = at->batch;
+        pattern_keep(router, at);
     }
     for (at = all->first; at != NULL; at = at->next) {
         if (at->batch == NULL && !join(router, at))

@@ -84,6 +84,7 @@ static bool must_queue(struct router_batch *batch, struct base_pattern pattern, 
                              !router_transaction_has_claimed(other, base_hash(key))))
         other = other->next;
     router_transaction_claim(batch->router, own, key);
+    own->pattern_claim = base_hash(key);
     own->takes_turns = true;
     /* The clock may begin at 0. */
     batch->locks_since_unix_us = own->locks_since_unix_us = router_time_us(batch->router) + 1;

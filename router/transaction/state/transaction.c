@@ -311,7 +311,7 @@ void router_transaction_resume(struct router *router, struct router_transaction 
     transaction->batch_count_max = ROUTER_BATCH_COUNT_MAX;
     transaction->is_slow = false;
     transaction->long_since_us = transaction->long_conflicts = transaction->conflicts = 0;
-    transaction->locks_since_unix_us = 0;
+    transaction->locks_since_unix_us = transaction->pattern_claim = 0;
     transaction->last_keys.size = 0;
 }
 

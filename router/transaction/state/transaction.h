@@ -100,7 +100,8 @@ struct router_transaction {
 
     struct router_claim claims[ROUTER_CLAIMS_MAX];
     size_t claim_count;
-    bool takes_turns; /* If not, the claims only tell which groups it needs. */
+    uint64_t pattern_claim; /* The hash of the claim for the first pattern that it lists, or 0. */
+    bool takes_turns;       /* If not, the claims only tell which groups it needs. */
     uint64_t
         company; /* If it is pipelined: the hash of the groups of its commit. 0: it shares none. */
     size_t batch_count_max;

@@ -160,3 +160,19 @@ TEST_LOCKING(the_age_of_a_transaction_does_not_follow_the_wall_clock)
         cr_assert_geq(stage_time_us / 1000 + 1000, began_ms, "%s", scripts[i]);
     }
 }
+
+TEST_LOCKING(a_script_waits_in_the_router_while_a_slow_one_has_its_pattern)
+{
+    with_shard_expect(0, TAKE_SEAT "seat0|DEL seat0|", ":1|:1|");
+    with_shard.holds_answers = true;
+    with_shard_send(0, TAKE_SEAT "seat0|");
+    with_shard_wait(1);
+    with_shard_send(1, TAKE_SEAT "seat1|");
+    with_shard_wait(1);
+    uint64_t batches = with_shard.router->stats.batches;
+    with_shard_wait(120); /* Longer than the claims of keys last. */
+    cr_assert_eq(with_shard.router->stats.batches, batches);
+    with_shard.holds_answers = false;
+    expect_soon(0, ":1|");
+    expect_soon(1, ":0|");
+}

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
+#include "lib/base/key.h"
 
 enum { ITEMS_SHOWN_MAX = 8 };
 
@@ -29,9 +30,14 @@ static const char *id_text(uint64_t id, char text[ADMIN_TXN_ID_DIGITS + 1])
 
 static json_t *lock_json(const Torc__Wire__TxnLock *lock)
 {
-    return json_pack("{s:o, s:b, s:s}", "key",
-                     admin_json_escaped(base_bytes_of(lock->key.data, lock->key.len)), "cut",
-                     lock->key_size > lock->key.len, "mode", lock->exclusive ? "write" : "read");
+    struct base_bytes key = base_bytes_of(lock->key.data, lock->key.len);
+    const char *mode = lock->exclusive ? "write" : "read";
+    if (base_key_is_pattern(key)) {
+        key = base_key_pattern(key).glob;
+        mode = "list";
+    }
+    return json_pack("{s:o, s:b, s:s}", "key", admin_json_escaped(key), "cut",
+                     lock->key_size > lock->key.len, "mode", mode);
 }
 
 static json_t *numbers_json(const uint32_t *numbers, size_t count)

@@ -3,6 +3,8 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "lib/base/key.h"
+
 /* A new leader of shard 1 knows only the attempt of a commit. Shard 2 still has its lock, for which
  * another transaction waits. */
 Test(txn_table, joins_the_answers_of_shards)
@@ -36,6 +38,26 @@ Test(txn_table, joins_the_answers_of_shards)
     cr_assert(strstr(text, "blocks        000000000000000a\n"), "%s", text);
     cr_assert(strstr(text, "waits for 000000000000000b, to write \"k\\x0a\\xff\"...\n"), "%s",
               text);
+    free(text);
+    json_decref(txns);
+}
+
+/* The errors of its waiting writers send the operator here. */
+Test(txn_table, shows_a_locked_pattern_as_its_glob)
+{
+    uint8_t room[BASE_KEY_PATTERN_SIZE_MAX];
+    size_t size =
+        base_key_pattern_write(room, 0, (struct base_pattern){0, base_bytes_text("a:*")}).size;
+    Torc__Wire__TxnLock lock = {.key = {size, room}, .key_size = (uint32_t)size}, *locks = &lock;
+    Torc__Wire__TxnStatus stage = {
+        .id = 0xb, .state = "staging", .holds = 1, .lock_count = 1, .n_locks = 1, .locks = &locks};
+    Torc__Wire__Txns answer = {.n_parts = 1, .parts = (Torc__Wire__TxnStatus *[]){&stage}};
+    json_t *txns = admin_txn_join(&(struct admin_txn_answer){1, &answer}, 1);
+    char *text;
+    FILE *out = open_memstream(&text, &size);
+    admin_txn_print(json_array_get(txns, 0), out);
+    fclose(out);
+    cr_assert(strstr(text, "list \"a:*\"\n"), "%s", text);
     free(text);
     json_decref(txns);
 }

@@ -24,6 +24,7 @@ cc_library(
         "//ring",
         "//ring/cluster",
         "//ring/cluster:map",
+        "//router/libtorc/driver:commands",
         "//router/rdb",
         "//router/resp",
         "//router/script",

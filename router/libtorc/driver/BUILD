@@ -60,6 +60,7 @@ cc_library(
     name = "commands",
     srcs = ["commands.c"],
     visibility = [
+        "//admin/data/redis:__pkg__",
         "//admin/services/follow:__pkg__",
         "//router/libtorc:__subpackages__",
         "//tests:__subpackages__",

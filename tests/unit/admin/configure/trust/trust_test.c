@@ -63,7 +63,7 @@ Test(admin_trust, the_advice_fixes_another_ca_and_a_missing_name)
     const uint64_t ca = hash_of("dr/ca.key"), password = hash_of("dr/password");
     expect_flaw("dr", "prod", "`torc-admin cluster cert --profile dr --standby-of prod`");
     expect_flaw("./dr/", "prod", "--standby-of ./prod`");
-    cr_assert_eq(cert("--profile dr --standby-of prod"), 0);
+    cr_assert_eq(cert("--profile dr --standby-of prod --yes"), 0);
     cr_assert(hash_of("dr/ca.key.old") == ca && hash_of("dr/password.old") == password);
     expect_flaw("dr", "prod", "");
     cr_assert_eq(cert("--profile prod --names lb"), 0);

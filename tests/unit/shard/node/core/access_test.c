@@ -119,7 +119,7 @@ static const struct row {
     {WIRE_TYPE_RELAY, BODY(""), "oa"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY(""), "oab"},
     {WIRE_TYPE_ACCESS_REQUEST, BODY("\x10\x01"), "a"}, /* wants_keys */
-    {WIRE_TYPE_STATUS_REQUEST, BODY(""), "vab"},
+    {WIRE_TYPE_STATUS_REQUEST, BODY(""), "ovab"},
     {WIRE_TYPE_STATUS_REQUEST, BODY("\x12\x00"), "ab"},    /* vnode_rows */
     {WIRE_TYPE_STATUS_REQUEST, BODY("\xb0\x09\x01"), "a"}, /* reserve_stop_ms */
     {WIRE_TYPE_STATUS_REQUEST, BODY("\xb8\x09\x01"), "a"}, /* withdraw_stop */

@@ -126,6 +126,21 @@ static int copy_keys(struct backup *backup, const struct admin_cut_result *taken
     return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
 }
 
+/* A cluster that a promotion has closed has all its keys, and nobody else has its last writes. */
+static bool lacks_keys(const struct cluster_map *map)
+{
+    return cluster_map_is_loading(map) && !cluster_map_is_superseded(map);
+}
+
+/* Nodes allow a cut of any standby. So a loader may have taken a closed cluster since the last look, and deleted keys. */
+static bool was_taken(struct backup *backup)
+{
+    if (!cluster_map_is_superseded(&backup->view.map))
+        return false;
+    admin_view_refresh(&backup->view);
+    return lacks_keys(&backup->view.map);
+}
+
 /* A backup is rare and should not fail, so its cut may hold for as long as nodes allow. */
 static int copy(struct backup *backup)
 {
@@ -149,6 +164,8 @@ static int copy(struct backup *backup)
                                                      : TRY_AGAIN;
     admin_cut_free(backup->cut);
     backup->cut = NULL;
+    if (code == 0 && was_taken(backup))
+        return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
     return code;
 }
 
@@ -185,7 +202,7 @@ static int make(struct backup *backup)
     /* Lets the command release the nodes' views and delete its file. */
     admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     for (int tries = 1, busy_tries = 0;; tries++) {
-        if (cluster_map_is_loading(&backup->view.map))
+        if (lacks_keys(&backup->view.map))
             return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
         int code = try_once(backup);
         if (code != 0 && admin_is_interrupted())
@@ -284,7 +301,7 @@ static int preview(struct backup *backup, const struct admin_target_options *whe
     if (backup->keep == 0 && admin_archive_is_occupied(backup->dir))
         return admin_refuse("%s is not empty; give each backup a new directory", backup->dir);
     int code = admin_view_open(&backup->view, where);
-    if (code == 0 && cluster_map_is_loading(map))
+    if (code == 0 && lacks_keys(map))
         code = admin_fail("no backup can be made: %s", cluster_loading_text(map));
     if (code == 0) {
         fprintf(out, "A backup of cluster %s goes into %s.\n",

@@ -286,6 +286,8 @@ def the_promoted_site_replaces_the_source(first):
         first.start(1, 1)
         first.wait_problem("standby_promoted")
         assert "its standby was promoted" in first.admin("standby", "promote", "--yes", expect=1)[1]
+        # Only the old source has its last writes, and they must be saved without opening it.
+        first.admin("backup", first.dir / "last", expect=0)
         assert not first.is_open()
 
 

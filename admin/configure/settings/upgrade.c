@@ -13,6 +13,7 @@
 #include "admin/client/look.h"
 #include "admin/client/name_wait.h"
 #include "admin/client/names.h"
+#include "admin/client/routers.h"
 #include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 
@@ -95,6 +96,33 @@ static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__
     return levels.max;
 }
 
+/* The same for the routers that serve. An older one would go on serving, but without what the level promises. For
+ * example, it would grant a right after its revocation was acknowledged. */
+static uint32_t routers_judge(const struct admin_status *status, uint32_t highest, char *text,
+                              size_t text_size)
+{
+    struct admin_routers routers;
+    uint32_t lowest = highest;
+    admin_routers_join(status, &routers);
+    for (size_t i = 0; i < routers.count; i++) {
+        const struct admin_router *router = &routers.list[i];
+        if (router->state != WIRE_ROUTER_SERVING || router->report == NULL ||
+            strncmp(router->report->version, "0.", 2) != 0)
+            continue;
+        unsigned long level = strtoul(router->report->version + 2, NULL, 10);
+        if (level >= highest)
+            continue;
+        lowest = level < lowest ? (uint32_t)level : lowest;
+        admin_text_add(text, text_size,
+                       "%sthe router at %s runs torc %s, and nodes run level %u: install the newer "
+                       "torc there, and restart the router",
+                       text[0] == '\0' ? "" : "\n", router->address, router->report->version,
+                       highest);
+    }
+    admin_routers_free(&routers);
+    return lowest;
+}
+
 struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
                                               const struct admin_upgrade_options *options,
                                               char *ret_text, size_t text_size)
@@ -112,6 +140,9 @@ struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
         if (level < plan.to)
             plan.to = level;
     }
+    uint32_t routers_level = routers_judge(status, highest, ret_text, text_size);
+    if (routers_level < plan.to)
+        plan.to = routers_level;
     if (plan.to < from)
         plan.to = from;
     plan.held_up = plan.to < highest;
@@ -353,7 +384,7 @@ static int upgrade_run(struct upgrade *upgrade)
         return (wanted && !raised) || plan->held_up;
     }
     if (plan->held_up)
-        admin_fail("these nodes are in the way of a higher level:\n%s", upgrade->text);
+        admin_fail("these processes are in the way of a higher level:\n%s", upgrade->text);
     if (agreed && !raised)
         return admin_fail("the level is not raised everywhere: %s; run the same command again, "
                           "which continues from there",
@@ -414,16 +445,16 @@ int admin_upgrade_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin upgrade [--nodes ADDRESSES | --dir DIR] [--yes] [--json]",
-        "Raises the cluster's feature level, after a newer torc was installed on all nodes.\n"
+        "Raises the cluster's feature level, after a newer torc was installed everywhere.\n"
         "The level says what nodes store and send: until it is raised, new functions stay off, "
         "and\n"
         "each node can go back to the older torc. Afterwards none can. Shows which levels each\n"
-        "node runs, and which node is in the way. The same command again is harmless.\n"
+        "node runs, and which node or router is in the way. The same command again is harmless.\n"
         "With --json and without --yes, the command only shows the levels.\n"
         "\n"
         "Exit status:\n"
         "  0  the cluster has the highest level that any of its nodes runs\n"
-        "  1  it has not: a node is in the way, or nobody agreed\n"
+        "  1  it has not: a node or router is in the way, or nobody agreed\n"
         "  2  the command line or a file is wrong, and nothing was asked\n"
         "\n"
         "Fields of --json:\n"

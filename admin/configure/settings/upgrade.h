@@ -24,8 +24,8 @@ struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusRepl
 
 struct admin_upgrade_plan {
     uint32_t from; /* The level of the map. */
-    uint32_t to;   /* The highest level that all nodes support, or `from` if nothing changes. */
-    bool held_up;  /* Some node keeps the cluster from a higher level. */
+    uint32_t to;   /* The highest level that all nodes and routers support, or else `from`. */
+    bool held_up;  /* A node or router keeps the cluster from a higher level. */
 };
 
 enum { ADMIN_UPGRADE_WITHOUT_MAX = 64 };
@@ -36,7 +36,7 @@ struct admin_upgrade_options {
     uint64_t deadline_ms;
 };
 
-/* Decides what is possible, from the answers of the nodes in the map. *ret_text names each node
+/* Decides what is possible, from the answers of the nodes in the map. *ret_text names each node or router
  * that prevents a higher level, with a remedy, one per line, or is "". */
 struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
                                               const struct admin_upgrade_options *options,

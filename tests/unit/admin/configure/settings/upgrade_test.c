@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/wire/routers.h"
+
 enum { NODES = 3 };
 
 static struct admin_status status;
@@ -107,6 +109,33 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
     plan = judge();
     cr_assert(plan.to == 2 && !plan.held_up);
     cr_assert_str_eq(text, "");
+}
+
+/* An older router would go on serving without what the level promises. */
+Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
+{
+    uint8_t bytes[64];
+    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    Torc__Wire__KnownRouter row = TORC__WIRE__KNOWN_ROUTER__INIT, *rows[] = {&row};
+    Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
+    char version[] = "0.1.2", listen[] = "10.0.0.1:7379";
+    report.version = version;
+    report.listen = listen;
+    row.state = WIRE_ROUTER_SERVING;
+    row.report = (ProtobufCBinaryData){torc__wire__router_report__pack(&report, bytes), bytes};
+    table.n_routers = 1;
+    table.routers = rows;
+    replies[0].routers = &table;
+    struct admin_upgrade_plan plan = judge();
+    cr_assert(plan.to == 1 && plan.held_up);
+    cr_assert_not_null(strstr(text, "the router at 10.0.0.1:7379 runs torc 0.1.2"));
+
+    row.state = WIRE_ROUTER_STOPPED;
+    cr_assert(judge().to == 2 && text[0] == '\0');
+    row.state = WIRE_ROUTER_SERVING;
+    version[2] = '2';
+    (void)torc__wire__router_report__pack(&report, bytes);
+    cr_assert(judge().to == 2 && text[0] == '\0');
 }
 
 /* A wrong command line is refused before any node is asked. */

@@ -10,6 +10,7 @@
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
+#include "lib/base/levels.h"
 #include "ring/cluster/settings.h"
 
 struct promotion {
@@ -266,6 +267,12 @@ static void plan_print(const struct promotion *promotion)
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "This cluster stops being a standby, and the source stays open. Keep the "
                    "source's clients away from this cluster, since both take writes.");
+    else if (newest->number != 0 && newest->feature_level < CLUSTER_LEVEL_SAFE)
+        admin_harm(
+            ADMIN_DELETES_DATA,
+            "All later writes of the source are lost. The source has feature level %u, so it "
+            "does not close by itself. Keep clients away from it.",
+            newest->feature_level);
     else
         admin_harm(ADMIN_DELETES_DATA,
                    "All later writes of the source are lost. The source closes as soon as its "

@@ -26,6 +26,12 @@ PARTS = 5
 ]
 
 filegroup(
+    name = "archives",
+    srcs = ARCHIVES,
+    visibility = ["//tests/released/replay:__pkg__"],
+)
+
+filegroup(
     name = "backups",
     srcs = glob(["backup-*/*"]),
     visibility = ["//tests:__subpackages__"],
@@ -38,5 +44,8 @@ exports_files(
         "c16b9f9.tar.xz",
         "released.py",
     ],
-    visibility = ["//tests/cluster:__subpackages__"],
+    visibility = [
+        "//tests/cluster:__subpackages__",
+        "//tests/released/replay:__pkg__",
+    ],
 )

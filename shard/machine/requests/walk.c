@@ -419,7 +419,8 @@ static uint32_t next_index(struct shard_walk *walk, uint32_t index)
     uint32_t next = shard_kept_counts_next_vnode(walk->machine, stored_database(walk), vnode,
                                                  vnode_was_owned, walk, &rows);
     walk->unchecked_vnode = next + 1;
-    return rows >= WALK_SEEK_ROWS_MIN ? next - walk->first_vnode : index;
+    bool needs_no_seek = next == shard_vnode_count(walk->machine); /* The walk ends instead. */
+    return needs_no_seek || rows >= WALK_SEEK_ROWS_MIN ? next - walk->first_vnode : index;
 }
 
 /* ---- Reading rows ---- */

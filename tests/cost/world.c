@@ -71,6 +71,8 @@ static void waiters_add(struct cost_sizes sizes)
     struct base_builder command = base_builder_empty(base_allocator_system());
     sizes.key = NULL;
     sizes.repetitions = sizes.waiters;
+    /* A waiter creates its consumer. The tree of consumers must not grow with this axis, so all exist at N too. */
+    fill("XGROUP CREATECONSUMER jobs g c?", sizes, 0, sizes.waiters > 0 ? 300 : 0);
     cost_line_expand("BLPOP own? 0; BLPOP queue 0; BZPOPMIN due 0; SUBSCRIBE channel?;"
                      "XREAD BLOCK 0 STREAMS log? $; WATCH watched?; CLIENT TRACKING ON;"
                      "XREADGROUP GROUP g c? COUNT 1 BLOCK 0 STREAMS jobs >",

@@ -74,8 +74,8 @@ static const char all_checkers[] =
     "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "goodput rebound unknown debt reader deleter copy outcomes "
     "served prompt flapping verdict readiness kept repaired "
-    "bank expiring flushes hot indexes journal model progress ranges recover serial skew swaps "
-    "watch fields removal";
+    "bank expiring flushes hot indexes journal listing model progress ranges recover serial skew "
+    "swaps watch fields removal";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {

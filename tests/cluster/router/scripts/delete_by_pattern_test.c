@@ -1,6 +1,6 @@
 /* Scripts that delete by pattern, with real processes. A SCAN loop needs few round trips beside many
- * other keys. Without long transactions, a script that deletes too many keys is refused, and deletes
- * none. */
+ * other keys. Without long transactions, a script that deletes too many keys by their names is refused,
+ * and deletes none. A script that lists them commits in parts all the same. */
 #include <string.h>
 
 #include "tests/cluster/lib/client.h"
@@ -21,6 +21,8 @@ static const char by_keys[] = "local names = redis.call('KEYS', ARGV[1]) "
                               "  redis.call('DEL', unpack(names, i, math.min(i + 999, #names))) "
                               "end "
                               "return #names";
+static const char by_names[] = "for i = 1, 16383 do redis.call('DEL', 'a:' .. i) end "
+                               "for i = 1, 30 do redis.call('DEL', 'b:' .. i) end";
 
 static int64_t integer_of(struct client_answer answer)
 {
@@ -43,11 +45,11 @@ int main(void)
     CLUSTER_CHECK(integer_of(client_command(client, "DBSIZE", NULL)) == 16383);
 
     integer_of(client_command(client, "EVAL", fill, "0", "b:", "30", NULL));
-    struct client_answer answer = client_command(client, "EVAL", by_keys, "0", "*", NULL);
+    struct client_answer answer = client_command(client, "EVAL", by_names, "0", NULL);
     CLUSTER_CHECK(answer.outcome == CLIENT_REFUSED);
     CLUSTER_CHECK(memmem(answer.bytes.data, answer.bytes.size, "32767", 5) != NULL);
-    CLUSTER_CHECK(integer_of(client_command(client, "EVAL", by_keys, "0", "a:*", NULL)) == 16383);
-    CLUSTER_CHECK(integer_of(client_command(client, "DBSIZE", NULL)) == 30);
+    CLUSTER_CHECK(integer_of(client_command(client, "EVAL", by_keys, "0", "*", NULL)) == 16413);
+    CLUSTER_CHECK(integer_of(client_command(client, "DBSIZE", NULL)) == 0);
     client_close(client);
     cluster_stop(&cluster);
     return 0;

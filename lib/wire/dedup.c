@@ -48,11 +48,29 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
     return true;
 }
 
-bool wire_address_window_take(struct wire_address_window *window,
+static bool is_of(const struct wire_storage_window *window, const struct wire_id *storage)
+{
+    return memcmp(&window->storage, storage, sizeof(*storage)) == 0;
+}
+
+/* Makes the storage's window the latest one. A third storage pushes the former one out. */
+static struct wire_storage_window *latest_for(struct wire_address_window *address,
+                                              const struct wire_id *storage)
+{
+    if (!is_of(&address->latest, storage)) {
+        const struct wire_storage_window next =
+            is_of(&address->former, storage) ? address->former
+                                             : (struct wire_storage_window){.storage = *storage};
+        address->former = address->latest;
+        address->latest = next;
+    }
+    return &address->latest;
+}
+
+bool wire_address_window_take(struct wire_address_window *address,
                               const struct wire_envelope *envelope)
 {
-    if (memcmp(&window->storage, &envelope->storage, sizeof(window->storage)) != 0)
-        *window = (struct wire_address_window){.storage = envelope->storage};
+    struct wire_storage_window *window = latest_for(address, &envelope->storage);
     if (envelope->incarnation >= window->window.incarnation) {
         window->refused_count = 0;
         return wire_window_take(&window->window, envelope->incarnation, envelope->number);

@@ -31,13 +31,19 @@ struct wire_window {
  * empty window. */
 bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t number);
 
-/* The window of whichever node answers at one address. All zero: nothing seen. */
-struct wire_address_window {
+/* The window of the node with one storage id. */
+struct wire_storage_window {
     struct wire_id storage;
     struct wire_window window;
     /* The last message, if it was refused for its incarnation, and how many of that one have come in order. */
     uint64_t refused_number;
     uint32_t refused_incarnation, refused_count;
+};
+
+/* The windows of the last two nodes that have answered at one address, since a message of a replaced node may
+ * still be on its way. All zero: nothing seen. */
+struct wire_address_window {
+    struct wire_storage_window latest, former;
 };
 
 enum { WIRE_RETURN_COUNT = 16 };
@@ -47,7 +53,7 @@ enum { WIRE_RETURN_COUNT = 16 };
  *
  * The window returns to an earlier incarnation that has sent WIRE_RETURN_COUNT messages in order, with no other
  * between them. That process runs, and the later incarnation was a start of a copy of its directory. */
-bool wire_address_window_take(struct wire_address_window *window,
+bool wire_address_window_take(struct wire_address_window *address,
                               const struct wire_envelope *envelope);
 
 /* True if the message is addressed to this node in this incarnation. A sender may leave either of

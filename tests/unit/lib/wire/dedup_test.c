@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/prng.h"
 
@@ -93,6 +94,24 @@ Test(wire, address_window_returns_to_an_incarnation_that_keeps_sending)
     cr_assert_not(address_take(&window, 6, ++number));
     cr_assert_not(address_take(&window, 6, number) || address_take(&window, 6, 1));
     cr_assert(address_take(&window, 6, number + 1));
+}
+
+static bool storage_take(struct wire_address_window *window, uint8_t storage, uint64_t number)
+{
+    struct wire_envelope envelope = {.incarnation = 1, .number = number};
+    memset(&envelope.storage, storage, sizeof(envelope.storage));
+    return wire_address_window_take(window, &envelope);
+}
+
+Test(wire, address_window_knows_a_late_repeat_of_the_replaced_node)
+{
+    struct wire_address_window window = {0};
+    cr_assert(storage_take(&window, 'A', 7));
+    cr_assert(storage_take(&window, 'B', 7));
+    cr_assert_not(storage_take(&window, 'A', 7));
+    cr_assert_not(storage_take(&window, 'B', 7));
+    cr_assert(storage_take(&window, 'A', 8));
+    cr_assert(storage_take(&window, 'C', 7));
 }
 
 /* A message is accepted if it names this node and incarnation, or leaves them open. */

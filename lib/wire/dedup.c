@@ -48,29 +48,22 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
     return true;
 }
 
-static bool is_of(const struct wire_storage_window *window, const struct wire_id *storage)
+static struct wire_storage_window *window_of(struct wire_address_window *address,
+                                             const struct wire_id *storage)
 {
-    return memcmp(&window->storage, storage, sizeof(*storage)) == 0;
-}
-
-/* Makes the storage's window the latest one. A third storage pushes the former one out. */
-static struct wire_storage_window *latest_for(struct wire_address_window *address,
-                                              const struct wire_id *storage)
-{
-    if (!is_of(&address->latest, storage)) {
-        const struct wire_storage_window next =
-            is_of(&address->former, storage) ? address->former
-                                             : (struct wire_storage_window){.storage = *storage};
-        address->former = address->latest;
-        address->latest = next;
+    for (size_t i = 0; i < WIRE_STORAGES_MAX; i++) {
+        if (memcmp(&address->storages[i].storage, storage, sizeof(*storage)) == 0)
+            return &address->storages[i];
     }
-    return &address->latest;
+    address->newest = (address->newest + 1) % WIRE_STORAGES_MAX;
+    address->storages[address->newest] = (struct wire_storage_window){.storage = *storage};
+    return &address->storages[address->newest];
 }
 
 bool wire_address_window_take(struct wire_address_window *address,
                               const struct wire_envelope *envelope)
 {
-    struct wire_storage_window *window = latest_for(address, &envelope->storage);
+    struct wire_storage_window *window = window_of(address, &envelope->storage);
     if (envelope->incarnation >= window->window.incarnation) {
         window->refused_count = 0;
         return wire_window_take(&window->window, envelope->incarnation, envelope->number);

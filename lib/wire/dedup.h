@@ -40,13 +40,14 @@ struct wire_storage_window {
     uint32_t refused_incarnation, refused_count;
 };
 
-/* The windows of the last two nodes that have answered at one address, since a message of a replaced node may
+enum { WIRE_RETURN_COUNT = 16, WIRE_STORAGES_MAX = 4 };
+
+/* The windows of the last nodes that have answered at one address, since a message of a replaced node may
  * still be on its way. All zero: nothing seen. */
 struct wire_address_window {
-    struct wire_storage_window latest, former;
+    struct wire_storage_window storages[WIRE_STORAGES_MAX];
+    uint32_t newest; /* A new storage takes the next place, which is that of the oldest one. */
 };
-
-enum { WIRE_RETURN_COUNT = 16 };
 
 /* As wire_window_take. A node that replaces another at the address counts from the beginning, so it starts
  * with an empty window.

@@ -111,7 +111,10 @@ Test(wire, address_window_knows_a_late_repeat_of_the_replaced_node)
     cr_assert_not(storage_take(&window, 'A', 7));
     cr_assert_not(storage_take(&window, 'B', 7));
     cr_assert(storage_take(&window, 'A', 8));
-    cr_assert(storage_take(&window, 'C', 7));
+    for (int i = 2; i < WIRE_STORAGES_MAX; i++)
+        cr_assert(storage_take(&window, (uint8_t)('A' + i), 7));
+    cr_assert_not(storage_take(&window, 'A', 8));
+    cr_assert(storage_take(&window, 'Z', 7));
 }
 
 /* A message is accepted if it names this node and incarnation, or leaves them open. */

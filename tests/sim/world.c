@@ -490,12 +490,10 @@ static void reach_rest(struct sim *sim)
     }
 }
 
-/* A stage whose router has died outlasts all requests. */
+/* A stage whose router has died, or whose abort was lost, outlasts all requests. */
 static void reach_rest_without_stages(struct sim *sim)
 {
     reach_rest(sim);
-    if (!sim->options.narrowing.long_transactions)
-        return;
     check_stages_go(sim);
     reach_rest(sim);
 }

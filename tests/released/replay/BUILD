@@ -31,5 +31,8 @@ sh_test(
         "//tests/released:archives",
         "//tests/released:released.py",
     ],
-    tags = ["slow"],
+    tags = [
+        "harness",
+        "slow",
+    ],
 )

@@ -64,7 +64,10 @@ bool wire_address_window_take(struct wire_address_window *address,
                               const struct wire_envelope *envelope)
 {
     struct wire_storage_window *window = window_of(address, &envelope->storage);
-    if (envelope->incarnation >= window->window.incarnation) {
+    if (envelope->incarnation == window->window.incarnation ||
+        envelope->incarnation > window->highest_incarnation) {
+        if (envelope->incarnation > window->highest_incarnation)
+            window->highest_incarnation = envelope->incarnation;
         window->refused_count = 0;
         return wire_window_take(&window->window, envelope->incarnation, envelope->number);
     }

@@ -35,6 +35,7 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
 struct wire_storage_window {
     struct wire_id storage;
     struct wire_window window;
+    uint32_t highest_incarnation; /* It stays when the window returns to an earlier one. */
     /* The last message, if it was refused for its incarnation, and how many of that one have come in order. */
     uint64_t refused_number;
     uint32_t refused_incarnation, refused_count;
@@ -53,7 +54,8 @@ struct wire_address_window {
  * with an empty window.
  *
  * The window returns to an earlier incarnation that has sent WIRE_RETURN_COUNT messages in order, with no other
- * between them. That process runs, and the later incarnation was a start of a copy of its directory. */
+ * between them. That process runs, and the later incarnation was a start of a copy of its directory. A late
+ * message of that copy does not move the window again: only an incarnation above all others does so at once. */
 bool wire_address_window_take(struct wire_address_window *address,
                               const struct wire_envelope *envelope);
 

@@ -94,6 +94,8 @@ Test(wire, address_window_returns_to_an_incarnation_that_keeps_sending)
     cr_assert_not(address_take(&window, 6, ++number));
     cr_assert_not(address_take(&window, 6, number) || address_take(&window, 6, 1));
     cr_assert(address_take(&window, 6, number + 1));
+    cr_assert_not(address_take(&window, 8, 3));
+    cr_assert(address_take(&window, 9, 1));
 }
 
 static bool storage_take(struct wire_address_window *window, uint8_t storage, uint64_t number)

@@ -123,6 +123,7 @@ static void join(struct router_courier *courier, const struct router_request *he
 {
     uint8_t lane_kind = tail->lane_kind;
     router_request_append(courier, tail, op, recipient);
+    tail->joined_us = courier->now_us;
     if (tail != head)
         held_book(courier, head, tail);
     else if (tail->counted_in != NULL && tail->lane_kind != lane_kind)

@@ -6,6 +6,9 @@
  * stores something new gives it a new level, and stores it only after an operator has raised the
  * cluster to that level (`torc-admin upgrade`). Until then, every node can go back to the version
  * before.
+ *
+ * Programs serve clients at two levels: that of the previous release, and their own. Nodes still open and replay the
+ * data of every older level, but serve nobody until the operator has raised it.
  */
 #ifndef TORC_LIB_BASE_VERSION_H
 #define TORC_LIB_BASE_VERSION_H
@@ -16,8 +19,12 @@
 #define TORC_VERSION "0.24.0"
 
 enum {
-    TORC_LEVEL_MIN = CLUSTER_LEVEL_FIRST, /* Also of released versions that report none. */
+    TORC_LEVEL_MIN = CLUSTER_LEVEL_FIRST,    /* The lowest level whose data opens. */
+    TORC_LEVEL_SERVED = CLUSTER_LEVEL_COSTS, /* The lowest level at which clients are served. */
     TORC_LEVEL_MAX = CLUSTER_LEVEL_SAFE,
 };
+
+_Static_assert(TORC_LEVEL_MAX - TORC_LEVEL_SERVED <= 1,
+               "a new level ends the service at the oldest one: raise TORC_LEVEL_SERVED");
 
 #endif /* TORC_LIB_BASE_VERSION_H */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 
 void simple_map_init(struct cluster_map *map, uint32_t node_count, uint32_t shard_count,
@@ -13,7 +14,7 @@ void simple_map_init(struct cluster_map *map, uint32_t node_count, uint32_t shar
     cluster_map_reserve(map, node_count, shard_count + 1, vnode_bits);
     map->cluster.bytes[0] = 7;
     map->version = 1;
-    map->feature_level = 1;
+    map->feature_level = TORC_LEVEL_MAX;
     map->read_mode = CONSENSUS_READ_QUORUM;
     map->limits =
         (struct wire_limits){.key_size_max = 100, .value_size_max = 100, .request_size_max = 1000};

@@ -15,7 +15,7 @@ static struct access_key last_key(const struct sim *sim)
 void access_change(struct sim *sim)
 {
     const struct sim_host *leader = host_leader(sim, CLUSTER_PLACEMENT_GROUP);
-    if (leader == NULL || shard_node_map(leader->node)->feature_level < CLUSTER_LEVEL_ACCESS)
+    if (leader == NULL)
         return;
     const struct access_record *record = shard_node_access(leader->node);
     if (record->key_count == 0)

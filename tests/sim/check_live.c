@@ -220,9 +220,8 @@ static bool group_at_rest(struct sim *sim, uint32_t group)
         return false;
     if (!lacks_nodes && !has_majority(sim, group))
         return true;
-    /* A group that is being removed must be gone first. Below this feature level removal works
-     * without closing. */
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES) {
+    /* A group that is being removed must be gone first. */
+    if (map != NULL) {
         const struct cluster_map_group *found = cluster_map_find_group(map, group);
         if (found == NULL || found->closing)
             return false;

@@ -59,7 +59,7 @@ static void check_survival(struct sim *sim, const struct sim_host *host, uint32_
     const struct cluster_map *map = shard_node_map(host->node);
     const struct cluster_map_group *wanted = cluster_map_find_group(map, group);
     uint32_t last = last_voters(map, group, before);
-    if (map->feature_level < CLUSTER_LEVEL_JOINT || last == 0 || wanted->order != after->order)
+    if (last == 0 || wanted->order != after->order)
         return;
     for (uint32_t i = 0; i < 2 * map->node_count; i++) {
         uint32_t lost = place_of(map, &map->nodes[i / 2], i % 2 == 1);
@@ -232,8 +232,7 @@ void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group,
         return;
     if (slot > in->floor && slot > in->dropped_for_room && may_drop_for_room(sim, host, group))
         in->dropped_for_room = slot;
-    if (shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS &&
-        shard_node_replica_info(host->node, group, &info) && slot > info.floor &&
+    if (shard_node_replica_info(host->node, group, &info) && slot > info.floor &&
         slot > info.majority_floor)
         sim_fail(sim, "trimming",
                  "group %u: node %u drops slot %llu, and does not know that a majority has it",

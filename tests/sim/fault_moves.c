@@ -169,20 +169,6 @@ void moves_note_group(struct sim *sim, const struct sim_host *host)
     sim_trace(sim, "new group", host->index, newest->id, 0, 0);
 }
 
-/* Returns true if every node runs that ever will again, and has this map. */
-static bool is_known_to_all(const struct sim *sim, const struct cluster_map *map)
-{
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        const struct sim_host *host = &sim->hosts[i];
-        if (host->lost)
-            continue;
-        if (host->node == NULL || host->identity != SIM_GENUINE ||
-            shard_node_map(host->node)->version != map->version)
-            return false;
-    }
-    return true;
-}
-
 static void add_group(struct sim *sim, const struct cluster_map *map)
 {
     uint32_t nodes[SIM_NODES_MAX];
@@ -193,7 +179,7 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
         nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
     change.id = map->next_group;
     /* The change names a protocol only if that is not the default. */
-    uint32_t consensus = map_consensus(sim, change.id, map->feature_level);
+    uint32_t consensus = map_consensus(sim, change.id);
     change.consensus = consensus == map->groups[0].consensus ? 0 : consensus;
     change.nodes = nodes;
     change.n_nodes = sim->options.replicas;
@@ -202,16 +188,6 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
     place.add_group = &change;
     sim_trace(sim, "add group", SIM_TOOL, change.id, 0, 0);
     map_change(sim, &place);
-}
-
-static bool has_vnodes(const struct sim *sim, const struct cluster_map *map, uint32_t group)
-{
-    for (uint32_t vnode = 0; vnode < 1u << map->vnode_bits; vnode++) {
-        if (map->owners[vnode] == group || map->targets[vnode] == group ||
-            sim->moves.vnodes[group][vnode].state != MOVE_AWAY)
-            return true;
-    }
-    return false;
 }
 
 /* Returns true if the map names the group as the owner or target of a vnode. */
@@ -225,8 +201,7 @@ static bool is_in_map(const struct cluster_map *map, uint32_t group)
 }
 
 /* Works like `torc-admin shard remove`: first moves the group's vnodes away, then asks for its
- * removal. With closing, the group itself confirms that it owns nothing. Below that feature level
- * the map alone decides, so every node must have it first. */
+ * removal. The group itself confirms that it owns nothing. */
 static void remove_group(struct sim *sim, const struct cluster_map *map)
 {
     uint32_t group = sim->moves.removed_group;
@@ -235,8 +210,7 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
         sim->moves.removed_group = 0;
         return;
     }
-    bool asked = map->feature_level >= CLUSTER_LEVEL_CLOSES;
-    if (asked ? is_in_map(map, group) : has_vnodes(sim, map, group)) {
+    if (is_in_map(map, group)) {
         struct orders orders = {.count = 0};
         for (uint32_t vnode = 0; vnode < 1u << map->vnode_bits; vnode++) {
             if (map->targets[vnode] == group)
@@ -245,8 +219,6 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
         send_orders(sim, &orders);
         return;
     }
-    if (!asked && !is_known_to_all(sim, map))
-        return;
     Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
     change.id = group;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -260,8 +232,7 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
 
 static bool has_balancer(const struct sim *sim, const struct cluster_map *map)
 {
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_BALANCE &&
-           sim->options.seed % BALANCER_SEEDS == 1;
+    return map != NULL && sim->options.seed % BALANCER_SEEDS == 1;
 }
 
 /* The balancer may move replicas too, which the checkers expect only in runs with repairs. The runs have too
@@ -329,8 +300,7 @@ void moves_continue(struct sim *sim)
         continue_after(sim, MOVES_RETRY_US);
         return;
     }
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES &&
-        !sim->options.narrowing.orders && !leaves_moves_to_balancer(sim, map))
+    if (map != NULL && !sim->options.narrowing.orders && !leaves_moves_to_balancer(sim, map))
         change_map(sim, map);
     uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
     if (sim->options.narrowing.collections)

@@ -17,13 +17,12 @@ enum {
 };
 
 /* A clock that stands still is a wrong clock, and the product promises to outvote one. So each run has one machine that
- * a hypervisor may pause. Nodes repair their time by node heartbeats, which older levels lack. */
+ * a hypervisor may pause. Nodes repair their time by node heartbeats, which need a map. */
 static bool may_freeze(const struct sim *sim, const struct sim_host *host)
 {
     uint32_t wrong = sim->options.wrong_clock_node;
     uint64_t chosen = wrong != 0 ? wrong : 1 + sim->options.seed / 3 % sim->options.nodes;
-    return host->id == chosen && !recover_is_wanted(sim) &&
-           shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS;
+    return host->id == chosen && !recover_is_wanted(sim) && shard_node_map(host->node)->version > 0;
 }
 
 static struct sim_router *any_router(struct sim *sim)
@@ -142,7 +141,7 @@ static void gain_time(struct sim *sim, struct sim_host *host)
 static bool may_gain_time(const struct sim *sim, const struct sim_host *host)
 {
     return sim->options.lease_ms == 0 && host->node != NULL && !fault_is_guarded(sim, host) &&
-           shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS;
+           shard_node_map(host->node)->version > 0;
 }
 
 void fault_jumps(struct sim *sim)

@@ -149,7 +149,7 @@ void repairs_continue(struct sim *sim)
     if (!repairs_are_wanted(sim) || sim->options.narrowing.orders)
         return;
     const struct cluster_map *map = moves_map(sim);
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MEMBERS) {
+    if (map != NULL) {
         uint64_t kind = sim->healed ? 0 : sim_draw(sim, 0, 19);
         if (kind < 4)
             add_node(sim, map);

@@ -133,8 +133,7 @@ bool zones_are_at_rest(const struct sim *sim, const struct cluster_map *map)
     for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
         const struct cluster_map_node *node = cluster_map_find_node(map, host->id);
         struct cluster_map_node wanted = {0};
-        if (map->feature_level >= CLUSTER_LEVEL_PLACES)
-            zones_label(sim, host->index, wanted.host, wanted.zone);
+        zones_label(sim, host->index, wanted.host, wanted.zone);
         if (node == NULL ? !host->lost && !cluster_map_had_node(map, host->id)
                          : host->lost || strcmp(node->host, wanted.host) != 0 ||
                                strcmp(node->zone, wanted.zone) != 0)

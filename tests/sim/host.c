@@ -223,18 +223,13 @@ void host_crash(struct sim *sim, struct sim_host *host, bool power)
     sim_note(sim, keep);
 }
 
-static bool has_small_logs(const struct sim *sim)
-{
-    return sim->map.feature_level >= CLUSTER_LEVEL_MEMBERS && sim->options.small_log_size != 0;
-}
-
 static struct shard_node_config node_config(const struct sim *sim, const struct sim_host *host,
                                             uint64_t batch)
 {
     struct shard_node_config config = sim->options.node;
     if (!repairs_are_wanted(sim) && !sim->options.narrowing.partial)
         config.replace_after_ms = 0;
-    if (has_small_logs(sim))
+    if (sim->options.small_log_size != 0)
         config.log_size_max = sim->options.small_log_size;
     settings_give(sim, &config);
     config.cluster = sim->cluster;
@@ -608,7 +603,7 @@ static void note_info(struct sim *sim, struct sim_host *host)
         /* Below log_size_max, logs keep every entry that a first member lacks, unless they need the room
          * (check_trimmed). Only a replica that had the entry and lost it may ask for another dropped one. */
         bool damaged = (host->damaged_groups >> g & 1) != 0;
-        if (info.behind_compaction && !damaged && !has_small_logs(sim) &&
+        if (info.behind_compaction && !damaged && sim->options.small_log_size == 0 &&
             sim->groups[g].order == 0 && info.decided >= sim->ledger->groups[g].dropped_for_room)
             sim_fail(sim, "trimming", "group %u: node %u needs entries that no log holds", g,
                      host->id);

@@ -53,7 +53,7 @@ void indexes_continue(struct sim *sim)
     if (sim->healed)
         return;
     plan_next(sim);
-    if (map == NULL || map->feature_level < CLUSTER_LEVEL_COSTS)
+    if (map == NULL)
         return;
     uint8_t bytes[WIRE_INDEX_SIZE_MAX];
     Torc__Wire__SetIndex change = TORC__WIRE__SET_INDEX__INIT;

@@ -8,15 +8,14 @@
 
 enum { MAP_RETRY_US = 400000 };
 
-uint32_t map_consensus(const struct sim *sim, uint32_t group, uint32_t level)
+uint32_t map_consensus(const struct sim *sim, uint32_t group)
 {
     enum sim_consensus wanted = sim->options.narrowing.consensus;
     /* Groups take turns, so that every run has both, whichever the placement group gets. Nothing is
      * drawn: a seed has the same options with each protocol. */
     bool raft =
         wanted == SIM_RAFT || (wanted == SIM_MIXED && (sim->options.seed / 2 + group) % 2 == 0);
-    return raft && level >= CLUSTER_LEVEL_PROTOCOLS ? CLUSTER_CONSENSUS_RAFT
-                                                    : CLUSTER_CONSENSUS_PAXOS;
+    return raft ? CLUSTER_CONSENSUS_RAFT : CLUSTER_CONSENSUS_PAXOS;
 }
 
 static uint32_t node_of(const struct sim *sim, uint32_t group, uint32_t replica)
@@ -36,7 +35,7 @@ static void make_groups(struct sim *sim)
     map->next_replica = 1;
     for (uint32_t g = 0; g <= options->groups; g++) {
         map->groups[g].id = g;
-        map->groups[g].consensus = map_consensus(sim, g, map->feature_level);
+        map->groups[g].consensus = map_consensus(sim, g);
         map->groups[g].replica_count = options->replicas;
         for (uint32_t i = 0; i < options->replicas; i++)
             map->groups[g].replicas[i] = (struct cluster_map_replica){.id = map->next_replica++,

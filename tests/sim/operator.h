@@ -18,8 +18,8 @@ struct sim_host;
 
 /* map.c: `init`. */
 void map_make(struct sim *sim);
-/* Returns the enum cluster_consensus of a group that is made at this feature level. */
-uint32_t map_consensus(const struct sim *sim, uint32_t group, uint32_t level);
+/* Returns the enum cluster_consensus of a group. */
+uint32_t map_consensus(const struct sim *sim, uint32_t group);
 /* Sends the first map to the nodes without one, and again until all have it. */
 void map_send(struct sim *sim);
 /* Sends a map to one node, as `init` does. */
@@ -34,7 +34,6 @@ void map_tool_send_as(struct sim *sim, uint32_t life, uint32_t to, enum wire_typ
 void map_change(struct sim *sim, Torc__Wire__Place *place);
 
 /* upgrade.c: `upgrade`, which raises the feature level. */
-bool upgrade_is_wanted(const struct sim *sim);
 uint32_t upgrade_first_level(const struct sim *sim);
 void upgrade_begin(struct sim *sim);
 void upgrade_continue(struct sim *sim);

@@ -265,8 +265,7 @@ static void start(struct sim *sim, struct recorder *recorder)
                                            .context = recorder};
     recorder->due_us = sim->now_us + RESTART_US;
     recording->awaits_overflow = recording->awaits_overflow && !sim->healed && !has_overflowed(sim);
-    if (recording->awaits_overflow || config.map == NULL ||
-        config.map->feature_level < CLUSTER_LEVEL_HISTORY)
+    if (recording->awaits_overflow || config.map == NULL)
         return;
     recorder->life = FIRST_LIFE + recording->lives++;
     recorder->clock_percent = sim_chance(sim, 850) ? FAST_PERCENT : 100;

@@ -6,6 +6,7 @@
  * This runs after everything else was judged, so it cannot change the run.
  */
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
@@ -33,11 +34,10 @@ static void make_single_map(struct sim *sim, const struct sim_host *host,
     cluster_map_reserve(ret_map, 1 /* nodes */, 2 /* groups */, 0 /* bits of a vnode */);
     ret_map->cluster = sim->cluster;
     ret_map->version = 1;
-    ret_map->feature_level = 1;
+    ret_map->feature_level = TORC_LEVEL_MAX;
     ret_map->read_mode = CONSENSUS_READ_QUORUM;
     ret_map->limits = sim->options.limits;
     ret_map->nodes[0] = *cluster_map_find_node(moves_map(sim), host->id);
-    ret_map->nodes[0].host[0] = ret_map->nodes[0].zone[0] = '\0';
     memcpy(ret_map->nodes[0].storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     for (uint32_t g = 0; g < 2; g++) {
         ret_map->groups[g] = (struct cluster_map_group){
@@ -46,7 +46,8 @@ static void make_single_map(struct sim *sim, const struct sim_host *host,
             (struct cluster_map_replica){.id = g + 1, .node = host->id, .voter = true};
     }
     ret_map->next_replica = 3;
-    ret_map->owners[0] = 1;
+    ret_map->next_group = 2;
+    ret_map->owners[0] = ret_map->targets[0] = 1;
     ret_map->epochs[0] = 1;
     TORC_ASSERT(cluster_map_flaw(ret_map) == NULL);
 }

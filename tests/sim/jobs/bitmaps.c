@@ -65,7 +65,7 @@ bool bitmaps_begin(struct job *job)
 {
     struct sim_bitmaps *bitmaps = &job->sim->jobs->bitmaps;
     uint32_t kind = job_draw(job, 10);
-    if (!job_has_collections(job))
+    if (!job_is_served(job))
         return false;
     job->writes_pages = true;
     if (kind < 3 && bitmaps->sent < BITS_MAX) {

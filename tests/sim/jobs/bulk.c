@@ -37,7 +37,7 @@ static void rotated(struct job *job)
 bool bulk_begin(struct job *job)
 {
     struct sim_bulk *bulk = &job->sim->jobs->bulk;
-    if (!job_has_collections(job) || (bulk->is_busy && !bulk->is_filled))
+    if (!job_is_served(job) || (bulk->is_busy && !bulk->is_filled))
         return false;
     if (!bulk->is_filled || (!bulk->is_busy && !job_rushes(job) && sim_chance(job->sim, 400))) {
         bulk->is_busy = true;

@@ -59,7 +59,7 @@ static void stepped(struct job *job)
 bool cursors_begin(struct job *job)
 {
     struct sim_cursors *scan = &job->sim->jobs->cursors;
-    if (!job_has_collections(job))
+    if (!job_is_served(job))
         return false;
     if (!scan->is_filled) {
         for (uint32_t i = 0; i < LASTING_COUNT; i++)

@@ -159,9 +159,7 @@ static void step_send(struct job *job)
 
 bool expiring_begin(struct job *job)
 {
-    /* Below that level, a key may expire under the second of two transactions that read it. */
-    if (upgrade_first_level(job->sim) < CLUSTER_LEVEL_GUARDS ||
-        (is_of_field(job) && !job_has_expiring_fields(job)))
+    if (is_of_field(job) && !job_is_served(job))
         return false;
     if (job_rushes(job) || sim_chance(job->sim, 500)) {
         step_send(job);

@@ -394,7 +394,7 @@ static bool has_room(const struct sim *sim, uint32_t hash)
 
 bool fields_begin(struct job *job)
 {
-    if (!job_has_expiring_fields(job))
+    if (!job_is_served(job))
         return false;
     uint32_t hash = job_draw(job, HASHES);
     if (job->sim->jobs->fields.count == 0 ||

@@ -94,7 +94,7 @@ static void other_write(struct job *job)
 bool flushes_begin(struct job *job)
 {
     struct sim_flushes *flushes = &job->sim->jobs->flushes;
-    if (!job_has_level(job, CLUSTER_LEVEL_COSTS))
+    if (!job_is_served(job))
         return false;
     job->database = FLUSHES_DATABASE;
     job->flushes.family = job_draw(job, FLUSHES_FAMILIES);

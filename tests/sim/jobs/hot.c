@@ -134,7 +134,7 @@ static bool has_room_for_all(const struct sim_options *options)
 
 void hot_final(struct job *job)
 {
-    if (!job_has_databases(job) || !has_room_for_all(&job->sim->options))
+    if (!job_is_served(job) || !has_room_for_all(&job->sim->options))
         return;
     if (job->value_count == 0) { /* The router may have to find the leaders first. */
         job_add(job, "EXISTS t:h0 t:h1 t:h2");

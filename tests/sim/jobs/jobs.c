@@ -1,6 +1,7 @@
 /* Decides which jobs clients begin. */
 #include "tests/sim/jobs/jobs.h"
 
+#include "lib/base/version.h"
 #include "tests/sim/jobs/jobs_int.h"
 #include "tests/sim/stream.h"
 
@@ -93,19 +94,9 @@ bool job_has_level(const struct job *job, uint32_t level)
     return job->client->stream->accepted && map != NULL && map->feature_level >= level;
 }
 
-bool job_has_databases(const struct job *job)
+bool job_is_served(const struct job *job)
 {
-    return job_has_level(job, CLUSTER_LEVEL_DATABASES);
-}
-
-bool job_has_collections(const struct job *job)
-{
-    return job_has_level(job, CLUSTER_LEVEL_COLLECTIONS);
-}
-
-bool job_has_expiring_fields(const struct job *job)
-{
-    return job_has_level(job, CLUSTER_LEVEL_FIELDS);
+    return job_has_level(job, TORC_LEVEL_SERVED);
 }
 
 static const struct workload *collections_workload_draw(struct sim *sim)
@@ -199,7 +190,7 @@ void jobs_run_collections(struct sim *sim)
     struct sim_client *first = &sim->clients[0]; /* It has a connection, as in jobs_ask_final. */
     struct job *jobs[SIM_CLIENTS_MAX];
     uint32_t count = 0;
-    if (!job_has_collections(job_new(sim, first, 0, "types")))
+    if (!job_is_served(job_new(sim, first, 0, "types")))
         return;
     types_final(job_new(sim, first, 0, "types"));
     jobs_await(sim, first);
@@ -209,8 +200,7 @@ void jobs_run_collections(struct sim *sim)
     jobs_await(sim, first);
     for (uint32_t i = 0; i < sim->options.clients; i++) {
         jobs[count] = job_new(sim, &sim->clients[i], 0, "wakes");
-        count +=
-            sim->clients[i].stream->state == SIM_STREAM_OPEN && job_has_collections(jobs[count]);
+        count += sim->clients[i].stream->state == SIM_STREAM_OPEN && job_is_served(jobs[count]);
     }
     /* While the records of requests fill their memory, a group takes no pop. */
     if (sim->options.node.records_bytes_max >= 1 << 20)

@@ -235,10 +235,8 @@ void job_rush(struct job *job, uint64_t us);
 bool job_rushes(const struct job *job);
 /* Returns true if the job's router knows that the cluster has this feature level. */
 bool job_has_level(const struct job *job, uint32_t level);
-/* Returns true if the job's router knows that the cluster has databases and reservations. */
-bool job_has_databases(const struct job *job);
-bool job_has_collections(const struct job *job);
-bool job_has_expiring_fields(const struct job *job);
+/* Returns true if the job's router has accepted its client, and has a map. */
+bool job_is_served(const struct job *job);
 /* At rest: lets time pass until the client has ended its jobs. */
 void jobs_await(struct sim *sim, const struct sim_client *client);
 

@@ -155,7 +155,7 @@ bool journal_begin(struct job *job)
     }
     if (kind < 19)
         return revisit(job, kind < 14);
-    if (!job_has_databases(job) || !swaps_fit(&job->sim->options))
+    if (!job_is_served(job) || !swaps_fit(&job->sim->options))
         return false;
     /* No key is in these databases. check_recover.c compares the tables. */
     job_add(job, "SWAPDB %u %u", 2 * SWAPS_PAIRS - 1, 2 * SWAPS_PAIRS);

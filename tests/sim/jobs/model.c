@@ -153,10 +153,10 @@ static void ended(struct job *job)
 bool model_begin(struct job *job)
 {
     struct sim_model *model = &job->sim->jobs->model;
-    if (model->busy || (model->has_database && !job_has_databases(job)) ||
+    if (model->busy || (model->has_database && !job_is_served(job)) ||
         MODEL_FIRST_DATABASE + model->generation + 1 >= LISTING_DATABASE)
         return false;
-    if (!model->has_database && job_has_databases(job))
+    if (!model->has_database && job_is_served(job))
         generation_begin(model, true /* has database */);
     model->busy = true;
     model->expected_count = 0;

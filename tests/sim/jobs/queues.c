@@ -180,7 +180,7 @@ static void consume(struct job *job, enum queue queue)
 bool queues_begin(struct job *job)
 {
     enum { PHASE_US = 3000000 };
-    if (!job_has_collections(job))
+    if (!job_is_served(job))
         return false;
     if (job->sim->jobs->queues->described[job->client->index] != 0 ||
         sim_chance(job->sim, job->sim->now_us / PHASE_US % 2 == 0 ? 750 : 250))

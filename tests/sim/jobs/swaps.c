@@ -158,9 +158,7 @@ static void swapped(struct job *job)
 
 static void watched(struct job *job)
 {
-    /* Below that level, EXEC compares only versions. */
-    job->swaps.saw_key = job->outcome == HISTORY_OK && job_number(job, 0) != 0 &&
-                         upgrade_first_level(job->sim) >= CLUSTER_LEVEL_GUARDS;
+    job->swaps.saw_key = job->outcome == HISTORY_OK && job_number(job, 0) != 0;
     swap(job);
 }
 
@@ -187,7 +185,7 @@ bool swaps_fit(const struct sim_options *options)
 bool swaps_begin(struct job *job)
 {
     struct sim_swaps *swaps = &job->sim->jobs->swaps;
-    if (!job_has_databases(job))
+    if (!job_is_served(job))
         return false;
     job->swaps.pair = swaps->pair;
     if (job_rushes(job) && sim_chance(job->sim, 800)) {

@@ -338,8 +338,8 @@ static void command_draw(struct job *job)
     enum naive_type type = sim_chance(job->sim, 50)   ? NAIVE_NONE
                            : sim_chance(job->sim, 10) ? type_draw(job->sim)
                                                       : family->types[job->types.key];
-    bool is_timed = type == NAIVE_HASH && family->has_timed_fields &&
-                    job_has_expiring_fields(job) && sim_chance(job->sim, 450);
+    bool is_timed = type == NAIVE_HASH && family->has_timed_fields && job_is_served(job) &&
+                    sim_chance(job->sim, 450);
     const char *const *choices = is_timed ? timed_forms : forms[type];
     uint32_t count = 0;
     while (choices[count] != NULL)
@@ -366,7 +366,7 @@ bool types_begin(struct job *job)
     struct sim *sim = job->sim;
     uint32_t *open = &sim->jobs->types->open[job_draw(job, FAMILIES_OPEN)];
     const struct family *family = &sim->jobs->types->families[*open];
-    if (!job_has_collections(job) || family->busy >= FAMILY_BUSY_MAX)
+    if (!job_is_served(job) || family->busy >= FAMILY_BUSY_MAX)
         return false;
     if (family->count >= FAMILY_STEPS_MAX || family->unknown >= FAMILY_UNKNOWN_MAX ||
         family->elements + STEP_ELEMENTS_MAX > NAIVE_ELEMENTS_MAX)

@@ -143,7 +143,6 @@ static void make_map(struct world *world, enum cluster_auto_mode mode)
     struct cluster_spread spread;
     simple_map_init(map, 1 /* node */, scenario->shards, scenario->vnode_bits);
     map->version = 2;
-    map->feature_level = CLUSTER_LEVEL_BALANCE;
     map->nodes[0] = node_of(world, 1);
     for (uint32_t id = 2; id <= scenario->nodes; id++) {
         const struct cluster_map_node node = node_of(world, id);

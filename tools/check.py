@@ -28,6 +28,8 @@ MODULE_TESTS_EXEMPT = ("tests/", "benchmarks/")
 LINES_MAX = 1000
 ROOTS = "admin benchmarks docs lib packaging paxos ring router shard tests tools".split()
 NODE_CORE = "shard/node/core/"
+# The code that decodes and applies stored entries, by the rules of the level that each entry had.
+REPLAY = ("shard/machine/", "ring/cluster/", "lib/wire/op", "lib/base/levels.h", "lib/base/version.h")
 NOT_BROWSER_SCRIPTS = ("tests/compat/clients/", "admin/services/console/page/uplot/")
 ESLINT_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "eslint.json")
 
@@ -362,6 +364,25 @@ def rule_named_tests(tree: Tree) -> Iterator[str]:
 def rule_versions(tree: Tree) -> Iterator[str]:
     """Documents name versions by number, not by commit, and the changelog has a section for each version."""
     return versions.findings(tree)
+
+
+def rule_levels(tree: Tree) -> Iterator[str]:
+    """Only the code that replays old entries names a feature level that every serving cluster has.
+
+    So the commit that raises TORC_LEVEL_SERVED must delete the branches of the level that is no longer served.
+    """
+    numbers = dict(re.findall(r"^#define (CLUSTER_LEVEL_\w+) (\d+)$", tree.get("lib/base/levels.h", ""), flags=re.M))
+    served = re.search(r"TORC_LEVEL_SERVED = (\w+)", tree.get("lib/base/version.h", ""))
+    if served is None:
+        return
+    old = [name for name, number in numbers.items() if int(number) <= int(numbers[served[1]])]
+    # A comparison with 0 asks whether there is a map.
+    names_level = re.compile(rf"\b(?:{'|'.join(old)})\b|feature_level\s*(?:[<>]=?|[=!]=)\s*[1-9]")
+    for path, text in tree.items():
+        if path.endswith((".c", ".h", ".def")) and not path.startswith((*REPLAY, "tests/unit/", "tests/released/")):
+            for number, line in lines_of(text):
+                if match := names_level.search(line):
+                    yield f"{path}:{number}: {match[0]}: a serving cluster has that level; delete the older branch"
 
 
 def rule_words(tree: Tree) -> Iterator[str]:

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 
 HEADER = "lib/base/version.h"
 CHANGELOG = "CHANGELOG.md"
-TABLE = "docs/run/upgrading.md"
 MEASURED = ("benchmarks/", "README.md", "docs/reference/pauses.md")  # These pages name the commits of their figures.
 NUMBER = r"0\.\d+\.\d+"
-ROW = re.compile(rf"^\| ({NUMBER}) \| (?:`(\w+)`)?", flags=re.M)
+RELEASED = r"Released as commit `(\w+)`\."
+SECTION = re.compile(rf"^## ({NUMBER})\b(.*)(?:\n\n{RELEASED})?", flags=re.M)
 # Longer runs of hexadecimal digits are ids of clusters and keys, unless they have the length of a whole hash.
 HASH = re.compile(r"(?<![\w#-])(?:[0-9a-f]{7,12}|[0-9a-f]{40})(?![\w-])")
 
@@ -26,20 +26,20 @@ def hashes_in(text: str, known: set[str]) -> Iterator[tuple[int, str, str]]:
 
 
 def findings(tree: dict[str, str]) -> Iterator[str]:
-    rows = ROW.findall(tree.get(TABLE, ""))
-    known = {commit for _, commit in rows}
+    sections = SECTION.findall(tree.get(CHANGELOG, ""))
+    known = {commit for _, _, commit in sections}
     for path, text in tree.items():
         if not path.endswith(".md"):
             continue
         for number, line, word in hashes_in(text, known):
-            is_row = path == TABLE and ROW.match(line)
+            is_release = path == CHANGELOG and re.fullmatch(RELEASED, line)
             is_measured = path.startswith(MEASURED) and f"commit `{word}`" in line
-            if not is_row and not is_measured:
-                yield f"{path}:{number}: {word}: name the version by its number in {TABLE}"
+            if not is_release and not is_measured:
+                yield f"{path}:{number}: {word}: name the version by its number in {CHANGELOG}"
 
     current = re.search(r'^#define TORC_VERSION "(.*)"$', tree.get(HEADER, ""), flags=re.M)
-    listed = [version for version, _ in rows]
-    if current and listed[-1:] != [current[1]]:
-        yield f"{TABLE}:1: the table of versions does not end with {current[1]}"
-    if re.findall(rf"^## ({NUMBER})\b", tree.get(CHANGELOG, ""), flags=re.M) != listed[::-1]:
-        yield f"{CHANGELOG}:1: the sections are not the versions of {TABLE}, newest first"
+    if current and [version for version, _, _ in sections[:1]] != [current[1]]:
+        yield f"{CHANGELOG}:1: the first section is not that of {current[1]}"
+    for version, mark, commit in sections:
+        if bool(mark) == bool(commit):
+            yield f"{CHANGELOG}:1: {version} needs either the commit of its release, or the mark that it has none"

@@ -10,7 +10,7 @@ from processes import Failure, Refusal, run
 
 from tests.trial import ROOT
 
-OLD_VERSION, OLD_COMMIT = "0.19.0", "7624546"
+OLD_VERSION, OLD_COMMIT = "0.23.2", "0e97dbaa"
 PACKAGES = {"torc-admin": "admin", "torc-setup": "admin", "torc-router": "router/driver", "torc-shard": "shard/driver"}
 TARGETS = [f"//{package}:{name}" for name, package in PACKAGES.items()]
 LIBRARIES = ("slow_disk", "volume", "wrong_clock")

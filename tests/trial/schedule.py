@@ -55,7 +55,8 @@ KINDS = {
     "undelete": Kind("keys are deleted, and restored from the history", "data services", 15),
     "restore": Kind("a past point is restored into another database", "data services", 10),
     "switch": Kind("the sites switch their roles", f"{MACHINES} order data services standby", 10),
-    "upgrade": Kind("both sites are upgraded", f"{MACHINES} order services standby", 60),
+    "upgrade": Kind("both sites are upgraded, go back, and are upgraded again", f"{MACHINES} order services standby",
+                    180),
     "sabotage": Kind("the trial breaks each promise itself", f"{MACHINES} order data services standby"),
 }
 DRAWN = [name for name in KINDS if name not in ("upgrade", "sabotage")]

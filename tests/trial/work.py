@@ -101,10 +101,11 @@ def restart(world: World, _: Step) -> Iterator[None]:
 
 def upgrade(world: World, _: Step) -> Iterator[None]:
     def upgrade_site(site: Site) -> None:
-        programs.install(world.scratch / "new", site.bin)
-        restart_machines(site)
-        world.supervisor.stop(site.service)
-        site.start_service()
+        for version in "new", "old", "new":  # The way back is open until the level is raised.
+            programs.install(world.scratch / version, site.bin)
+            restart_machines(site)
+            world.supervisor.stop(site.service)
+            site.start_service()
         site.admin("upgrade", "--yes")
 
     upgrade_site(world.standby)

@@ -49,10 +49,15 @@ def sides(drivers="", simulator="", exception="", manual="", header="router/rout
     }
 
 
-def released(pages, version="0.2.0", sections="## 0.2.0 (not released yet)\n## 0.1.0\n"):
-    table = "| 0.1.0 | `1234567` | 1 |\n| 0.2.0 | `89abcde` | 2 |\n"
+def released(pages, version="0.2.0", first="## 0.2.0 (not released yet)\n"):
+    sections = first + "\n## 0.1.0\n\nReleased as commit `1234567`.\n"
     header = f'#define TORC_VERSION "{version}"\n'
-    return {"docs/run/upgrading.md": table, "lib/base/version.h": header, "CHANGELOG.md": sections, **pages}
+    return {"lib/base/version.h": header, "CHANGELOG.md": sections, **pages}
+
+
+def at_levels(path, line):
+    levels = "#define CLUSTER_LEVEL_OLD 1\n#define CLUSTER_LEVEL_LAST 2\n#define CLUSTER_LEVEL_NEW 3\n"
+    return {"lib/base/levels.h": levels, "lib/base/version.h": "TORC_LEVEL_SERVED = CLUSTER_LEVEL_LAST,\n", path: line}
 
 
 EVENT = ("lib/base/events.def", 'EVENT(up, INFO, NODE, "")')
@@ -66,6 +71,19 @@ SAMPLES = {
           "tools/build/packages.txt": "libzmq3-dev # Messages.\n"}],
         [{"a/x.c": "#include <zmq.h>\n", "tools/build/packages.txt": "gcc # Not libzmq3-dev.\n"}],
     ),
+    "levels": (
+        [
+            at_levels("router/x.c", "if (map->feature_level < CLUSTER_LEVEL_NEW)\n"),
+            at_levels("router/x.c", "if (map->feature_level == 0 || map->feature_level < TORC_LEVEL_SERVED)\n"),
+            at_levels("shard/machine/x.c", "if (level < CLUSTER_LEVEL_OLD)\n"),
+        ],
+        [
+            at_levels("router/x.c", "if (map->feature_level < CLUSTER_LEVEL_OLD)\n"),
+            at_levels("admin/x.h", "/* From CLUSTER_LEVEL_LAST on. */\n"),
+            at_levels("shard/node/x.c", "if (map->feature_level >= 2)\n"),
+            at_levels("tests/sim/x.c", "map.feature_level = CLUSTER_LEVEL_OLD;\n"),
+        ],
+    ),
     "versions": (
         [
             released({"a.md": "In 0.2.0, `1000000` keys are effaced. `STAGE 533fe271/1`\n```\nPlan 383013ac\n```\n"}),
@@ -78,7 +96,7 @@ SAMPLES = {
             released({"a.md": "The figures are from commit `0ec33244`.\n"}),
             released({"benchmarks/README.md": "Nodes before `0ec33244` are slow.\n"}),
             released({}, version="0.2.1"),
-            released({}, sections="## 0.2.0\n"),
+            released({}, first="## 0.2.0\n"),
         ],
     ),
     "words": (

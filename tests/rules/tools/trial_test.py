@@ -4,6 +4,7 @@
 import contextlib
 import io
 import math
+import re
 import subprocess
 import sys
 import tempfile
@@ -195,8 +196,8 @@ class Checks(unittest.TestCase):
         self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))
         for kind in schedule.KINDS:  # etcd's column has pauses of 19 s.
             self.assertLess(bounds.pause_seconds(bounds.read_pauses(), [kind]), bounds.NOTICE_SECONDS)
-        row = f"| {programs.OLD_VERSION} | `{programs.OLD_COMMIT}` |"
-        self.assertIn(row, (ROOT / "docs/run/upgrading.md").read_text())
+        releases = re.findall(r"^## (\S+)\n\nReleased as commit `(\w+)`", (ROOT / "CHANGELOG.md").read_text(), re.M)
+        self.assertEqual(releases[0], (programs.OLD_VERSION, programs.OLD_COMMIT))
 
 
 class CommandLine(unittest.TestCase):

@@ -37,6 +37,7 @@ cc_library(
         "hash_table.c",
         "hash_wide.c",
         "hash_wide.h",
+        "hex.c",
         "key.c",
         "level_refusal.c",
         "mutant.c",
@@ -61,17 +62,21 @@ cc_library(
         "glob.h",
         "hash.h",
         "hash_table.h",
+        "hex.h",
         "hlc.h",
         "key.h",
         "level_refusal.h",
         "levels.h",
         "long_turns.h",
+        "minmax.h",
         "mutant.h",
         "number.h",
         "prefetch.h",
         "prng.h",
         "search.h",
         "settings_list.h",
+        "sift.h",
+        "slice.h",
         "status.h",
         "status_list.h",
         "troubles.h",
@@ -144,6 +149,17 @@ cc_library(
     hdrs = ["thread.h"],
     linkopts = ["-lpthread"],
     visibility = [":shells"],
+)
+
+# The system's clocks and random bytes.
+cc_library(
+    name = "system",
+    hdrs = [
+        "clock.h",
+        "entropy.h",
+    ],
+    visibility = [":shells"],
+    deps = [":base"],
 )
 
 # The list of log events, for the manual.
@@ -249,7 +265,7 @@ cc_library(
     alwayslink = True,
 )
 
-# Writes a file that a crash leaves whole. For drivers and tools only.
+# Reads a file, and writes one that a crash leaves whole. For drivers and tools only.
 cc_library(
     name = "whole_file",
     srcs = ["whole_file.c"],

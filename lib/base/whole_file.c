@@ -20,6 +20,25 @@ static bool close_after(int fd, bool has_worked)
     return has_worked && is_closed;
 }
 
+bool base_read_all(int fd, void *buffer, size_t capacity, size_t *ret_size)
+{
+    size_t size = 0;
+    for (ssize_t got = 1; got != 0 && size < capacity;) {
+        got = read(fd, (uint8_t *)buffer + size, capacity - size);
+        if (got < 0 && errno != EINTR)
+            return false;
+        size += got > 0 ? (size_t)got : 0;
+    }
+    *ret_size = size;
+    return true;
+}
+
+bool base_whole_file_read(const char *path, void *buffer, size_t capacity, size_t *ret_size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && close_after(fd, base_read_all(fd, buffer, capacity, ret_size));
+}
+
 bool base_directory_sync(const char *directory)
 {
     int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -44,7 +63,7 @@ static int draft_create(const struct base_whole_file *file, char draft[PATH_MAX]
     return open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->mode);
 }
 
-static bool write_all(int fd, struct base_bytes bytes)
+bool base_write_all(int fd, struct base_bytes bytes)
 {
     for (size_t written = 0; written < bytes.size;) {
         errno = ENOSPC; /* A write of no bytes sets none. */
@@ -61,7 +80,7 @@ static bool draft_fill(int fd, const struct base_whole_file *file, const struct 
                        size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (!write_all(fd, parts[i]))
+        if (!base_write_all(fd, parts[i]))
             return false;
     }
     return (!file->has_owner || fchown(fd, file->user, file->group) == 0) &&

@@ -1,7 +1,7 @@
 /*
- * lib/base/whole_file -- writes a file so that readers, and a start after a crash, find the whole old file or
- * the whole new one. The contents go to a draft beside the file. The draft is synced and renamed, and then
- * the directory is synced.
+ * lib/base/whole_file -- reads a file, and writes one so that readers, and a start after a crash, find the whole
+ * old file or the whole new one. The contents go to a draft beside the file. The draft is synced and renamed, and
+ * then the directory is synced.
  */
 #ifndef TORC_LIB_BASE_WHOLE_FILE_H
 #define TORC_LIB_BASE_WHOLE_FILE_H
@@ -12,6 +12,15 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/status.h"
+
+/* Reads a file or pipe to its end, or until the buffer is full. So a caller that wants to notice a larger file gives
+ * one byte more. Leaves no other copy of a secret. False: errno has the reason. */
+bool base_whole_file_read(const char *path, void *buffer, size_t capacity,
+                          size_t *ret_size) TORC_MUST_CHECK;
+/* The same for a descriptor. */
+bool base_read_all(int fd, void *buffer, size_t capacity, size_t *ret_size) TORC_MUST_CHECK;
+/* False: errno has the reason. */
+bool base_write_all(int fd, struct base_bytes bytes) TORC_MUST_CHECK;
 
 struct base_whole_file {
     const char *path;

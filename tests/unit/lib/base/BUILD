@@ -188,3 +188,21 @@ torc_unit_test(
     name = "settings_stored_test",
     deps = ["//lib/base:settings"],
 )
+
+torc_unit_test(name = "hex_test")
+
+torc_unit_test(name = "minmax_test")
+
+torc_unit_test(name = "sift_test")
+
+torc_unit_test(name = "slice_test")
+
+torc_unit_test(
+    name = "clock_test",
+    deps = ["//lib/base:system"],
+)
+
+torc_unit_test(
+    name = "entropy_test",
+    deps = ["//lib/base:system"],
+)

@@ -213,3 +213,22 @@ TEST_BODY(base_whole_file, a_callers_draft_stays_unless_it_is_published, set_up,
     cr_assert_str_eq(syncs, "directory with new; ");
     cr_assert_eq(name_count(), 1);
 }
+
+TEST_BODY(base_whole_file, a_read_stops_at_the_end_of_the_file_or_of_the_buffer, set_up, tear_down)
+{
+    for (size_t capacity = 0, size; capacity <= 5; capacity++) {
+        char text[6] = "";
+        cr_assert(base_whole_file_read(path, text, capacity, &size));
+        cr_assert(size == (capacity < 3 ? capacity : 3) && strlen(text) == size);
+        cr_assert_eq(memcmp(text, "old", size), 0);
+    }
+}
+
+TEST_BODY(base_whole_file, a_failed_read_leaves_its_reason, set_up, tear_down)
+{
+    char text[8];
+    size_t size;
+    bool is_missing = !base_whole_file_read(draft, text, sizeof(text), &size) && errno == ENOENT;
+    bool is_directory = !base_whole_file_read(dir, text, sizeof(text), &size) && errno == EISDIR;
+    cr_assert(is_missing && is_directory);
+}

@@ -56,7 +56,7 @@ class Schedule(unittest.TestCase):
     def test_a_seed_gives_one_schedule(self):
         self.assertEqual(schedule.draw(1, 40), schedule.draw(1, 40))
         self.assertNotEqual(schedule.draw(1, 40), schedule.draw(2, 40))
-        short = schedule.draw(1, 4)
+        short = schedule.draw(1, 6.7)
         self.assertEqual(short, schedule.draw(1, 40)[:len(short)])
         self.assertEqual([step[:4] for steps in short[1:] for step in steps], [
             ("grow", 1, 3, 30), ("slow", 1, 3, 19), ("kill", 3, 2, 13), ("lossy", 3, 2, 22), ("clock", 3, 1, 20),

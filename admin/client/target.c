@@ -9,6 +9,7 @@
 #include "admin/client/births.h"
 #include "admin/client/dev_file.h"
 #include "admin/client/discover.h"
+#include "admin/client/level.h"
 #include "admin/client/name_wait.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/addresses.h"
@@ -308,6 +309,10 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
                           target->addresses[0], target->count > 1 ? ", ..." : "",
                           target->dev ? "`torc-admin dev ps` shows what runs here"
                                       : ADMIN_SILENT_HELP);
+    if (admin_level_check(newest) != 0) {
+        torc__wire__map__free_unpacked(newest, NULL);
+        return 1;
+    }
     nodes_add(target, newest);
     memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
     admin_agree_name_cluster(NULL /* where */, target->cluster.bytes);

@@ -76,8 +76,8 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
 
 /*
  * Gets the newest map of any of the nodes. Free it with torc__wire__map__free_unpacked. Returns 0,
- * or 1 after it has printed that no node answers or has a valid map. Afterwards, the target has the
- * cluster's id and every node of the map.
+ * or 1 after it has printed that no node answers or has a valid map, or that the cluster is too old
+ * (admin/client/level.h). Afterwards, the target has the cluster's id and every node of the map.
  */
 int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
 
@@ -91,7 +91,7 @@ bool admin_address_is_lost(const char *address);
 
 /* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
 bool admin_map_is_valid(const Torc__Wire__Map *message);
-/* Counts the vnodes that should move. NULL has none, and neither has a ring of feature level 1. */
+/* Counts the vnodes that should move. NULL has none. */
 uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring);
 
 /* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32

@@ -7,6 +7,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
+#include "admin/client/level.h"
 #include "admin/client/look.h"
 #include "admin/client/names.h"
 #include "ring/cluster/codec.h"
@@ -75,6 +76,8 @@ static int view_open(struct admin_view *view, const struct admin_target_options 
         admin_status_free(&view->status);
         code = admin_look(where, &view->target, &view->status);
     }
+    if (code == 0)
+        code = admin_level_check(view->status.map);
     if (code != 0)
         return code;
     view->target.cluster = view->status.cluster;

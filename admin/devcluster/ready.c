@@ -8,6 +8,7 @@
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/level.h"
 #include "admin/client/lookup.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
@@ -28,6 +29,7 @@ enum {
     PAUSE_MS = 50,
     ENDING_MS = 2000, /* Time that a process may take to end after it has failed. */
     TAIL_LINES = 8,
+    FLAW_SIZE = 1024,
     ASK_MS = ADMIN_STOP_MS_MAX + 10000,
 };
 
@@ -227,19 +229,61 @@ static void former_nodes_stop(const struct admin_dev *dev, const Torc__Wire__Map
     }
 }
 
-int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms)
+/* Raises the level as far as the nodes allow, and prints that. The text says what is in the way. Returns 0, or 1
+ * after it has printed that an attempt has failed.
+ * All nodes of one machine run one version. So a node that takes no part can be left out: no older torc will start on it. */
+static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
+                       char text[FLAW_SIZE])
+{
+    struct admin_upgrade_options options = {.deadline_ms = deadline_ms};
+    const Torc__Wire__Map *map = status->map;
+    for (size_t i = 0; i < map->n_nodes && options.without_count < ADMIN_UPGRADE_WITHOUT_MAX; i++) {
+        const uint32_t id = map->nodes[i]->id;
+        const Torc__Wire__StatusReply *reply = admin_status_reply(status, id);
+        if (!is_needed(map, id) || (reply != NULL && reply->trouble[0] != '\0'))
+            options.without[options.without_count++] = id;
+    }
+    const struct admin_upgrade_plan plan = admin_upgrade_judge(status, &options, text, FLAW_SIZE);
+    if (plan.to == plan.from)
+        return 0;
+    if (!admin_upgrade_raise(status, plan.to, &options, text, FLAW_SIZE))
+        return admin_fail("the feature level stays %u: %s; the next start tries again", plan.from,
+                          text);
+    printf("the cluster was made by an older torc, and has feature level %u now: older "
+           "versions can no longer start on this data\n",
+           plan.to);
+    return 0;
+}
+
+/* An old cluster gets no leaders until it is raised. Returns as level_raise does. */
+static int old_level_leave(const struct admin_status *status, bool keeps_level,
+                           uint64_t deadline_ms, char flaw[FLAW_SIZE])
+{
+    if (keeps_level)
+        return admin_fail("the data has feature level %u, and this version serves only from level "
+                          "%d on. Without --keep-level the level is raised, and no older torc can "
+                          "start on the data afterwards",
+                          status->map->feature_level, TORC_LEVEL_SERVED);
+    return level_raise(status, deadline_ms, flaw);
+}
+
+int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
     target_make(dev, &target);
     struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (bool has_router = !dev->secure;;) {
-        char flaw[1024];
+        char flaw[FLAW_SIZE];
         /* Shards may have been added or removed since the cluster was made, so the map counts. */
         admin_status_discover(&target, &status);
         bool failed = any_ended(dev, status.map, has_router) || has_foreign_node(dev, &status);
         uint32_t shards = status.map == NULL ? dev->shard_count : admin_status_group_max(&status);
         bool served = admin_status_flaw(&status, shards, flaw, sizeof(flaw)) == NULL;
+        if (!failed && admin_level_is_old(status.map)) {
+            failed = old_level_leave(&status, keeps_level, deadline_ms, flaw) != 0;
+            served = false;
+        }
         if (served && !failed)
             former_nodes_stop(dev, status.map);
         admin_status_free(&status);
@@ -262,19 +306,11 @@ void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
 {
     static struct admin_target target;
     static struct admin_status status;
-    const struct admin_upgrade_options options = {.deadline_ms = deadline_ms};
-    char text[1024] = "";
+    char text[FLAW_SIZE];
     target_make(dev, &target);
     admin_status_discover(&target, &status);
-    struct admin_upgrade_plan plan = {0};
     if (status.map != NULL)
-        plan = admin_upgrade_judge(&status, &options, text, sizeof(text));
-    if (plan.to > plan.from && admin_upgrade_raise(&status, plan.to, &options, text, sizeof(text)))
-        printf("the cluster was made by an older torc, and has feature level %u now: older "
-               "versions can no longer start on this data\n",
-               plan.to);
-    else if (plan.to > plan.from)
-        admin_fail("the feature level stays %u: %s; the next start tries again", plan.from, text);
+        (void)level_raise(&status, deadline_ms, text);
     admin_status_free(&status);
 }
 

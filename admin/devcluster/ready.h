@@ -15,10 +15,11 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms);
  * is started in between (admin/devcluster/secure.h), and nodes that have left the cluster are stopped. Returns 0. Returns
  * 1 after it has printed the reason if a process ends, a node of the cluster lacks its data or has another storage id than the one
  * that was formatted for it, the deadline (admin_now_ms) passes, or Ctrl-C is caught.
+ * A cluster below TORC_LEVEL_SERVED is raised first. With `keeps_level` it is refused instead.
  */
-int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms);
+int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t deadline_ms);
 
-/* Raises the feature level of a cluster that an older version made, and prints that it did. On one
+/* Raises the feature level of a cluster that the previous release has made, and prints that it did. On one
  * machine, all nodes run the same version, so no older node needs the lower level. */
 void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms);
 

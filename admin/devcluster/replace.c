@@ -54,9 +54,6 @@ static int find_process(struct replacement *job, const char *text)
 /* Takes the old and the new number from the map, and checks that the other nodes can fill the new one. */
 static int check_view(struct replacement *job, struct admin_view *view)
 {
-    if (admin_level_require(view->map.feature_level, CLUSTER_LEVEL_MEMBERS, "replacing a node") !=
-        0)
-        return 1;
     while (cluster_map_had_node(&view->map, job->new_id))
         job->new_id++;
     for (uint32_t i = 0; i < view->map.node_count; i++) {

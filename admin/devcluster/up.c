@@ -611,7 +611,7 @@ static int running_complete(struct up *up)
     for (size_t i = 0; i <= dev->node_count && code == 0; i++)
         code = stays_down(dev, i) ? 0 : admin_dev_ensure_process(dev, i);
     if (code == 0)
-        code = admin_dev_wait_all(dev, admin_now_ms() + READY_MS_MAX);
+        code = admin_dev_wait_all(dev, up->keep_level, admin_now_ms() + READY_MS_MAX);
     if (code == 0 && dev->history)
         code = recorder_start(up);
     if (code == 0)
@@ -633,12 +633,12 @@ static int up_run(struct up *up)
     if (up->dev.phase != ADMIN_DEV_READY)
         code = admin_dev_initialise(&up->dev, deadline_ms);
     if (code == 0)
-        code = admin_dev_wait_all(&up->dev, deadline_ms);
+        code = admin_dev_wait_all(&up->dev, up->keep_level, deadline_ms);
     if (code == 0 && !up->no_load)
         code = data_load(up);
     if (code == 0 && !up->keep_level) /* Last, when the data was checked: there is no way back. */
         admin_dev_raise_level(&up->dev, admin_now_ms() + READY_MS_MAX);
-    if (code == 0 && up->dev.history) /* After that, since a history needs the level. */
+    if (code == 0 && up->dev.history)
         code = recorder_start(up);
     if (code != 0) {
         all_end(up);
@@ -687,7 +687,8 @@ int admin_dev_up_main(int argc, char **argv)
          &up.sets, 0, 0},
         {"--respawn", ADMIN_OPTION_FLAG, NULL, "restart a process that exits", &up.respawn, 0, 0},
         {"--keep-level", ADMIN_OPTION_FLAG, NULL,
-         "leave data of an older torc so that this can start on it again", &up.keep_level, 0, 0},
+         "leave data of the previous release so that it can start on it again", &up.keep_level, 0,
+         0},
     };
     static const struct admin_usage usage = {
         "torc-admin dev up [OPTIONS]",

@@ -7,11 +7,12 @@
 #include "admin/cli/report.h"
 #include "admin/change/nodes/order.h"
 #include "admin/cli/wait.h"
+#include "admin/client/level.h"
 #include "ring/cluster/addresses.h"
 
 enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };
 
-/* Returns TORC_OK when the node has stored the addresses. Earlier versions refuse the message. */
+/* Returns TORC_OK when the node has stored the addresses. */
 static enum torc_status tell(struct admin_caller *caller, const char *address, uint32_t node,
                              Torc__Wire__AnnounceAddresses *message)
 {
@@ -130,6 +131,9 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
     spread(caller, &order->view.status, node);
     if (order->detach)
         return admin_order_report(order, "");
+    if (admin_level_is_old(order->view.status.map)) /* Shard 0 has no leader until then. */
+        return admin_order_report(order, "The nodes that answer have stored the address, and use "
+                                         "it. The map gets it after `torc-admin upgrade`.");
     if (!is_in_map(caller, node) && !map_can_change(&order->view))
         return admin_order_report(
             order,
@@ -149,8 +153,8 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
     return admin_order_report(order, "The map has the new address.");
 }
 
-/* For a node that cannot announce: it has no map yet, takes part in nothing, or runs an earlier
- * version. This needs a majority of group 0. */
+/* For a node that cannot announce: it has no map yet, or takes part in nothing.
+ * This needs a majority of group 0. */
 static int change_map(struct admin_order *order, struct cluster_map_node *node)
 {
     Torc__Wire__SetNodeAddress set = TORC__WIRE__SET_NODE_ADDRESS__INIT;

@@ -5,6 +5,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/level.h"
 #include "admin/client/names.h"
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/facts.h"
@@ -367,5 +368,6 @@ int admin_node_address_main(int argc, char **argv)
         "--nodes.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP
         "  plan        only with --dry-run: node, address and address_then\n",
         "  torc-admin node address 2 tcp://10.0.1.2:7380 --nodes tcp://10.0.0.1:7380\n", 2, 2};
+    admin_level_accept_old(); /* Its nodes must find each other before `upgrade` can raise it. */
     return admin_order_main(&usage, NULL, set_address, argc, argv);
 }

@@ -22,9 +22,6 @@ int admin_order_open(struct admin_order *order, const struct admin_target_option
 {
     admin_name_wait_allow(order->patience_ms);
     int code = admin_view_open(&order->view, where);
-    if (code == 0)
-        code = admin_level_require(order->view.map.feature_level, CLUSTER_LEVEL_MEMBERS,
-                                   "changing nodes and replicas");
     order->began_ms = admin_now_ms();
     return code;
 }

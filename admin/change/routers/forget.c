@@ -5,6 +5,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/call.h"
+#include "admin/client/level.h"
 #include "admin/client/routers.h"
 #include "admin/change/routers/commands.h"
 #include "admin/change/routers/tell.h"
@@ -150,7 +151,9 @@ int admin_router_forget_main(int argc, char **argv)
     if (code != 0)
         return code;
     admin_status_discover(&target, &status);
-    code = forget(&status, count == 1 ? argv[1] : NULL);
+    code = admin_level_check(status.map);
+    if (code == 0)
+        code = forget(&status, count == 1 ? argv[1] : NULL);
     admin_status_free(&status);
     return code;
 }

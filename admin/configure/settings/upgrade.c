@@ -10,6 +10,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/level.h"
 #include "admin/client/look.h"
 #include "admin/client/name_wait.h"
 #include "admin/client/names.h"
@@ -47,10 +48,11 @@ static bool is_left_out(const struct admin_upgrade_options *options, uint32_t no
     return i < options->without_count;
 }
 
-/* Returns the highest level that any node of the map supports. */
+/* Returns the highest level that any node of the map supports, and at least the lowest one that serves. */
 static uint32_t highest_level(const struct admin_status *status)
 {
-    uint32_t highest = level_of(status->map->feature_level);
+    uint32_t highest =
+        admin_level_is_old(status->map) ? TORC_LEVEL_SERVED : status->map->feature_level;
     for (size_t i = 0; i < status->map->n_nodes; i++) {
         const struct admin_status_node *node =
             admin_status_listed(status, status->map->nodes[i]->id);
@@ -87,12 +89,11 @@ static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__
     struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
     char version[ADMIN_VERSION_SIZE];
     if (levels.max < highest)
-        admin_text_add(
-            text, text_size,
-            "%snode %u at %s runs torc %s, which knows feature levels up to %u, and others "
-            "run level %u: stop it, install the newer torc there, and start it again",
-            line, named->id, named->address, admin_status_version(node->reply, version), levels.max,
-            highest);
+        admin_text_add(text, text_size,
+                       "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
+                       "level %u: stop it, install the newer torc there, and start it again",
+                       line, named->id, named->address, admin_status_version(node->reply, version),
+                       levels.max, highest);
     return levels.max;
 }
 
@@ -143,7 +144,7 @@ struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
     uint32_t routers_level = routers_judge(status, highest, ret_text, text_size);
     if (routers_level < plan.to)
         plan.to = routers_level;
-    if (plan.to < from)
+    if (plan.to < from || plan.to < TORC_LEVEL_SERVED) /* Below that, shard 0 elects no leader. */
         plan.to = from;
     plan.held_up = plan.to < highest;
     return plan;
@@ -451,6 +452,7 @@ int admin_upgrade_main(int argc, char **argv)
         "each node can go back to the older torc. Afterwards none can. Shows which levels each\n"
         "node runs, and which node or router is in the way. The same command again is harmless.\n"
         "With --json and without --yes, the command only shows the levels.\n"
+        "A cluster below the level of the previous release serves nobody until it is raised.\n"
         "\n"
         "Exit status:\n"
         "  0  the cluster has the highest level that any of its nodes runs\n"
@@ -472,6 +474,7 @@ int admin_upgrade_main(int argc, char **argv)
     if (code >= 0)
         return code;
     admin_name_wait_allow(timeout_ms);
+    admin_level_accept_old();
     code = admin_look(&where, &target, &upgrade.status);
     if (code != 0)
         return code;

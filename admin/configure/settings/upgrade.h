@@ -5,6 +5,8 @@
  * First, every node marks its stored data with the new level, so that older versions refuse the
  * data. Then the map gets the level. An interruption in between loses nothing, and the same command
  * finishes the work.
+ *
+ * The marks need no leader, and must not: below TORC_LEVEL_SERVED, shard 0 elects one only when most of its nodes are marked.
  */
 #ifndef TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
 #define TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
@@ -24,7 +26,7 @@ struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusRepl
 
 struct admin_upgrade_plan {
     uint32_t from; /* The level of the map. */
-    uint32_t to;   /* The highest level that all nodes and routers support, or else `from`. */
+    uint32_t to;   /* The highest level that all nodes and routers serve at, or else `from`. */
     bool held_up;  /* A node or router keeps the cluster from a higher level. */
 };
 

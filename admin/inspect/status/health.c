@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/lag.h"
+#include "admin/client/level.h"
 #include "admin/client/lookup.h"
 #include "admin/client/machines.h"
 #include "admin/client/mark.h"
@@ -668,17 +669,18 @@ static void lag_judge(const struct admin_status *status, uint32_t node,
                          node, admin_duration(lag.catch_up_ms, time), replica->group);
 }
 
-static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
-                       struct admin_health *health)
+/* Reports what keeps a node from taking part. Returns whether it has a number and answers. */
+static bool presence_judge(const struct admin_status *status, const struct admin_status_node *node,
+                           struct admin_health *health)
 {
     uint32_t id = admin_status_node_id(node);
     if (node->younger)
-        return; /* births_judge reports this node. */
+        return false; /* births_judge reports this node. */
     if (admin_machines_is_stray(status, node))
-        return; /* admin_notes_add reports this address. */
+        return false; /* admin_notes_add reports this address. */
     if (id == 0 && (node->reply != NULL || seems_new(status, node))) {
         numberless_judge(status, node, health);
-        return;
+        return false;
     }
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE &&
         admin_lookup_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
@@ -690,12 +692,12 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
                          admin_lookup_replicas_on(status->map, id), id);
     if (node->reply == NULL && id != 0) {
         silent_judge(status, node, health);
-        return;
+        return false;
     }
     if (node->reply == NULL) {
         admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
                          "the node at %s %s", node->address, node->reason);
-        return;
+        return false;
     }
     if (!node->reply->initialised)
         mapless_judge(status, node, health);
@@ -703,6 +705,15 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         admin_health_add(health, admin_about_node(node_trouble_code(node->reply->trouble), id),
                          "node %u at %s: %s", id, node->address, node->reply->trouble);
     disk_judge(status, node, health);
+    return true;
+}
+
+static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
+                       struct admin_health *health)
+{
+    const uint32_t id = admin_status_node_id(node);
+    if (!presence_judge(status, node, health))
+        return;
     measures_judge(status, node->reply, health);
     proxies_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
@@ -902,10 +913,38 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
                          "check the addresses, and whether the nodes run");
 }
 
+/* Whether nodes of earlier versions keep an old cluster serving. Those of this version do not, even as leaders. */
+static bool is_served_by_old_nodes(const struct admin_status *status)
+{
+    for (size_t i = 0, at; i < status->map->n_groups; i++) {
+        if (admin_status_leader(status, status->map->groups[i]->id, &at) == NULL ||
+            status->nodes[at].reply->level_max > TORC_LEVEL_SERVED)
+            return false;
+    }
+    return true;
+}
+
+/* Shards without leaders, and routers that do not serve, only follow from the old level. So this reports that one
+ * cause, and the nodes that are in the way of `upgrade`. */
+static void old_level_judge(const struct admin_status *status, struct admin_health *health)
+{
+    const struct admin_about about = admin_about_cluster(ADMIN_UPGRADE_NEEDED);
+    admin_health_add(health, is_served_by_old_nodes(status) ? about : admin_about_outage(about),
+                     "the cluster has feature level %u, and this version serves only from level %d "
+                     "on. " ADMIN_ADVICE ADMIN_LEVEL_HELP,
+                     status->map->feature_level, TORC_LEVEL_SERVED, TORC_LEVEL_SERVED);
+    for (size_t i = 0; i < status->count; i++)
+        (void)presence_judge(status, &status->nodes[i], health);
+}
+
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
     admin_health_clear(ret_health);
     births_judge(status, ret_health);
+    if (admin_level_is_old(status->map)) {
+        old_level_judge(status, ret_health);
+        return;
+    }
     loading_judge(status, ret_health);
     recovery_judge(status, ret_health);
     if (admin_health_is_known(status))

@@ -96,9 +96,26 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
     json_decref(list);
 }
 
+/* No timer raises the level, because that ends the way back. But the next release needs it raised. */
+static void level_note(const struct admin_status *status, struct admin_health *health)
+{
+    const Torc__Wire__Map *map = status->map;
+    size_t able = 0;
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        const Torc__Wire__StatusReply *reply = admin_status_reply(status, map->nodes[i]->id);
+        able += reply != NULL && reply->level_max > map->feature_level;
+    }
+    if (able > 0 && able == map->n_nodes)
+        admin_health_note(health,
+                          "all nodes support a higher feature level than %u; `torc-admin upgrade` "
+                          "raises it, and no node can go back to an older version afterwards",
+                          map->feature_level);
+}
+
 void admin_notes_add(const struct admin_status *status, struct admin_health *health)
 {
     pause_note(status, health);
+    level_note(status, health);
     if (status->former_node != 0)
         admin_health_note(
             health,

@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/clients.h"
+#include "admin/client/level.h"
 #include "admin/client/pacing.h"
 #include "admin/client/redundancy.h"
 #include "admin/client/routers.h"
@@ -25,9 +26,18 @@
 
 enum { WATCH_MS = 1000 };
 
+static int health_code(const struct admin_status *status)
+{
+    static struct admin_health health;
+    admin_health_judge(status, &health);
+    return (int)health.state;
+}
+
 /* Returns 1 if a group lacks a leader that serves, else 0. */
 static int served_code(const struct admin_status *status)
 {
+    if (admin_level_is_old(status->map))
+        return health_code(status) == ADMIN_UNAVAILABLE;
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
         size_t node;
@@ -36,13 +46,6 @@ static int served_code(const struct admin_status *status)
             return 1;
     }
     return 0;
-}
-
-static int health_code(const struct admin_status *status)
-{
-    static struct admin_health health;
-    admin_health_judge(status, &health);
-    return (int)health.state;
 }
 
 int admin_status_main(int argc, char **argv)
@@ -93,8 +96,9 @@ int admin_status_main(int argc, char **argv)
         "  problems_left_out   how many more there are; every code that applies is "
         "listed\n" ADMIN_CAUSES_JSON_HELP ADMIN_MACHINES_JSON_HELP
         "  notes[]     what is not wrong and may have been forgotten: moves that are paused, a\n"
-        "              removed node that still runs, a node without replicas, an unused seed;\n"
-        "              also the texts of pacing[]\n" ADMIN_PACING_JSON_HELP
+        "              removed node that still runs, a node without replicas, an unused seed,\n"
+        "              a feature level that could be raised; also the texts of "
+        "pacing[]\n" ADMIN_PACING_JSON_HELP
         "  warnings[]  what is dangerous, and leaves the health as it is: three-phase commit,\n"
         "              users in a cluster without keys, users of whom none can log in, replicas\n"
         "              that share a host or zone, or too little room for the loss of a machine\n"

@@ -73,6 +73,7 @@ static const struct title {
     [ADMIN_STATE_DAMAGED] = {NODES, "{has|have} damaged data"},
     [ADMIN_TIME_UNKNOWN] = {NODES, "cannot tell the time"},
     [ADMIN_TRANSACTION_OLD] = {SHARDS, "{has|have} keys that stay locked"},
+    [ADMIN_UPGRADE_NEEDED] = {NONE, "the feature level is too old for this version"},
     [ADMIN_USERS_UNGUARDED] = {NONE, "the passwords do not protect the nodes"},
     [ADMIN_WRITES_REFUSED] = {SHARDS, "{refuses|refuse} writes"},
 };

@@ -86,6 +86,9 @@ static enum admin_kube_action choose(const struct admin_kube_facts *facts,
 {
     if (facts->replicas < step->replicas)
         return ADMIN_KUBE_SCALE;
+    if (facts->is_old)
+        return wait_for(step, "the cluster's feature level is too old for this version. Once all "
+                              "pods run it, `torc-admin upgrade` raises the level");
     if (!facts->is_made)
         return make(facts, step);
     if (!facts->is_recorded)

@@ -28,6 +28,7 @@ struct admin_kube_facts {
     uint32_t replicas; /* How many pods the StatefulSet has. */
     bool is_made;      /* A node has a map, and `init` has stored the keys and the password. */
     bool is_recorded;  /* Kubernetes has the note that this cluster was made once. */
+    bool is_old;       /* The map is below TORC_LEVEL_SERVED. */
     bool has_leader;   /* The leader of shard 0 answers, so the map is the newest one. */
     bool has_order;    /* A grow, shrink or replacement is under way. */
     bool has_outsider; /* A member has an address that belongs to no pod. */

@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/discover.h"
+#include "admin/client/level.h"
 #include "admin/client/view.h"
 #include "admin/install/kubernetes/round.h"
 
@@ -43,6 +44,7 @@ static void take_members(const struct admin_kube_round *round, const struct admi
 {
     const struct cluster_map *map = &view->map;
     facts->is_made = map->access_version > 0;
+    facts->is_old = admin_level_is_old(view->status.map);
     facts->has_leader = admin_view_leader(view, &map->groups[0]) != NULL;
     facts->has_order = cluster_order_is_under_way(&map->order);
     for (uint32_t at = 0; at < map->node_count; at++) {

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/level.h"
 #include "admin/install/setup/run.h"
 #include "lib/net/fields.h"
 #include "shard/store/driver/directory.h"
@@ -20,6 +21,21 @@ bool admin_setup_data_storage(const char *dir, uint8_t *ret_id)
         return false;
     memcpy(ret_id, superblock.storage_id, STORE_ID_SIZE);
     return true;
+}
+
+int admin_setup_data_check_level(const char *dir)
+{
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    struct store_superblock superblock;
+    /* A new node has no number, and keeps the first level until it gets a map. */
+    if (dir[0] == '\0' ||
+        store_directory_inspect(dir, &expectation, &superblock, text, sizeof(text)) != TORC_OK ||
+        superblock.node == 0 || superblock.feature_level >= TORC_LEVEL_SERVED)
+        return 0;
+    return admin_refuse("nothing was stopped: %s has feature level %u, and this version serves "
+                        "only from level %d on. " ADMIN_LEVEL_HELP
+                        ". `torc-setup stop` and `torc-setup start` work at every level",
+                        dir, superblock.feature_level, TORC_LEVEL_SERVED, TORC_LEVEL_SERVED);
 }
 
 bool admin_setup_data_is_empty(const char *dir)

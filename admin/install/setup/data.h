@@ -19,6 +19,9 @@ int admin_setup_data_look(const struct admin_setup_process *node,
 /* Reads the storage id of a node's data directory, which has 16 bytes. False: there is none. */
 bool admin_setup_data_storage(const char *dir, uint8_t *ret_id);
 
+/* Refuses the directory of a node that would not serve after a restart, because it is marked below TORC_LEVEL_SERVED. */
+int admin_setup_data_check_level(const char *dir);
+
 /* Formats the directory if it is empty, and then sets *ret_formatted. Stops a node that has lost it. */
 int admin_setup_data_make(const struct admin_setup_machine *machine,
                           const struct admin_setup_writer *writer,

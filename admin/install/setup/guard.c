@@ -8,6 +8,7 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/client/level.h"
 #include "admin/client/name_wait.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/data.h"
@@ -114,7 +115,7 @@ static bool awaits_name(const struct stop *stop, struct admin_wait *wait)
     return false;
 }
 
-enum reach { REACHED, NO_CLUSTER, NO_ANSWER };
+enum reach { REACHED, NO_CLUSTER, OLD_CLUSTER, NO_ANSWER };
 
 static enum reach view_open(struct stop *stop, const char *key_file)
 {
@@ -130,12 +131,13 @@ static enum reach view_open(struct stop *stop, const char *key_file)
     if (admin_target_find(&where, &view->target) != 0)
         return NO_ANSWER;
     /* admin_view_open would report an error before `init`. A busy node may miss one call. */
-    bool has_map = false, has_answer = false, goes_on = true;
+    bool has_map = false, is_old = false, has_answer = false, goes_on = true;
     const unsigned calls_max = stop->guard->waits ? CALLS_WITH_WAIT : CALLS;
     struct admin_wait wait = admin_name_wait_begin();
     for (unsigned calls = 1; goes_on; calls++) {
         admin_status_discover(&view->target, &view->status);
         has_map = view->status.map != NULL;
+        is_old = admin_level_is_old(view->status.map);
         for (size_t i = 0; i < view->status.count; i++)
             has_answer = has_answer || view->status.nodes[i].reply != NULL;
         goes_on = (!has_map && awaits_name(stop, &wait)) || (!has_answer && calls < calls_max);
@@ -143,6 +145,8 @@ static enum reach view_open(struct stop *stop, const char *key_file)
     }
     if (!has_map)
         return has_answer ? NO_CLUSTER : NO_ANSWER;
+    if (is_old)
+        return OLD_CLUSTER;
     return admin_view_open(view, &where) == 0 ? REACHED : NO_ANSWER;
 }
 
@@ -191,6 +195,11 @@ static int decide(struct stop *stop, const char *key_file)
     enum reach reach = view_open(stop, key_file);
     if (reach == NO_ANSWER)
         return ask(stop, "No node tells the cluster's state, so this stop cannot be checked.");
+    if (reach == OLD_CLUSTER)
+        return ask(stop,
+                   "This stop cannot be checked, because the cluster's feature level is too old. "
+                   "This version serves only after `torc-admin upgrade`, which needs it on all "
+                   "machines (docs/run/upgrading.md#clusters-older-than-023).");
     if (reach == NO_CLUSTER)
         return 0;
     subject_find(stop);

@@ -203,9 +203,12 @@ static int status_print(bool json)
 
 static int try_all(void)
 {
-    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE];
+    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE], dir[ADMIN_SETUP_VALUE_SIZE];
     int code = 0;
     for (size_t i = 0; i < process_count; i++) {
+        if (processes[i].kind == ADMIN_SETUP_NODE &&
+            admin_setup_data_check_level(admin_setup_setting(&processes[i], "dir", dir)) != 0)
+            return 2;
         if (!admin_setup_trial(&machine, &processes[i], processes[i].settings, text))
             code = admin_refuse("%s would not serve after a restart:\n%s", processes[i].name, text);
     }
@@ -274,8 +277,8 @@ static int verb_main(enum verb verb, int argc, char **argv)
         "Stops the processes of this machine, or those named, and waits until they have "
         "exited.\n\n" GUARD_HELP,
         "Stops and starts the processes of this machine, or those named, one after the other. It\n"
-        "first checks their settings, keys and certificate, and stops none if one would not come\n"
-        "back.\n\n" GUARD_HELP};
+        "first checks their settings, keys, certificate and feature level, and stops none if one\n"
+        "would not serve again.\n\n" GUARD_HELP};
     const char *dir = NULL;
     bool json = false;
     struct admin_setup_guard guard = {.timeout_ms = ADMIN_STOP_TIMEOUT_MS};

@@ -3,6 +3,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
+#include "admin/client/level.h"
 #include "admin/client/status.h"
 #include "admin/services/frame/log.h"
 
@@ -14,18 +15,23 @@ void admin_service_await_cluster(const struct admin_target *target, void (*warn)
     char text[ADMIN_SAID_SIZE];
     struct admin_wait wait = admin_wait_for(BASE_NEVER, LOOK_MS);
     uint64_t warned_ms = 0;
-    bool has_map;
+    bool is_ready;
     do {
         admin_status_discover(target, &status);
         const struct admin_status_node *first = &status.nodes[0];
-        has_map = status.map != NULL;
-        if (!has_map && admin_service_warning_is_due(&warned_ms)) {
+        is_ready = status.map != NULL && !admin_level_is_old(status.map);
+        if (status.map == NULL)
             snprintf(text, sizeof(text), "waiting for the cluster: the node at %s %s",
                      first->address, first->reply == NULL ? first->reason : "has no map");
+        else
+            snprintf(text, sizeof(text),
+                     "waiting for the cluster: it has feature level %u, and serves nobody until "
+                     "`torc-admin upgrade` has raised it",
+                     status.map->feature_level);
+        if (!is_ready && admin_service_warning_is_due(&warned_ms))
             warn(text);
-        }
         admin_status_free(&status);
-    } while (!has_map && admin_wait_next(&wait));
+    } while (!is_ready && admin_wait_next(&wait));
 }
 
 struct sending {

@@ -8,8 +8,8 @@
 #include "admin/services/frame/report.h"
 #include "ring/cluster/map.h"
 
-/* Returns when a node has a map, however long that takes: a service starts with its machine, perhaps before any node.
- * Meanwhile `warn` gets the text for the log, as often as admin_service_warning_is_due allows. */
+/* Returns when a node has a map of a level that serves, however long that takes: a service starts with its machine,
+ * perhaps before any node. Meanwhile `warn` gets the text for the log, as often as admin_service_warning_is_due allows. */
 void admin_service_await_cluster(const struct admin_target *target, void (*warn)(const char *text));
 
 /* Sends the report to all nodes of the map at once, and waits up to 0.3 s for their answers. The function dials anew

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/version.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/op.h"
 
@@ -18,28 +19,21 @@ static void map_make(struct mock *mock)
 {
     static struct admin_map_spec spec;
     const struct mock_options *options = &mock->options;
-    spec = (struct admin_map_spec){.cluster = {{0xcc}},
-                                   .node_count = 1,
-                                   .shard_count = options->shards,
-                                   .replica_count = 1,
-                                   .vnode_count = MOCK_VNODES};
+    spec = (struct admin_map_spec){
+        .cluster = {{0xcc}},
+        .node_count = 1,
+        .shard_count = options->shards,
+        .replica_count = 1,
+        .vnode_count = MOCK_VNODES,
+        .feature_level = options->feature_level == 0 ? TORC_LEVEL_MAX : options->feature_level};
     spec.nodes[0].id = 1;
     spec.nodes[0].storage.bytes[0] = 1;
     snprintf(spec.nodes[0].address, sizeof(spec.nodes[0].address), "%s", mock->address);
     cr_assert_null(admin_map_make(&spec, &mock->map));
     Torc__Wire__Map *map = mock->map;
-    map->feature_level = options->feature_level == 0 ? 2 : options->feature_level;
     for (uint32_t v = 0; v < MOCK_VNODES; v++)
         map->ring->owners[v] = 1 + v % (options->shards - options->empty_shards);
-    if (map->feature_level < 2)
-        return;
-    map->next_group = options->shards + 1;
-    map->ring->n_targets = map->ring->n_orders = MOCK_VNODES;
-    map->ring->targets = malloc(MOCK_VNODES * sizeof(*map->ring->targets));
-    map->ring->orders = calloc(MOCK_VNODES, sizeof(*map->ring->orders));
     memcpy(map->ring->targets, map->ring->owners, MOCK_VNODES * sizeof(*map->ring->targets));
-    map->moves = malloc(sizeof(*map->moves));
-    torc__wire__move_settings__init(map->moves);
 }
 
 static void vnodes_arrive(struct mock *mock)
@@ -178,6 +172,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
     reply.id = request->id;
     reply.node = 1;
     reply.initialised = 1;
+    reply.level_max = TORC_LEVEL_MAX;
     reply.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage};
     reply.map_version = mock->map->version;
     reply.n_replicas = mock->map->n_groups;
@@ -297,6 +292,20 @@ static void place_answer(struct mock *mock, uint64_t route, const struct wire_en
     torc__wire__place__free_unpacked(change, NULL);
 }
 
+/* The mock has no rows that `verify` could compare. */
+static void backup_answer(struct mock *mock, uint64_t route, const struct wire_envelope *question)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    Torc__Wire__Backup *step =
+        torc__wire__backup__unpack(NULL, question->body.size, question->body.data);
+    cr_assert_not_null(step);
+    result.id = step->id;
+    result.status = TORC_UNSUPPORTED;
+    result.text = "has no rows";
+    answer(mock, route, WIRE_TYPE_BACKUP_REPLY, &result.base, base_bytes_of(NULL, 0));
+    torc__wire__backup__free_unpacked(step, NULL);
+}
+
 static void on_request(void *context, uint64_t route, struct base_bytes message)
 {
     struct mock *mock = context;
@@ -314,6 +323,9 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
         break;
     case WIRE_TYPE_PLACE:
         place_answer(mock, route, &question);
+        break;
+    case WIRE_TYPE_BACKUP:
+        backup_answer(mock, route, &question);
         break;
     case WIRE_TYPE_RECOVER: /* It stays silent, as a node that is down does. */
         break;

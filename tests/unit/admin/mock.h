@@ -26,7 +26,7 @@ struct mock_rows {
 struct mock_options {
     uint32_t shards;
     uint32_t empty_shards;     /* The last shards, which have no vnodes yet. */
-    uint32_t feature_level;    /* 0: level 2. */
+    uint32_t feature_level;    /* 0: TORC_LEVEL_MAX. */
     uint32_t moved_per_status; /* Vnodes that arrive at each request for the status. */
     uint32_t idle_statuses;    /* Requests for the status before the first vnode arrives. */
     uint32_t stale_orders;     /* Number of SetTargets to refuse, as if the map had changed. */

@@ -113,6 +113,7 @@ void site_make(uint32_t machines, uint32_t nodes_each, uint32_t replicas)
     TORC_ASSERT(machines * nodes_each <= SITE_MAX && replicas <= REPLICAS_MAX);
     machine_count = machines;
     torc__wire__map__init(site.status.map = &site.map);
+    site.map.feature_level = TORC_LEVEL_MAX;
     ring.owners = owners;
     ring.n_owners = sizeof(owners) / sizeof(owners[0]);
     site.map.ring = &ring;

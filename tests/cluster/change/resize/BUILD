@@ -23,14 +23,3 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         ("zones_test", "resize.py", ["zones_stay_apart"], ["long"]),
     ]
 ]
-
-torc_python_test(
-    name = "old_level_test",
-    size = "large",
-    script = "old_level.py",
-    data = [
-        "//tests/released:7624546.tar.xz",
-        "//tests/released:released.py",
-    ],
-    tags = ["long"],
-)

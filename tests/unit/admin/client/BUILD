@@ -30,6 +30,7 @@ torc_unit_test(
         ],
     )
     for name in [
+        "level_test",
         "look_test",
         "read_test",
         "size_test",

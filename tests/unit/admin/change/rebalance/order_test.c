@@ -18,8 +18,7 @@ static void plan_make(void)
 
 static void start(void)
 {
-    mock_start(&mock, &(struct mock_options){
-                          .shards = 3, .empty_shards = 1, .feature_level = CLUSTER_LEVEL_BALANCE});
+    mock_start(&mock, &(struct mock_options){.shards = 3, .empty_shards = 1});
     plan_make();
 }
 

@@ -130,20 +130,6 @@ Test(rebalance, weights_hold_once, .timeout = 60)
     mock_stop(&mock);
 }
 
-/* If the cluster cannot move vnodes yet, the error names `torc-admin upgrade`. */
-Test(rebalance, old_clusters_are_upgraded_first, .timeout = 60)
-{
-    struct mock_options options = new_shard;
-    options.feature_level = 1;
-    mock_start(&mock, &options);
-    cr_assert_eq(RUN("--yes"), 1);
-    EXPECT_TEXT("`torc-admin upgrade " SAME_CLUSTER);
-    EXPECT_TEXT("` raises it. Nothing was changed");
-    cr_assert_eq(RUN("--pause"), 1);
-    cr_assert_eq(RUN("--dry-run"), 0);
-    mock_stop(&mock);
-}
-
 /* The summary tells how long the vnodes of this command had no owner, and not those before it. */
 Test(rebalance, outages_are_told, .timeout = 60)
 {
@@ -258,24 +244,23 @@ Test(rebalance, a_map_without_a_leader_proves_nothing, .timeout = 60)
 static uint64_t vnode_bytes[MOCK_VNODES], vnode_reads[MOCK_VNODES];
 
 /* Two shards with equally many vnodes, of which those of shard 1 have three times the bytes. */
-static struct mock_options skewed(uint32_t feature_level)
+static struct mock_options skewed(void)
 {
     for (uint32_t v = 0; v < MOCK_VNODES; v++)
         vnode_bytes[v] = v % 2 == 0 ? 3 << 20 : 1 << 20;
-    return (struct mock_options){.shards = 2,
-                                 .feature_level = feature_level,
-                                 .moved_per_status = 7,
-                                 .vnode_bytes = vnode_bytes,
-                                 .vnode_reads = vnode_reads};
+    return (struct mock_options){
+        .shards = 2, .moved_per_status = 7, .vnode_bytes = vnode_bytes, .vnode_reads = vnode_reads};
 }
 
 /* The plan shows each shard before and after, and the order has the choice and a decision. */
 Test(rebalance, a_plan_by_size_is_shown_and_chosen, .timeout = 60)
 {
-    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    struct mock_options options = skewed();
     mock_start(&mock, &options);
     cr_assert_eq(RUN("--yes"), 0, "%s", text);
     EXPECT_TEXT("nothing to do: every shard has its share of the vnodes\n");
+    cr_assert_eq(RUN("--by=weight"), 2);
+    cr_assert_eq(RUN("--by=size", "--cancel"), 2);
     cr_assert_eq(RUN("--by=size", "--dry-run"), 0, "%s", text);
     cr_assert_eq(mock.orders, 0);
     cr_assert_eq(RUN("--by=size", "--yes"), 0, "%s", text);
@@ -290,7 +275,7 @@ Test(rebalance, a_plan_by_size_is_shown_and_chosen, .timeout = 60)
 /* A choice is sent even if nothing has to move for it, but not by --dry-run. */
 Test(rebalance, a_choice_needs_no_moves, .timeout = 60)
 {
-    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    struct mock_options options = skewed();
     mock_start(&mock, &options);
     cr_assert_eq(RUN("--by=load", "--dry-run"), 0, "%s", text);
     cr_assert_eq(mock.orders, 0);
@@ -300,34 +285,10 @@ Test(rebalance, a_choice_needs_no_moves, .timeout = 60)
     mock_stop(&mock);
 }
 
-/* Below level 16 the plan is carried out, and the operator learns that its measure is not kept. */
-Test(rebalance, an_older_level_keeps_no_choice, .timeout = 60)
-{
-    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE - 1);
-    mock_start(&mock, &options);
-    cr_assert_eq(RUN("--by=size", "--yes"), 0, "%s", text);
-    EXPECT_TEXT("is not kept below feature level 16");
-    cr_assert(mock.orders == 1 && mock.chosen_by == UINT32_MAX && mock.cause == 0);
-    mock_stop(&mock);
-}
-
-/* Leaders of an older version tell no usage. A plan that needs it fails at once, and names the node. */
-Test(rebalance, older_leaders_allow_only_plans_by_vnodes, .timeout = 60)
-{
-    mock_start(&mock, &new_shard);
-    cr_assert_eq(RUN("--by=size", "--yes"), 1, "%s", text);
-    EXPECT_TEXT("node 1 leads shard 1 and runs version");
-    cr_assert_eq(RUN("--by=weight"), 2);
-    cr_assert_eq(RUN("--by=size", "--cancel"), 2);
-    cr_assert_eq(mock.orders, 0);
-    cr_assert_eq(RUN("--by=vnodes", "--yes"), 0, "%s", text);
-    mock_stop(&mock);
-}
-
 /* An order and its cancellation get through although every version of the map is outdated when they arrive. */
 Test(rebalance, an_operator_wins_over_a_changing_map, .timeout = 60)
 {
-    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    struct mock_options options = skewed();
     options.stale_orders = 1000;
     options.moved_per_status = 0;
     mock_start(&mock, &options);
@@ -342,7 +303,7 @@ Test(rebalance, an_operator_wins_over_a_changing_map, .timeout = 60)
 /* The plan names the key of a vnode that alone exceeds a share. */
 Test(rebalance, an_oversized_vnode_is_named, .timeout = 60)
 {
-    struct mock_options options = skewed(CLUSTER_LEVEL_BALANCE);
+    struct mock_options options = skewed();
     vnode_reads[6] = 600000;
     mock_start(&mock, &options);
     cr_assert_eq(RUN("--by=load", "--dry-run"), 0, "%s", text);

@@ -12,7 +12,7 @@ static char text[4096];
 
 static void set_up(void)
 {
-    mock_start(&mock, &(struct mock_options){.shards = 1, .feature_level = CLUSTER_LEVEL_PLACES});
+    mock_start(&mock, &(struct mock_options){.shards = 1});
 }
 
 static void tear_down(void)

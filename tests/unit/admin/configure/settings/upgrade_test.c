@@ -4,9 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "lib/wire/routers.h"
 
-enum { NODES = 3 };
+enum { NODES = 3, LOW = TORC_LEVEL_SERVED, HIGH = TORC_LEVEL_SERVED + 1 };
 
 static struct admin_status status;
 static struct admin_upgrade_options options;
@@ -15,14 +16,14 @@ static Torc__Wire__Map map;
 static Torc__Wire__Node nodes[NODES], *named[NODES];
 static char addresses[NODES][32], text[4096];
 
-/* Three nodes that support levels 1 and 2, in a cluster of level 1. */
+/* Three nodes that support HIGH, in a cluster of the level LOW. */
 static void set_up(void)
 {
     static char no_text[] = "", version[] = "0.1.0";
     memset(&status, 0, sizeof(status));
     memset(&options, 0, sizeof(options));
     torc__wire__map__init(&map);
-    map.feature_level = 1;
+    map.feature_level = LOW;
     map.n_nodes = NODES;
     map.nodes = named;
     status.map = &map;
@@ -37,8 +38,9 @@ static void set_up(void)
         replies[i].node = i + 1;
         replies[i].trouble = no_text;
         replies[i].version = version;
-        replies[i].level_min = replies[i].level = 1;
-        replies[i].level_max = 2;
+        replies[i].level_min = TORC_LEVEL_MIN;
+        replies[i].level = LOW;
+        replies[i].level_max = HIGH;
         status.nodes[i] =
             (struct admin_status_node){.address = addresses[i], .reply = &replies[i], .id = i + 1};
     }
@@ -52,17 +54,17 @@ static struct admin_upgrade_plan judge(void)
 Test(upgrade, all_nodes_can_run_the_next_level, .init = set_up)
 {
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.from == 1 && plan.to == 2 && !plan.held_up);
+    cr_assert(plan.from == LOW && plan.to == HIGH && !plan.held_up);
     cr_assert_str_eq(text, "");
 }
 
 /* A cluster at the highest level has nothing to do. */
 Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
 {
-    map.feature_level = 2;
+    map.feature_level = HIGH;
     status.nodes[2].reply = NULL; /* Then it does not matter whether all nodes answer. */
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.from == 2 && plan.to == 2 && !plan.held_up);
+    cr_assert(plan.from == HIGH && plan.to == HIGH && !plan.held_up);
     cr_assert_str_eq(text, "");
 }
 
@@ -71,22 +73,37 @@ Test(upgrade, an_older_node_is_named, .init = set_up)
 {
     replies[1].level_min = replies[1].level_max = replies[1].level = 0;
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.from == 1 && plan.to == 1 && plan.held_up);
+    cr_assert(plan.from == LOW && plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "
-                                    "feature levels up to 1, and others run level 2"));
+                                    "feature levels up to 1, and not level"));
     cr_assert_null(strchr(text, '\n'));
 }
 
 /* The cluster gets the highest level that all of its nodes support. */
 Test(upgrade, the_level_that_all_run_is_chosen, .init = set_up)
 {
-    replies[0].level_max = 4;
-    replies[2].level_max = 3;
+    replies[0].level_max = HIGH + 2;
+    replies[2].level_max = HIGH + 1;
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.from == 1 && plan.to == 2 && plan.held_up);
+    cr_assert(plan.from == LOW && plan.to == HIGH && plan.held_up);
     cr_assert_not_null(strstr(text, "node 2"));
     cr_assert_not_null(strstr(text, "\nnode 3"));
     cr_assert_null(strstr(text, "node 1"));
+}
+
+/* Nodes of this version serve at no level in between, and the tools would keep asking for an upgrade. */
+Test(upgrade, an_old_cluster_is_raised_only_to_a_level_that_serves, .init = set_up)
+{
+    map.feature_level = LOW - 3;
+    cr_assert(judge().to == HIGH && !judge().held_up);
+    replies[0].level_max = LOW;
+    cr_assert(judge().to == LOW && judge().held_up);
+    replies[0].level_max = LOW - 1;
+    cr_assert(judge().to == LOW - 3 && judge().held_up);
+    for (size_t i = 0; i < NODES; i++)
+        replies[i].level_max = LOW - 3;
+    cr_assert(judge().to == LOW - 3 && judge().held_up);
+    cr_assert_not_null(strstr(text, "install the newer torc"));
 }
 
 /* Nothing is known about a node that does not answer, and a damaged node cannot mark its data. Only
@@ -98,7 +115,7 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
     status.nodes[2].reason = "does not answer";
     replies[0].trouble = damaged;
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.to == 1 && plan.held_up);
+    cr_assert(plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7003 does not answer: start it"));
     cr_assert_not_null(strstr(text, "--without 3"));
     cr_assert_not_null(strstr(text, "node 1 at tcp://127.0.0.1:7001 takes part in nothing: its "
@@ -107,7 +124,7 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
     options.without[1] = 1;
     options.without_count = 2;
     plan = judge();
-    cr_assert(plan.to == 2 && !plan.held_up);
+    cr_assert(plan.to == HIGH && !plan.held_up);
     cr_assert_str_eq(text, "");
 }
 
@@ -118,7 +135,8 @@ Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
     Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
     Torc__Wire__KnownRouter row = TORC__WIRE__KNOWN_ROUTER__INIT, *rows[] = {&row};
     Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
-    char version[] = "0.1.2", listen[] = "10.0.0.1:7379";
+    char version[16], listen[] = "10.0.0.1:7379";
+    snprintf(version, sizeof(version), "0.%d.2", LOW);
     report.version = version;
     report.listen = listen;
     row.state = WIRE_ROUTER_SERVING;
@@ -127,15 +145,15 @@ Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
     table.routers = rows;
     replies[0].routers = &table;
     struct admin_upgrade_plan plan = judge();
-    cr_assert(plan.to == 1 && plan.held_up);
-    cr_assert_not_null(strstr(text, "the router at 10.0.0.1:7379 runs torc 0.1.2"));
+    cr_assert(plan.to == LOW && plan.held_up);
+    cr_assert_not_null(strstr(text, "the router at 10.0.0.1:7379 runs torc 0."));
 
     row.state = WIRE_ROUTER_STOPPED;
-    cr_assert(judge().to == 2 && text[0] == '\0');
+    cr_assert(judge().to == HIGH && text[0] == '\0');
     row.state = WIRE_ROUTER_SERVING;
-    version[2] = '2';
+    snprintf(version, sizeof(version), "0.%d.0", HIGH);
     (void)torc__wire__router_report__pack(&report, bytes);
-    cr_assert(judge().to == 2 && text[0] == '\0');
+    cr_assert(judge().to == HIGH && text[0] == '\0');
 }
 
 /* A wrong command line is refused before any node is asked. */

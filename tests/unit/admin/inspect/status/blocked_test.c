@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/inspect/status/health.h"
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 
 enum { NODES = 4, REPLACE_AFTER_MS = 60000 };
@@ -21,7 +22,7 @@ static void start(void)
 {
     simple_map_init(&map, NODES, 1 /* shard */, 4 /* vnode_bits */);
     map.version = 2;
-    map.feature_level = CLUSTER_LEVEL_MEMBERS;
+    map.feature_level = TORC_LEVEL_MAX;
     status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
         torc__wire__status_reply__init(&replies[i]);

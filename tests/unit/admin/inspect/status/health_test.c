@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/order_codec.h"
 
@@ -23,6 +24,7 @@ static void set_up(void)
     memset(&status, 0, sizeof(status));
     torc__wire__map__init(&map);
     torc__wire__group__init(&group);
+    map.feature_level = TORC_LEVEL_MAX;
     map.n_groups = 1;
     map.groups = groups;
     group.n_replicas = NODES;
@@ -606,6 +608,47 @@ Test(health, users_without_keys_are_a_problem_unless_the_nodes_are_insecure, .in
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     replies[1].refuses_users = true;
     expect_code("users_unguarded", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
+}
+
+/* Without this, a large cluster would show a thousand shards without a leader, and advise `recover`. */
+Test(health, an_old_cluster_has_one_problem_that_names_the_command, .init = set_up)
+{
+    map.feature_level = TORC_LEVEL_SERVED - 1;
+    replies[0].level_max = TORC_LEVEL_SERVED;
+    expect_code("upgrade_needed", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
+    replies[0].level_max = TORC_LEVEL_MAX;
+    expect_code("upgrade_needed", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    reported[0].serving = false;
+    reported[1].trouble = "it has no leader";
+    expect_code("upgrade_needed", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(strstr(health.problems[0].text, "`torc-admin upgrade`"));
+
+    silence(3); /* `upgrade` needs this node, so the operator must hear of it. */
+    expect_code("node_silent", 3, NONE, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 2);
+}
+
+Test(health, a_level_that_all_nodes_could_leave_is_a_note, .init = set_up)
+{
+    Torc__Wire__Node nodes[NODES], *list[NODES];
+    for (uint32_t i = 0; i < NODES; i++) {
+        torc__wire__node__init(list[i] = &nodes[i]);
+        nodes[i].id = i + 1;
+        replies[i].level_max = i == 0 ? TORC_LEVEL_SERVED : TORC_LEVEL_MAX;
+    }
+    map.nodes = list;
+    map.n_nodes = NODES;
+    map.feature_level = TORC_LEVEL_SERVED;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0);
+    replies[0].level_max = TORC_LEVEL_MAX;
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
+    cr_assert_not_null(strstr(health.notes[0], "`torc-admin upgrade`"));
+    map.feature_level = TORC_LEVEL_MAX;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0);
 }
 
 /* A lost node has no replicas that could be drained. */

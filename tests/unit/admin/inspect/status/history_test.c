@@ -7,6 +7,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/inspect/status/health.h"
+#include "lib/base/version.h"
 #include "lib/wire/op.h"
 #include "lib/wire/superseded.h"
 
@@ -28,6 +29,7 @@ static char *text(const char *constant)
 static void set_up(void)
 {
     torc__wire__map__init(status.map = &map);
+    map.feature_level = TORC_LEVEL_MAX;
     torc__wire__map_settings__init(map.settings = &settings);
     settings.history = 7;
     settings.journal_size_max = 100000;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 
 static struct cluster_map map;
@@ -13,7 +14,7 @@ static char *said;
 static void start(void)
 {
     simple_map_init(&map, 4 /* nodes */, 1 /* shard */, 4 /* vnode_bits */);
-    map.feature_level = CLUSTER_LEVEL_PLACES;
+    map.feature_level = TORC_LEVEL_MAX;
     map.groups[0].replica_count = map.groups[1].replica_count = 3;
 }
 

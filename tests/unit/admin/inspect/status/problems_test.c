@@ -41,8 +41,8 @@ Test(problems, released_codes_stay)
         "router_cut_off router_link_down "
         "router_refused router_unreachable standby_behind standby_loader_missing "
         "standby_not_promotable standby_promoted standby_stuck "
-        "state_calls_unseen state_damaged time_unknown transaction_old users_unguarded "
-        "writes_refused ");
+        "state_calls_unseen state_damaged time_unknown transaction_old upgrade_needed "
+        "users_unguarded writes_refused ");
 }
 
 /* The causes of an outage come after its thousand effects, and are still listed. The order stays. */

@@ -4,6 +4,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 
 enum { NODES = 4, GROUPS = 3 };
@@ -19,7 +20,7 @@ static void start(void)
 {
     simple_map_init(&map, NODES, GROUPS - 1, 4 /* vnode_bits */);
     map.version = 2;
-    map.feature_level = CLUSTER_LEVEL_MEMBERS;
+    map.feature_level = TORC_LEVEL_MAX;
     warnings = json_array();
     for (uint32_t at = 0; at < NODES; at++) {
         torc__wire__status_reply__init(status.nodes[at].reply = &replies[at]);

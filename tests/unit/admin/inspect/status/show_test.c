@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/inspect/status/problems.h"
+#include "lib/base/version.h"
 #include "tests/unit/admin/three_nodes.h"
 
 /* Programs find groups with their leaders and replicas, and nodes that do not answer. */
@@ -45,6 +46,7 @@ Test(show, silent_nodes_keep_id_and_replicas, .init = set_up)
     group.id = 1;
     group.n_replicas = 1;
     group.replicas = members;
+    map.feature_level = TORC_LEVEL_MAX;
     map.n_groups = 1;
     map.groups = groups;
     status.map = &map;
@@ -272,7 +274,7 @@ Test(show, unknown_sizes_are_null, .init = set_up)
     expect_printed("estimate", false);
 }
 
-/* The leader is of an earlier version, so the follower that has applied the most tells the size. */
+/* The leader does not know its size yet, so the follower that has applied the most tells the size. */
 Test(show, sizes_and_the_level_are_shown, .init = set_up)
 {
     static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};

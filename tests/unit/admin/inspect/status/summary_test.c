@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
@@ -26,7 +27,7 @@ static void map_make(uint32_t nodes, uint32_t shards)
 {
     simple_map_init(&map, ZONES, shards, 12 /* vnode_bits */);
     map.version = 2;
-    map.feature_level = CLUSTER_LEVEL_CONFIG;
+    map.feature_level = TORC_LEVEL_MAX;
     small = simple_map_message(&map);
     cluster_map_fini(&map);
     /* A simple map has a replica of each shard on each node, so the nodes are added to its message. */

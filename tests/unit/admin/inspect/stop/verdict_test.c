@@ -154,15 +154,16 @@ Test(stop_verdict, the_voters_that_are_left_must_hear_each_other)
     expect("3", ADMIN_STOP_YES, "");
 }
 
-/* Node 4 replaces the dead node 3. If the learner became a voter just as it stops, two of four would be left. */
-Test(stop_verdict, a_learner_may_be_needed_in_a_moment)
+/* Node 4 replaces the dead node 3. The learner will have a vote soon, but that does not help before the swap. */
+Test(stop_verdict, a_learner_does_not_stand_in_for_a_voter)
 {
     add_replica(4, 1 /* group */, false /* votes */);
     view.map.groups[1].replicas[2].fate = CLUSTER_LEAVES;
     expect("4", ADMIN_STOP_YES, "");
     expect("2", ADMIN_STOP_YES, "");
     take_down(3);
-    expect("4", ADMIN_STOP_NOT_NOW, "2 of 4 voters while it replaces a replica, and needs 3");
+    expect("4", ADMIN_STOP_YES, "");
+    expect("2", ADMIN_STOP_NOT_NOW, "1 of 3 voters, and needs 2");
 }
 
 /* A replica that is rebuilt on its own node first leaves the group. */
@@ -191,7 +192,6 @@ Test(stop_verdict, the_log_says_who_votes)
 /* With joint consensus the group never has four voters in one set, so only the old and the new voters matter. */
 Test(stop_verdict, a_swap_needs_no_majority_of_all_four)
 {
-    view.map.feature_level = CLUSTER_LEVEL_JOINT;
     add_replica(4, 1 /* group */, false /* votes */);
     view.map.groups[1].replicas[2].fate = CLUSTER_LEAVES;
     expect("34", ADMIN_STOP_YES, "");
@@ -202,7 +202,6 @@ Test(stop_verdict, a_swap_needs_no_majority_of_all_four)
 Test(stop_verdict, both_sets_of_a_swap_need_their_majority)
 {
     Torc__Wire__Replica members[4], *list[4];
-    view.map.feature_level = CLUSTER_LEVEL_JOINT;
     view.map.groups[0].replica_count = 0;
     add_replica(4, 1 /* group */, false /* votes */);
     view.map.groups[1].replicas[3].fate = CLUSTER_LEAVES;
@@ -224,7 +223,6 @@ Test(stop_verdict, both_sets_of_a_swap_need_their_majority)
 /* Nodes 4 and 5 replace nodes 2 and 3, one after the other. Node 4 may be the first, and take either vote. */
 Test(stop_verdict, the_voters_between_two_swaps_count)
 {
-    view.map.feature_level = CLUSTER_LEVEL_JOINT;
     add_replica(4, 1 /* group */, false /* votes */);
     add_replica(5, 1 /* group */, false /* votes */);
     view.map.groups[1].replicas[1].fate = view.map.groups[1].replicas[2].fate = CLUSTER_LEAVES;

@@ -22,9 +22,9 @@ Test(verify, a_sound_cluster_passes, .timeout = 60)
                      "64 keys read in 3 shards\n"
                      "vnodes are moving, so some keys may have been read twice or not at all\n"
                      "each is in the one shard that owns it\n"
-                     "rows not compared: shard 1: node 1 runs an older torc\n"
-                     "rows not compared: shard 2: node 1 runs an older torc\n"
-                     "rows not compared: shard 3: node 1 runs an older torc\n");
+                     "rows not compared: shard 1: node 1 has no rows\n"
+                     "rows not compared: shard 2: node 1 has no rows\n"
+                     "rows not compared: shard 3: node 1 has no rows\n");
     mock_stop(&mock);
 }
 

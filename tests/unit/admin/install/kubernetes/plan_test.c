@@ -31,6 +31,16 @@ static void expect(struct admin_kube_facts facts, enum admin_kube_action action,
         cr_assert_eq(step.pods[i], i < strlen(marked) && marked[i] == 'x', "pod %zu", i);
 }
 
+/* A cluster from before access keys counts as not made, and must not get an `init`. */
+Test(admin_kube_plan, an_old_cluster_waits_for_its_upgrade)
+{
+    struct admin_kube_facts facts = facts_of(3, "MMM");
+    facts.is_old = true;
+    facts.is_made = facts.is_recorded = facts.has_leader = false;
+    expect(facts, ADMIN_KUBE_WAIT, 3, "");
+    cr_assert_not_null(strstr(admin_kube_plan(&facts).reason, "`torc-admin upgrade`"));
+}
+
 /* A first install scales, waits for all pods, and creates the cluster. A later one never creates it again. */
 Test(admin_kube_plan, a_cluster_is_made_once)
 {

@@ -68,8 +68,7 @@ Test(watch, the_usage_is_asked_for_only_when_it_is_due)
 {
     watch_start(2);
     char *usage = admin_watch_usage(&watch);
-    cr_assert(strstr(usage, "does not measure vnodes\",\"shards\":[],\"vnodes\":null"), "%s",
-              usage);
+    cr_assert(strstr(usage, "no leader that answers\",\"shards\":[],\"vnodes\":null"), "%s", usage);
     free(usage);
     json_t *report = look();
     cr_assert_eq(field_number(report, "usage_ms"), (json_int_t)watch.usage_ms);

@@ -18,13 +18,3 @@ Test(command, a_refusal_never_repeats_a_password)
     cr_assert(strstr(text, "one address") != NULL && strstr(text, "sesame") == NULL, "%s", text);
     mock_stop(&mock);
 }
-
-Test(command, following_needs_the_feature_level)
-{
-    mock_start(&mock, &(struct mock_options){.shards = 1});
-    cr_assert_eq(mock_run(&mock, admin_import_main, text, sizeof(text), "redis://127.0.0.1:1",
-                          "--follow", "--spool", "unused", "--temp-dir", ".", NULL),
-                 1);
-    cr_assert_not_null(strstr(text, "needs level 19 for --follow"), "%s", text);
-    mock_stop(&mock);
-}

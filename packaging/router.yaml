@@ -16,7 +16,6 @@ tls-auth-clients: no
 # For cluster and Sentinel clients, with TLS. Each router needs a port of its own, and a host that the certificate names.
 #resp.cluster_listen: '[::]:7380'
 #resp.cluster_advertise: db1.example.com:7380
-#resp.moved: always
 
 # /metrics, /healthz and /readyz.
 #http.listen: 127.0.0.1:9379

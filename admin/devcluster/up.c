@@ -179,11 +179,9 @@ static bool is_set(const struct admin_texts *sets, const char *prefix)
 
 static int cluster_port_set(const struct up *up, struct admin_texts *router_sets)
 {
-    static char set[64], moved[] = "resp.moved=always";
-    if (router_sets->count + 2 > ADMIN_TEXTS_MAX)
-        return admin_refuse("--cluster-port counts as two --set, and there are too many");
-    if (!is_set(router_sets, "resp.moved="))
-        router_sets->items[router_sets->count++] = moved;
+    static char set[64];
+    if (router_sets->count == ADMIN_TEXTS_MAX)
+        return admin_refuse("--cluster-port counts as a --set, and there are too many");
     (void)snprintf(set, sizeof(set), "resp.cluster_listen=127.0.0.1:%u",
                    (unsigned)up->cluster_port);
     router_sets->items[router_sets->count++] = set;

@@ -23,7 +23,6 @@ cc_library(
         "connection.h",
         "counters.h",
         "errors.h",
-        "guess.h",
         "order.h",
         "remote.h",
         "subscriptions.h",

@@ -17,7 +17,6 @@
 #include "router/connection/backlog.h"
 #include "router/connection/counters.h"
 #include "router/connection/errors.h"
-#include "router/connection/guess.h"
 #include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
 #include "router/courier/lane.h"
@@ -153,7 +152,6 @@ struct router_routing {
         uint64_t slots; /* Each slot sets one of the bits. */
         uint32_t slot_count, length;
     } run; /* Its last commands, as far as all had keys of this router. */
-    struct router_guess guess;
 };
 
 struct router_connection {
@@ -166,7 +164,6 @@ struct router_connection {
     char address[ROUTER_PEER_ADDRESS_SIZE], local[ROUTER_PEER_ADDRESS_SIZE];
     uint64_t opened_us, heard_us; /* When the client came, and when it last sent something. */
     bool is_on_cluster_port;
-    bool has_keys_examined; /* Its commands pass through router_redirects. */
 
     /* Its user: login.c. */
     enum router_login login;

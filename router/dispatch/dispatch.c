@@ -233,10 +233,7 @@ static bool run(struct router *router, struct router_connection *connection)
         base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
                             is_exec(command) ? "" : "ERR ", command->name);
     if (!fits || entry == ROUTER_TURNED_AWAY ||
-        (connection->has_keys_examined &&
-         router_redirects(router, &router->cluster_port->guess_hosts, connection, command))) {
-        if (connection->state == ROUTER_CONNECTION_CLOSING)
-            return true;
+        (connection->is_on_cluster_port && router_redirects(router, connection, command))) {
         reject(router, connection, command);
     } else if (!start(router, connection, command)) {
         return false;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/cgroup.h"
 #include "lib/base/key.h"
@@ -20,8 +21,6 @@ static const char *const log_formats[] = {"logfmt", "json", NULL};
 static const char *const xinfo_versions[] = {"7.0", "7.2", "8.8", NULL};
 /* In the order of enum router_order. */
 static const char *const pipeline_orders[] = {"auto", "strict", "keys", NULL};
-/* In the order of enum router_redirect_mode. */
-static const char *const redirect_modes[] = {"auto", "always", "never", NULL};
 static const char *const auth_clients[] = {[TLS_AUTH_CLIENTS_NO] = "no",
                                            [TLS_AUTH_CLIENTS_YES] = "yes",
                                            [TLS_AUTH_CLIENTS_OPTIONAL] = "optional",
@@ -68,6 +67,14 @@ static const char *check_advertise(const char *text)
                    (wire_router_address_of(text).port != 0 && net_address_port(text) != 0)
                ? NULL
                : "a host and a port, such as redis.example.com:7379 or [fd00::1]:7379";
+}
+
+/* An operator who has set another value may have plain clients on the cluster port, and those cannot follow MOVED. */
+static const char *check_moved(const char *text)
+{
+    return strcasecmp(text, "always") == 0
+               ? NULL
+               : "always. Move plain clients to the ordinary port, and remove this setting";
 }
 
 static const char *check_master_name(const char *text)

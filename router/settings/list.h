@@ -58,11 +58,10 @@
         "The host and port at which those clients reach this very router. Empty: the host of "     \
         "resp.advertise or else of resp.cluster_listen, with the port of the latter.",             \
         .check = check_advertise, .spell = spell_advertise)                                        \
-    ROUTER(int, cluster_redirects, "resp.moved", ENUM, 0, 0, "auto",                               \
-        "Set it to always: the cluster port then replies MOVED to a key of another router, as "    \
-        "Redis Cluster does. auto and never let plain clients use that port too, and guess each "  \
-        "connection's kind: auto redirects some after a router has joined, and never none.",       \
-        .names = redirect_modes,                                                                   \
+    DRIVER(char *, resp_moved, "resp.moved", STRING, 0, 0, "always",                               \
+        "It has no effect, and takes only the value always: the cluster port always replies "      \
+        "MOVED to a key of another router, as Redis Cluster does.",                                \
+        .check = check_moved,                                                                      \
         BASE_STORED_AT_ONCE)                                                                       \
     DRIVER(char *, master_name, "sentinel.master_name", STRING, 0, 0, ROUTER_MASTER_NAME,          \
         "The name by which Sentinel clients ask for the master.",                                  \

@@ -52,7 +52,7 @@ bool admin_setup_amend(const struct admin_setup_amendment *amendment, struct bas
         {"resp.advertise", false, given->host != NULL || has_resp_port},
         {"resp.cluster_listen", has_cluster_port, given->listen != NULL},
         {"resp.cluster_advertise", false, given->host != NULL || has_cluster_port},
-        /* Only with a new port: plain clients may use one that an earlier version has opened. */
+        /* See write_moved_for_previous_release. The line comes and goes only with the port. */
         {"resp.moved", false, false},
         {"memory", given->memory != ADMIN_SETUP_UNSET, false},
         {"http.listen", false, false},

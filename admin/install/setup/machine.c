@@ -171,6 +171,12 @@ static void node_settings(const struct admin_setup_machine *machine,
     base_builder_format(out, "]\nkey_file: '%s/cluster.key'\n", machine->etc);
 }
 
+/* A machine may go back to 0.23.2 with its files. Without this line, that router would guess which clients get MOVED. */
+static void write_moved_for_previous_release(struct base_builder *out)
+{
+    base_builder_format(out, "resp.moved: always\n");
+}
+
 static void router_settings(const struct admin_setup_machine *machine,
                             const struct admin_setup_wishes *wishes,
                             const struct admin_setup_process *process, struct base_builder *out)
@@ -186,10 +192,11 @@ static void router_settings(const struct admin_setup_machine *machine,
         admin_host_address(wishes->host, admin_setup_port(wishes, process), address))
         base_builder_format(out, "resp.advertise: '%s'\n", address + strlen("tcp://"));
     unsigned cluster_port = admin_setup_cluster_port(wishes, process);
-    if (cluster_port != 0 && admin_host_address(wishes->host, cluster_port, address))
-        base_builder_format(
-            out, "resp.cluster_listen: '%s:%u'\nresp.cluster_advertise: '%s'\nresp.moved: always\n",
-            wishes->listen, cluster_port, address + strlen("tcp://"));
+    if (cluster_port != 0 && admin_host_address(wishes->host, cluster_port, address)) {
+        base_builder_format(out, "resp.cluster_listen: '%s:%u'\nresp.cluster_advertise: '%s'\n",
+                            wishes->listen, cluster_port, address + strlen("tcp://"));
+        write_moved_for_previous_release(out);
+    }
     /* Beside a node, a router has that node's zone. */
     if (process->advertises && wishes->zone != NULL && wishes->nodes == 0)
         base_builder_format(out, "zone: '%s'\n", wishes->zone);

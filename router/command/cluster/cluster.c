@@ -23,8 +23,7 @@ static const struct router_slots *slots_of(struct router_local *local)
                                  "nodes of shard 0 are down, or older than version 0.18");
         return NULL;
     }
-    router_redirect_note_fetch(local->router, &port->guess_hosts, local->connection,
-                               local->args[1]);
+    router_redirect_note_fetch(local->router, local->connection);
     return &router_layout_of(&port->layout, local->router->roster)->slots;
 }
 

@@ -60,7 +60,7 @@ void router_connection_use_cluster_port(struct router *router, uint32_t slot)
     struct router_connection *connection = router_connection_at(router, slot);
     TORC_ASSERT(router->cluster_port != NULL);
     connection->is_on_cluster_port = true;
-    router_redirect_open(router, &router->cluster_port->guess_hosts, connection);
+    router_redirect_open(router, connection);
     if (!router->cluster_port->is_closed)
         return;
     router_reply_error(
@@ -118,22 +118,14 @@ void router_cluster_port_take_news(struct router *router)
     port->has_news = true;
     port->was_listed |= layout->self < count;
     router_stopped_follow(&port->stopped, router->allocator, router->roster, router->now_us);
-    if (port->noted_version != layout->version)
-        router_redirect_note_change(router, &port->guess_hosts,
-                                    layout->joined_us > port->noted_join_us,
-                                    count < port->noted_count);
-    port->noted_count = count;
-    port->noted_version = layout->version;
+    if (layout->joined_us > port->noted_join_us)
+        router_redirect_note_join(router);
     port->noted_join_us = layout->joined_us;
 }
 
 void router_cluster_port_resume(struct router *router)
 {
     struct router_cluster_port *port = router->cluster_port;
-    if (port->noted_mode != router->config.cluster_redirects)
-        router_redirect_note_change(router, &port->guess_hosts, false /* is_join */,
-                                    false /* is_leave */);
-    port->noted_mode = router->config.cluster_redirects;
     if (!router->draining) /* It waits until all output is written. */
         router_sentinel_follow(router);
     bool is_due = port->has_waiters && (port->has_news || router->now_us >= port->retry_at_us);
@@ -191,7 +183,7 @@ static enum router_begun begin_share(struct router *router, struct router_connec
                                      const struct router_share *share)
 {
     struct router_roster *roster = router->roster;
-    if (share->block_count == ROUTER_BLOCK_COUNT || connection->routing.guess.is_plain)
+    if (share->block_count == ROUTER_BLOCK_COUNT)
         return router_walk_begin(router, connection, command);
     uint64_t host = connection->routing.host;
     bool is_old = router_redirect_has_old_list(router, connection) &&
@@ -242,7 +234,6 @@ static enum router_begun begin_exact(struct router *router, struct router_connec
     const struct router_layout *layout = router_layout_of(router->layout, router->roster);
     struct router_routing *routing = &connection->routing;
     if (layout->joined_us <= routing->known_us || layout->joined_us <= routing->warned_us ||
-        connection->routing.guess.is_plain ||
         !router_members_list_by_slot(router_roster_members(router->roster)))
         return begin_share(router, connection, command, &layout->share);
     routing->warned_us = router_redirect_spread_us(router);

@@ -2,8 +2,8 @@
  * router/command/cluster/port -- the cluster port, on which routers look like the masters of a Redis Cluster, and
  * like Sentinels (docs/use/clients.md#cluster-and-sentinel-clients).
  *
- * Every router serves every key there too. Clients send some commands to all masters, and add up the replies. So
- * each router answers those for the keys of its slots (ADR 100).
+ * A key of another router gets MOVED (redirect.h). Clients send some commands to all masters, and add up the replies.
+ * So each router answers those for the keys of its slots (ADR 100).
  */
 #ifndef TORC_ROUTER_COMMAND_CLUSTER_PORT_H
 #define TORC_ROUTER_COMMAND_CLUSTER_PORT_H
@@ -15,11 +15,7 @@
 
 struct router_cluster_port {
     struct router_layout layout;
-    /* The layout had these when the connections last heard of a change. */
-    uint64_t noted_version, noted_join_us;
-    size_t noted_count;
-    int noted_mode; /* The setting resp.moved at that time. */
-    struct router_guess_hosts guess_hosts;
+    uint64_t noted_join_us;                     /* The layout's joined_us at the last news. */
     char master_address[WIRE_ROUTER_TEXT_SIZE]; /* Sentinel clients were last told this one. */
     struct router_stopped stopped;
     bool was_listed;      /* The roster has had this router's address. */

@@ -9,15 +9,10 @@ enum {
     SPREAD_US = 2000 * 1000, /* Routers ask for the roster once per second. */
     /* Among N routers, a client that misses one sends a wrong key once in N commands. */
     RUN_PER_MEMBER = 16,
-    /* Further values of served_slot. */
-    NO_SLOT = ROUTER_SLOT_COUNT,
-    ANY_SLOT, /* The router has not looked. */
+    /* A client that ignores the slots sends a run of so many of this router's slots with a chance of about 2^-27. */
+    RUN_SLOTS_MIN = 24,
+    NO_SLOT = ROUTER_SLOT_COUNT, /* A further value of served_slot. */
 };
-
-static bool redirects_always(const struct router *router)
-{
-    return router->config.cluster_redirects == ROUTER_REDIRECT_ALWAYS;
-}
 
 /* ---- Which routers a client knows ---- */
 
@@ -34,31 +29,16 @@ static uint64_t host_of(const char *address)
     return base_hash(base_bytes_of(address, size));
 }
 
-static void tell_guess(const struct router *router, struct router_guess_hosts *hosts,
-                       struct router_connection *connection, struct router_guess_event event)
+void router_redirect_open(const struct router *router, struct router_connection *connection)
 {
-    if (redirects_always(router))
-        connection->routing.guess = (struct router_guess){0};
-    else
-        (void)router_guess(router, hosts, connection, &event);
-}
-
-void router_redirect_open(const struct router *router, struct router_guess_hosts *hosts,
-                          struct router_connection *connection)
-{
-    connection->has_keys_examined = true;
     connection->routing.host = host_of(connection->address);
     connection->routing.known_us = router_redirect_spread_us(router);
-    tell_guess(router, hosts, connection, (struct router_guess_event){.type = ROUTER_GUESS_OPENED});
 }
 
-void router_redirect_note_fetch(const struct router *router, struct router_guess_hosts *hosts,
-                                struct router_connection *connection, struct base_bytes subcommand)
+void router_redirect_note_fetch(const struct router *router, struct router_connection *connection)
 {
     router_roster_note_fetch(router->roster, connection->routing.host);
     connection->routing.known_us = router->now_us;
-    tell_guess(router, hosts, connection,
-               (struct router_guess_event){.type = ROUTER_GUESS_FETCHED, .subcommand = subcommand});
 }
 
 /* Until a connection fetches the slots or shows a long run, the router only presumes which members it knows. */
@@ -70,17 +50,10 @@ bool router_redirect_has_old_list(const struct router *router,
            router_roster_host_lacks(router->roster, connection->routing.host, known_us);
 }
 
-void router_redirect_note_change(struct router *router, struct router_guess_hosts *hosts,
-                                 bool is_join, bool is_leave)
+void router_redirect_note_join(struct router *router)
 {
-    const struct router_guess_event event = {
-        .type = ROUTER_GUESS_CHANGED, .is_join = is_join, .is_leave = is_leave};
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        at->has_keys_examined = at->is_on_cluster_port;
-        if (is_join)
-            memset(&at->routing.run, 0, sizeof(at->routing.run));
-        tell_guess(router, hosts, at, event);
-    }
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
+        memset(&at->routing.run, 0, sizeof(at->routing.run));
 }
 
 /* A long run of this router's keys shows that the client's list is the present one. */
@@ -91,7 +64,7 @@ static void run_extend(const struct router *router, struct router_routing *routi
     routing->run.slot_count += (routing->run.slots & bit) == 0;
     routing->run.slots |= bit;
     routing->run.length++;
-    if (routing->run.slot_count >= ROUTER_RUN_SLOTS_MIN &&
+    if (routing->run.slot_count >= RUN_SLOTS_MIN &&
         routing->run.length >= RUN_PER_MEMBER * member_count)
         routing->known_us = router->now_us;
 }
@@ -143,71 +116,38 @@ static void say_moved(struct router *router, uint32_t slot, const struct router_
                         (unsigned)address.port);
 }
 
-/* `owner` is NULL if this router has the slot. */
-static enum router_verdict judge(const struct router *router, struct router_guess_hosts *hosts,
-                                 struct router_connection *connection,
-                                 const struct router_command *command, uint32_t slot,
-                                 const struct router_member *owner)
+/* Whether the client can repeat the command at another router. After a MOVED, redis-rb repeats a whole pipeline of one
+ * slot. So no part of it may have run. */
+static bool may_leave(const struct router_connection *connection, uint32_t slot)
 {
-    struct router_routing *routing = &connection->routing;
-    size_t member_count = router_roster_members(router->roster).count;
-    uint32_t run_slot_count = routing->run.slot_count;
-    /* After a MOVED, redis-rb repeats a whole pipeline of one slot. So no part of it may have run. */
-    bool has_begun = routing->served_slot == slot || routing->served_slot == ANY_SLOT;
-    bool may_leave =
-        owner != NULL && !is_tied(connection) && router_roster_is_current(router->roster);
-    if (owner != NULL)
-        memset(&routing->run, 0, sizeof(routing->run));
-    else if (member_count > 1)
-        run_extend(router, routing, slot, member_count);
-    if (redirects_always(router))
-        return may_leave && !has_begun && !has_queued(connection) ? ROUTER_VERDICT_MOVED
-                                                                  : ROUTER_VERDICT_SERVE;
-    const struct router_guess_event event = {
-        .type = ROUTER_GUESS_COMMAND,
-        .command = {
-            .slot = slot,
-            .owner = owner,
-            .run_slot_count = run_slot_count,
-            .is_first = is_first(connection),
-            .is_multi = connection->multi.open || (command->flags & ROUTER_FLAG_NOT_QUEUED) != 0,
-            .has_begun = has_begun,
-            .may_leave = may_leave,
-            .may_redirect = router->config.cluster_redirects != ROUTER_REDIRECT_NEVER,
-        }};
-    return router_guess(router, hosts, connection, &event);
+    return !is_tied(connection) && !has_queued(connection) &&
+           connection->routing.served_slot != slot;
 }
 
 /* All lists rank the routers of a slot in the same order (slots.c). So a chain of MOVED leads upwards in that order,
  * and ends, even while the lists differ. */
-bool router_redirects(struct router *router, struct router_guess_hosts *hosts,
-                      struct router_connection *connection, const struct router_command *command)
+bool router_redirects(struct router *router, struct router_connection *connection,
+                      const struct router_command *command)
 {
-    const struct router_layout *layout = router_layout_of(router->layout, router->roster);
-    struct router_members members = router_roster_members(router->roster);
     struct router_routing *routing = &connection->routing;
     uint32_t slot;
     if (is_first(connection))
         routing->served_slot = NO_SLOT;
-    if (members.count == 0 || !slot_of(command, &connection->resp, &slot))
+    if (!slot_of(command, &connection->resp, &slot))
         return false;
-    size_t index = layout->slots.owners[slot / ROUTER_BLOCK_SLOTS];
-    const struct router_member *owner = &members.list[index];
-    switch (judge(router, hosts, connection, command, slot, index == layout->self ? NULL : owner)) {
-    case ROUTER_VERDICT_SERVE:
-        routing->served_slot = (uint16_t)slot;
+    const struct router_layout *layout = router_layout_of(router->layout, router->roster);
+    struct router_members members = router_roster_members(router->roster);
+    if (members.count == 0)
         return false;
-    case ROUTER_VERDICT_SERVE_ALL:
-        routing->served_slot = ANY_SLOT;
-        connection->has_keys_examined = false;
-        return false;
-    case ROUTER_VERDICT_MOVED:
-        routing->served_slot = NO_SLOT;
-        say_moved(router, slot, owner);
-        return true;
-    case ROUTER_VERDICT_CLOSE:
-        connection->state = ROUTER_CONNECTION_CLOSING;
-        return true;
-    }
-    return false;
+    size_t owner = layout->slots.owners[slot / ROUTER_BLOCK_SLOTS];
+    if (owner != layout->self)
+        memset(&routing->run, 0, sizeof(routing->run));
+    else if (members.count > 1)
+        run_extend(router, routing, slot, members.count);
+    bool is_moved = owner != layout->self && may_leave(connection, slot) &&
+                    router_roster_is_current(router->roster);
+    routing->served_slot = (uint16_t)(is_moved ? NO_SLOT : slot);
+    if (is_moved)
+        say_moved(router, slot, &members.list[owner]);
+    return is_moved;
 }

@@ -7,7 +7,6 @@
 
 static const char *const xinfo_versions[] = {"7.0", "7.2", "8.8", NULL};
 static const char *const pipeline_orders[] = {"auto", "strict", "keys", NULL};
-static const char *const redirect_modes[] = {"auto", "always", "never", NULL};
 
 #define BASE_SETTING_TARGET struct router_config
 static const struct base_settings_item items[] = {

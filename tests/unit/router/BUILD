@@ -538,7 +538,6 @@ torc_unit_test(
     srcs = [
         "command/cluster/listed.h",
         "command/cluster/port_test.c",
-        "command/cluster/guess_test.c",
         "command/cluster/moves.h",
         "command/cluster/redirect_test.c",
         "command/cluster/stopped_test.c",

@@ -13,7 +13,7 @@ data:
     resp.tls_listen: '{{ $all }}:7379'
     # For cluster and Sentinel clients. They begin at the Service, and are then sent to the pods' IP addresses.
     resp.cluster_listen: '{{ $all }}:7380'
-    # Plain clients cannot follow MOVED, and belong on port 7379.
+    # Plain clients cannot follow MOVED, and belong on port 7379. Only the previous release, 0.23, needs this line.
     resp.moved: always
     # The router reads these two from the Secret itself, so that it notices a new certificate.
     tls-cert-file: /secrets/tls.crt

@@ -104,6 +104,7 @@ def check_refusals_change_nothing():
 def check_restart_tries_first():
     before = pids("a")
     for path, text, reason in (("a/node-1.yaml", "replace_aftr: 30m\n", "replace_aftr"),
+                               ("a/router-1.yaml", "resp.moved: auto\n", "Move plain clients"),
                                ("a/router.key", "nonsense\n", "key_file")):
         good = Path(path).read_text()
         append(path, text)

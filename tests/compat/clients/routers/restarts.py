@@ -181,12 +181,11 @@ def installed():
             yield name
 
 
-def compare(cluster, count, key_count=10**9, redirects="always"):
+def compare(cluster, count, key_count=10**9):
     names = list(installed())
     if not names:
         return
     routers = Routers(cluster, count)
-    cluster.admin("config", "set", f"resp.moved={redirects}", "--yes", expect=0)
     on_torc = restart_each(routers, names, key_count)
     cluster.stop(*cluster.running)
     on_redis = restart_each(Servers(cluster, count), names, key_count)
@@ -194,8 +193,7 @@ def compare(cluster, count, key_count=10**9, redirects="always"):
 
 
 def two_masters(cluster):
-    """`auto` is released, and must keep working."""
-    compare(cluster, 2, redirects="auto")
+    compare(cluster, 2)
 
 
 def three_masters(cluster):
@@ -203,7 +201,7 @@ def three_masters(cluster):
 
 
 def few_keys(cluster):
-    """With `auto`, so few keys would not show a router that phpredis is a cluster client."""
+    """phpredis learns of a router only from MOVED, so even a client with few keys must get it."""
     compare(cluster, 2, key_count=8)
 
 

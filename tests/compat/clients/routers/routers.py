@@ -171,7 +171,6 @@ def installed():
 
 
 def work_off_jobs(cluster):
-    cluster.admin("config", "set", "resp.moved=always", "--yes", expect=0)
     if "JOBS_WITHOUT_RECEIPTS" not in os.environ:
         cluster.use_receipts()
     clients = [Client(name, cluster) for name in list(installed())]

@@ -79,23 +79,16 @@ Test(router_share, a_router_answers_for_the_keys_of_its_slots)
     cr_assert_eq(keys_in(routed_await(0)), ALL);
 }
 
-/* Client 1 sends the lower half of the slots, as Predis does before its first fetch. */
-Test(router_share, a_client_that_sends_every_key_here_lists_every_key)
+/* A cluster client with an old list sends keys of other routers too, and still adds up the replies of all masters. */
+Test(router_share, a_client_that_sends_every_key_here_gets_only_the_share)
 {
     fill("asb");
-    listed_connect(1);
     for (unsigned i = 0; i < KEY_COUNT; i++) {
         char line[32];
         (void)snprintf(line, sizeof(line), "GET k%u", i);
         listed_ask(0, line);
-        if (router_slot_of(base_bytes_text(line + 4)) < ROUTER_SLOT_COUNT / 2)
-            listed_ask(1, line);
     }
-    cr_assert(scan(0) == ALL && keys_in(listed_ask(0, "KEYS *")) == ALL);
-    cr_assert_str_eq(listed_ask(0, "DBSIZE"), ":40\r\n");
-    cr_assert_eq(scan(1), own_keys());
-    listed_set("as");
-    cr_assert_eq(scan(0), own_keys());
+    cr_assert(scan(0) == own_keys() && keys_in(listed_ask(0, "KEYS *")) == own_keys());
 }
 
 /* Client 1 may have its list from a router that has not heard of the new one yet. */

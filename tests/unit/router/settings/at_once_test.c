@@ -2,10 +2,10 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "lib/base/settings_stored.h"
 #include "router/connection/connection.h"
 #include "router/driver/stored.h"
 #include "tests/lib/trio_map.h"
-#include "tests/unit/router/command/cluster/listed.h"
 #include "tests/unit/router/routed.h"
 #include "tests/unit/router/small_router.h"
 
@@ -190,16 +190,14 @@ Test(at_once, sentinel_master_name)
     expect_change("sentinel.master_name", "jobs", "SENTINEL GET-MASTER-ADDR-BY-NAME jobs", "7379");
 }
 
+/* The previous release may have stored another value. */
 Test(at_once, resp_moved)
 {
-    char line[32];
-    unsigned number = 0;
-    listed_open("sa");
-    while (listed_owner(number) != 'a')
-        number++;
-    (void)snprintf(line, sizeof(line), "GET k%u", number);
-    expect_change("resp.moved", "always", line, "-MOVED");
-    router_roster_free(listed_unused);
+    size_t i = base_settings_find(settings, "resp.moved");
+    store("resp.moved", "always");
+    cr_assert_str_eq(base_settings_source(settings, i), "cluster");
+    store("resp.moved", "auto");
+    cr_assert_str_eq(base_settings_source(settings, i), "default");
 }
 
 /* ---- Times ---- */

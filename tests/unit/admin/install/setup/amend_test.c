@@ -50,7 +50,7 @@ Test(admin_setup_amend, a_repeated_host_leaves_an_edited_address)
     cr_assert(gives("advertise: b\n", "advertise: a\n", "advertise: nat\n", "advertise: a\n"));
 }
 
-Test(admin_setup_amend, only_a_new_cluster_port_redirects_always)
+Test(admin_setup_amend, resp_moved_for_the_previous_release_comes_only_with_a_new_cluster_port)
 {
     const char *port = "resp.cluster_listen: a\n",
                *both = "resp.cluster_listen: a\nresp.moved: always\n";

@@ -18,43 +18,6 @@ lib=usr/lib/$(gcc -print-multiarch)
 read -r release codename < <(. /etc/os-release && echo "${ID/debian/deb}${VERSION_ID:-} ${VERSION_CODENAME:-unstable}")
 [[ -n ${TORC_PACKAGE_VERSION:-} ]] || version+=+${release//[^a-z0-9.]/}
 
-# link_page PAGE OLD... -- makes each OLD page of the installed manual a symbolic link to PAGE.
-link_page() {
-    local manual=usr/share/doc/torc-admin page=$1 old
-    shift
-    if [[ ! -f $manual/$page.md ]]; then
-        echo "debs.sh: the manual has no page $page.md" >&2
-        exit 1
-    fi
-    for old in "$@"; do
-        ln -sfr "$manual/$page.md" "$manual/$old.md"
-    done
-}
-
-# Older programs, alert rules and users' runbooks name the pages as version 0.19.1 installed them.
-# The links also replace the pointers run/alerts.md and run/problems.md, so that their anchors work.
-link_old_pages() {
-    local name
-    for name in alerts counters events metrics old-versions problems processes settings; do
-        link_page "reference/$name" "run/$name"
-    done
-    link_page reference/commands use/commands
-    link_page run/backups run/object-storage
-    link_page run/first-cluster run/{packages,starting}
-    link_page run/growing run/{automatic-balancing,rebalancing}
-    link_page run/keys run/{access,lost-secrets}
-    link_page run/monitoring run/{admin,console,logs}
-    link_page run/repair run/{clocks,disk-space,nodes}
-    link_page run/security run/{audit,tls,users}
-    link_page run/sizing run/{rehearsal,routers,zones}
-    link_page run/troubleshooting run/{hot-keys,locks,slow-commands}
-    link_page run/upgrading run/restarting
-    link_page use/clients use/{cluster-clients,compatibility,receipts}
-    link_page use/collections use/{geo,hyperloglog,streams}
-    link_page use/pubsub use/notifications
-    link_page use/transactions use/functions
-}
-
 # Installs everything into all/, as Debian lays it out.
 lay_out() {
     "$root/packaging/install.sh" "$root" "$built" all/usr
@@ -67,7 +30,6 @@ lay_out() {
     install -D -m 644 -t lib/systemd/system "$root"/packaging/*.{service,timer}
     mv usr/share/zsh/{site-functions,vendor-completions}
     install_manual usr/share/doc/torc-admin
-    link_old_pages
     strip_files usr/bin "$lib"
     chmod 644 "$lib"/libtorc.so.*.*
     local link

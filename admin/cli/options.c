@@ -189,19 +189,12 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
 
 /* ---- The command line ---- */
 
-/* Whether `word`, up to any "=", is the option `name`. The help shows one name for each thing, but scripts still
- * use the names that some commands had in earlier versions. */
+/* Whether `word`, up to any "=", is the option `name`. */
 static bool is_option(const char *word, const char *name)
 {
-    static const struct {
-        const char *alias, *name;
-    } aliases[] = {{"-y", "--yes"}, {"--patience", "--timeout"}, {"--rate", "--throttle"}};
     size_t size = strcspn(word, "=");
-    for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++) {
-        if (strcmp(aliases[i].name, name) == 0 && strlen(aliases[i].alias) == size &&
-            strncmp(aliases[i].alias, word, size) == 0)
-            return true;
-    }
+    if (size == strlen("-y") && strncmp(word, "-y", size) == 0)
+        return strcmp(name, "--yes") == 0;
     return strlen(name) == size && strncmp(name, word, size) == 0;
 }
 

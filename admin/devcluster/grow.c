@@ -143,7 +143,7 @@ static int grow(struct growth *job)
 {
     struct admin_dev *dev = &job->dev;
     int code = admin_dev_need(job->dir, dev); /* Again, now under the lock. */
-    if (code == 0) /* A supervisor of an earlier version refuses this, before any change. */
+    if (code == 0) /* Without a supervisor that obeys, the command fails before any change. */
         code = reload_supervisor(dev);
     if (code == 0)
         code = plan(job);

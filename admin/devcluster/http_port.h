@@ -4,16 +4,11 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_HTTP_PORT_H
 #define TORC_ADMIN_DEVCLUSTER_HTTP_PORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns a free port of 127.0.0.1, or 0 if there is none. While the calling process lives, the system
  * gives that port to no connection and to no server that asks for any port. A server that names it can
  * listen on it, so a process finds its port again after a restart. */
 uint16_t admin_http_port_reserve(void);
-
-/* Whether the help of a program names the setting http.listen. An older version refuses to start with it.
- * False also if the program gives no help within timeout_ms. */
-bool admin_http_is_known(const char *binary, unsigned timeout_ms);
 
 #endif /* TORC_ADMIN_DEVCLUSTER_HTTP_PORT_H */

@@ -21,7 +21,7 @@
 #include "lib/base/deadline.h"
 #include "admin/devcluster/http_port.h"
 
-enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000, HELP_MS_MAX = 10000 };
+enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000 };
 
 struct supervisor {
     const struct admin_supervisor_plan *plan;
@@ -152,10 +152,7 @@ static struct admin_process server_start(struct supervisor *supervisor, size_t i
         argv[argc++] = (char *)(uintptr_t) "--set";
         argv[argc++] = (char *)(uintptr_t)sets->items[i];
     }
-    /* The program is asked at every start, because somebody may have installed another version. */
     uint16_t port = supervisor->http_ports[index];
-    if (port != 0 && !admin_http_is_known(argv[0], HELP_MS_MAX))
-        port = 0;
     if (port != 0) {
         snprintf(http, sizeof(http), "http.listen=127.0.0.1:%u", port);
         argv[argc++] = (char *)(uintptr_t) "--set";

@@ -29,7 +29,7 @@ struct admin_supervisor_plan {
     struct admin_texts shard_sets, router_sets; /* "--set" values for each kind of process. */
     bool stays_down[ADMIN_DEV_PROCESSES_MAX];   /* The process starts only on a request. */
     bool respawn;
-    bool http;     /* Each process gets a port for http.listen, if its program knows the setting. */
+    bool http;     /* Each process gets a port for http.listen. */
     bool detached; /* The supervisor logs to DIR/supervisor.log, and outlives the caller. */
 };
 

@@ -9,8 +9,6 @@ import render
 
 INDEX = "docs/README.md"
 LISTED_FOLDERS = ("docs/use/", "docs/run/", "docs/reference/", "docs/understand/", "docs/change/")
-# Released programs and alert rules name these pages, which only point to the reference.
-POINTERS = ("docs/run/alerts.md", "docs/run/problems.md")
 
 
 def rows_of(root: Path) -> Iterator[tuple[str, str, str]]:
@@ -37,6 +35,6 @@ def sections_of(root: Path, pages: dict[str, render.Page]) -> list[dict[str, obj
 def unlisted(root: Path, files: set[str]) -> Iterator[str]:
     """Yields a finding for each page of the manual that the navigation lacks."""
     listed = {path for _, _, path in rows_of(root)}
-    for path in sorted(files - listed - set(POINTERS)):
+    for path in sorted(files - listed):
         if path.startswith(LISTED_FOLDERS) and path.endswith(".md"):
             yield f"{path}: no row of {INDEX} begins with a link to this page, so the navigation lacks it"

@@ -12,7 +12,6 @@ _Static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
                "a value has one limit");
 
 static const struct base_units_form duration_form = {.quantity = BASE_MILLISECONDS};
-static const struct base_units_form size_form = {.quantity = BASE_BYTES, .bare = 1};
 
 /* ---- Edits ---- */
 
@@ -60,15 +59,6 @@ static int refuse_value(struct base_settings *table, size_t i, const char *value
                         outcomes[i].refusal);
 }
 
-/* This size is a text in the nodes' table, so base_settings_spell leaves units in it that older nodes refuse. */
-static void respell_free_size(const char *name, char spelled[BASE_SETTINGS_STORED_SIZE])
-{
-    uint64_t size;
-    if (strcmp(name, "state.free_size_min") == 0 &&
-        base_units_read(size_form, spelled, &size) == NULL)
-        base_spell_size(size, spelled);
-}
-
 int admin_config_plan_set(struct admin_config_plan *plan, unsigned programs, const char *name,
                           const char *value)
 {
@@ -83,7 +73,6 @@ int admin_config_plan_set(struct admin_config_plan *plan, unsigned programs, con
             return refuse_local(name);
         if (!base_settings_spell(table, base_settings_find(table, name), value, spelled))
             return refuse_value(table, base_settings_find(table, name), value);
-        respell_free_size(name, spelled);
         if (strlen(value) >= sizeof(spelled) || !cluster_config_fits(name, spelled))
             return admin_refuse("a stored value has at most %zu printable characters",
                                 sizeof(spelled) - 1);

@@ -124,7 +124,7 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS_MAX]
         CLUSTER_CHECK(pthread_create(&threads[i], NULL, i == 0 ? write_chain : pay, NULL) == 0);
     for (int i = 0; i < 4;
          i++) /* So many would use up the views of a node, if they left theirs behind. */
-        shell(SHELL_ANY, "timeout -s INT 0.3 '%s' backup '%s/0' --rate 1 --dir '%s'",
+        shell(SHELL_ANY, "timeout -s INT 0.3 '%s' backup '%s/0' --throttle 1 --dir '%s'",
               cluster_admin_binary(), cluster->scratch, cluster->dir);
     shell(0, "rm -rf '%s/0'", cluster->scratch);
     shell_admin(0, "shard add --yes");

@@ -31,7 +31,7 @@ static void a_dead_node_loses_its_replicas(void)
 
 static void a_blocked_drain_says_what_helps(void)
 {
-    SHELL_SAYS(shell_admin(3, "node drain 1 --yes --patience 1"), "`torc-admin node add ADDRESS");
+    SHELL_SAYS(shell_admin(3, "node drain 1 --yes --timeout 1"), "`torc-admin node add ADDRESS");
     cluster_wait_problem(&cluster, "group_misplaced", 1, CLUSTER_NULL);
     cluster_wait_problem(&cluster, "replacement_blocked", 1, CLUSTER_ANY);
     cluster_restart(&cluster, "s4");

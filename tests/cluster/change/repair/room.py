@@ -86,7 +86,7 @@ def a_repair_waits(cluster):
 
     cluster.stop(lost)
     cluster.wait_status("problems", rf"5\d(\.\d)? MiB of room are missing on the disk of node {spare}")
-    said = cluster.admin("node", "remove", lost, "--dead", "--yes", "--patience", 1, expect=3)[1]
+    said = cluster.admin("node", "remove", lost, "--dead", "--yes", "--timeout", 1, expect=3)[1]
     assert "1 replica will wait" in said, said
 
     cluster.enlarge(spare, max(disk["missing_bytes"] for disk in forecast["disks"]) + 4 * MIB)
@@ -104,7 +104,7 @@ def a_snapshot_gives_its_room_back(cluster):
     cluster.set_free(spare, 44 * MIB)
     cluster.wait_status("problems", f"node {spare} is waiting to copy 1 replica: .* of room are missing")
     wait_until(lambda: cluster.used(spare) < before + 4 * MIB, "that part is deleted")
-    assert "of room are missing" in cluster.admin(*replace, "--patience", 1, expect=3)[1]
+    assert "of room are missing" in cluster.admin(*replace, "--timeout", 1, expect=3)[1]
     cluster.enlarge(spare, 100 * MIB)
     wait_until(lambda: old not in cluster.nodes_of(1), "the replica has moved")
     cluster.check_never_full()

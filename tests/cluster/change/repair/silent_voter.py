@@ -24,7 +24,7 @@ def the_order_waits(cluster):
     replace = ("replica", "replace", 1, 2, "--yes")
     said = cluster.admin(*replace, "--detach", expect=0)[1]
     assert "Node 1 reads its rows" in said and "rows on node 3 were not checked" in said, said
-    wait_until(lambda: "needs node 3, which does not answer" in cluster.admin(*replace, "--patience", 1, expect=3)[1],
+    wait_until(lambda: "needs node 3, which does not answer" in cluster.admin(*replace, "--timeout", 1, expect=3)[1],
                "the command says what the order waits for")
     wait_until(cluster.serves, "the shard has kept its majority")
     assert replica_on(cluster, 2) == before

@@ -144,7 +144,7 @@ def zones_stay_apart(cluster):
     assert "too few zones" in cluster.run("shrink", 3, "--yes").finish(expect=1)
     cluster.check_data()
     cluster.stop(4)
-    assert "shrink machine4 --dead" in cluster.run("shrink", 5, "--by=vnodes", "--yes", "--patience=1").finish(expect=1)
+    assert "shrink machine4 --dead" in cluster.run("shrink", 5, "--by=vnodes", "--yes", "--timeout=1").finish(expect=1)
 
 
 run(a_loaded_cluster_grows_and_shrinks, commands_are_killed_and_repeated, ctrl_c_leaves_the_moves_running,

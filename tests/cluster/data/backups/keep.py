@@ -94,7 +94,7 @@ def a_killed_run_costs_nothing(cluster, backups, names):
     """A second run is refused while the first one stands still."""
     before, unfinished = backups.time(), backups.dir / ".torc-unfinished/keys.torc"
     cluster.client().mset({f"large{i}": os.urandom(100_000) for i in range(50)})
-    cluster.running["backup"] = backups.start("--rate", "1")
+    cluster.running["backup"] = backups.start("--throttle", "1")
     wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 0, "the backup copies")
     cluster.running["backup"].send_signal(signal.SIGSTOP)
     assert "is being written by another backup" in backups.take(expect=2)["error"]

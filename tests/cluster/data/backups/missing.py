@@ -192,7 +192,7 @@ def resumes(cluster):
     call("FLUSHALL")
     cluster.restore(*words, "--dry-run")
     for number in (signal.SIGTERM, signal.SIGKILL):
-        size, process = log.stat().st_size, cluster.begin_restore(*words, "--rate", 10)
+        size, process = log.stat().st_size, cluster.begin_restore(*words, "--throttle", 10)
         wait_until(lambda: log.stat().st_size > size, "the restore is under way")  # noqa: B023
         process.send_signal(number)
         assert number == signal.SIGKILL or result_of(process, 1)["not_reached"] > 0

@@ -185,16 +185,9 @@ def a_wrong_address_is_explained(cluster):
             assert done.returncode == status, done
 
 
-def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):
-    programs = cluster.dir / "bin"
-    programs.mkdir()
-    (programs / "torc-shard").symlink_to(processes.SHARD)
-    router = programs / "torc-router"
-    router.symlink_to(processes.ROUTER)
-
+def dev_up_gives_each_process_a_port(cluster):
     def dev(*words):
-        command = [processes.ADMIN, "dev", *words, "--dir", cluster.dir / "dev"]
-        return subprocess.check_output(command, env=dict(os.environ, TORC_BIN_DIR=str(programs)))
+        return subprocess.check_output([processes.ADMIN, "dev", *words, "--dir", cluster.dir / "dev"])
 
     def addresses():
         return {process["id"]: process["http"] for process in json.loads(dev("ps", "--json"))}
@@ -207,18 +200,10 @@ def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):
         for address in first.values():
             assert address.startswith("127.0.0.1:") and address.encode() in dev("ps")
             wait_until(lambda: get(address, "/readyz")[0] == 200, f"{address} is ready")
-
-        # The stand-in for an older version neither names the setting nor takes it.
-        router.unlink()
-        refusal = 'case "$*" in --help | *http.listen*) exit 2;; esac'
-        router.write_text(f'#!/bin/sh\n{refusal}\nexec {processes.ROUTER} "$@"\n')
-        router.chmod(0o755)
-        dev("restart", "r1")
-        assert addresses() == {**first, "r1": None}
     finally:
         dev("down")
 
 
 processes.run(readiness_follows_the_life_of_a_process, pages_have_all_metrics_and_no_byte_of_a_client,
               floods_get_a_small_share_of_the_loop, a_wrong_address_is_explained,
-              dev_up_gives_ports_to_programs_that_know_the_setting, kind=Cluster)
+              dev_up_gives_each_process_a_port, kind=Cluster)

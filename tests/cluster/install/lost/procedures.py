@@ -133,7 +133,7 @@ def steps_that_are_left_out(site):
     """The command refuses each step until all machines have followed the one before, and names what is missing."""
     def refuses(text):
         invite = (site.dir / "prod/invite").read_bytes()
-        wait_until(lambda: text in (said := site.run(f"{ROTATE} --patience 0", expect=3)) or print(said), text)
+        wait_until(lambda: text in (said := site.run(f"{ROTATE} --timeout 0", expect=3)) or print(said), text)
         assert (site.dir / "prod/invite").read_bytes() == invite
 
     def invite(hosts):
@@ -191,7 +191,7 @@ def steps_that_are_left_out(site):
     assert re.search(r"has \d connections? with an old password: default@127", site.run(clients))
     assert "default@127" in site.run(f"{clients} --finish")
     invite("a b")
-    assert f"{site.hosts['c']}:{site.port + 10} still has another" in site.run(f"{clients} --patience 2", expect=3)
+    assert f"{site.hosts['c']}:{site.port + 10} still has another" in site.run(f"{clients} --timeout 2", expect=3)
     invite("c")
     assert "stay logged in" in site.run(clients.replace(" --yes", ""), expect=1)
     old.connection_pool.disconnect()

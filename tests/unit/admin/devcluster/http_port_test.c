@@ -1,14 +1,9 @@
 #include "admin/devcluster/http_port.h"
 
 #include <criterion/criterion.h>
-#include <limits.h>
 #include <netinet/in.h>
-#include <stdio.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include "tests/lib/scratch.h"
 
 static bool can_listen(uint16_t port, int reuses)
 {
@@ -30,23 +25,4 @@ Test(http_port, a_reserved_port_stays_taken_between_servers)
         cr_assert_not(can_listen(port, 0));
         cr_assert(can_listen(port, 1));
     }
-}
-
-static bool knows(const char *script, unsigned timeout_ms)
-{
-    char dir[SCRATCH_PATH_SIZE], path[PATH_MAX];
-    scratch_write(scratch_make(dir), "program", script);
-    snprintf(path, sizeof(path), "%s/program", dir);
-    cr_assert_eq(chmod(path, 0755), 0);
-    bool known = admin_http_is_known(path, timeout_ms);
-    scratch_remove(dir);
-    return known;
-}
-
-Test(http_port, only_a_program_that_names_the_setting_knows_it)
-{
-    cr_assert(knows("#!/bin/sh\n[ \"$1\" = --help ] && echo '  http.listen'\n", 60000));
-    cr_assert_not(knows("#!/bin/sh\necho '  resp.listen'\n", 60000));
-    cr_assert_not(knows("#!/bin/sh\nexec sleep 1000\n", 50));
-    cr_assert_not(admin_http_is_known("/none", 60000));
 }

@@ -8,7 +8,6 @@ import unittest
 from pathlib import Path
 
 KEYS = "--profile= --cluster-file= --key-file= --key-rollout="
-EARLIER_NAMES = {"--patience": "--timeout", "--rate": "--throttle"}
 # Only these commands may do without the frame. Never add one that can do harm.
 HARMLESS = {
     "dev up", "dev ps", "dev status", "dev console", "dev restart", "dev down", "dev admin", "format",
@@ -78,16 +77,10 @@ class Help(unittest.TestCase):
 
 class Spellings(unittest.TestCase):
     def test_released_commands_and_options_work(self):
-        lines = re.findall(r"^(\w.*): (.*)", Path("tests/unit/admin/main/released_commands.txt").read_text(), re.M)
-        self.assertGreaterEqual(len(lines), 83)
+        lines = re.findall(r"^(\w.*):(.*)", Path("tests/unit/admin/main/released_commands.txt").read_text(), re.M)
+        self.assertGreaterEqual(len(lines), 89)
         for command, options in lines:
-            for hidden in set(options.replace("KEYS", KEYS).split()) - options_of(command):
-                self.assertIn(EARLIER_NAMES[hidden.rstrip("=")] + "=", options_of(command))
-                admin(f"{command} {hidden}5 {hidden[:-1]} 5 --help")
-
-    def test_no_help_has_an_earlier_name(self):
-        for command in ALL:
-            self.assertNotRegex(admin(f"help {command}"), "|".join(EARLIER_NAMES))
+            self.assertLessEqual(set(options.replace("KEYS", KEYS).split()), options_of(command), command)
 
     def test_short_forms(self):
         self.assertEqual(admin("version"), admin("--version"))

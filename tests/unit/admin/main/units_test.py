@@ -59,10 +59,10 @@ class Units(unittest.TestCase):
         """The largest number that an option takes shows which unit the number has."""
         for words, most in [
             ("init --timeout", 3600), ("init --lease", 60000), ("dev up --lease", 60000), ("upgrade --timeout", 3600),
-            ("shard add --timeout", 3600), ("shard remove --timeout", 3600), ("node drain --patience", 86400),
+            ("shard add --timeout", 3600), ("shard remove --timeout", 3600), ("node drain --timeout", 86400),
             ("recover --silence", 86400), ("recover --timeout", 86400), ("ok-to-stop --timeout", 86400),
-            ("ok-to-stop --settle", 86400), ("cluster rotate --patience", 86400), ("cluster cert --days", 3650),
-            ("backup --rate", 1 << 20), ("restore --rate", 10**9), ("dev up --segment-size", 1 << 30),
+            ("ok-to-stop --settle", 86400), ("cluster rotate --timeout", 86400), ("cluster cert --days", 3650),
+            ("backup --throttle", 1 << 20), ("restore --throttle", 10**9), ("dev up --segment-size", 1 << 30),
         ]:
             statuses = [ask(ADMIN, *words.split(), str(number)).returncode for number in (most, most + 1)]
             self.assertEqual(statuses, [0, 2], words)

@@ -27,13 +27,12 @@ Test(plan, settings_of_a_later_version_block_nothing_and_can_be_unset)
     cluster_config_fini(stored, base_allocator_system());
 }
 
-Test(plan, amounts_are_stored_in_a_spelling_that_older_versions_read)
+Test(plan, amounts_are_stored_in_one_spelling)
 {
     static const char *const cases[][3] = {
         {"replace_after", "1d", "24h"},
         {"replace_after", "1h30m", "90m"},
         {"rebuild_rate_max", "20MB/s", "20000000B"},
-        {"state.free_size_min", "1.5GiB", "1536MiB"},
         {"state.free_size_min", "auto", "auto"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

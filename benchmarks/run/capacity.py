@@ -17,15 +17,17 @@ import cgroups
 import growth
 import outputs
 import scaling_plot
-from filled import Found, bar_table, judged, say
-from limited import CLIENTS_PER_NODE, KEYS_PER_NODE, OPS, PIPELINE, Limited, LimitedEtcd, LimitedRedis, LimitedTorc
+from filled import Found, bar_table, judged, say, verdicts
+from limited import (CLIENTS_PER_NODE, KEYS_PER_NODE, OPS, ORDERS, PIPELINE, ROUTERS_MAX, USUAL, Form, Limited,
+                     LimitedEtcd, LimitedRedis, LimitedTorc)
 from processes import check_ports, run
 from servers import BIN
 
 Store = Union[type[LimitedTorc], type[LimitedRedis], type[LimitedEtcd]]
 STORES: dict[str, Store] = {"torc": LimitedTorc, "redis": LimitedRedis, "etcd": LimitedEtcd}
 PARTS = (*STORES, "rebalance", "traffic")
-WORDS = (*PARTS, *OPS)  # For --only, beside the sizes.
+ROUTERS, CHOICES = {"1-router": 1, f"{ROUTERS_MAX}-routers": ROUTERS_MAX}, {"even": "uniform", "zipf": "zipf"}
+WORDS = (*PARTS, *OPS, *ROUTERS, *CHOICES)  # For --only, beside the sizes.
 SIZES, SIMULATED_SIZES, QUICK_SIMULATED_SIZES = (3, 6, 12), (3, 48, 256), (3, 48)
 QUOTA_PERCENT, SECONDS = 8, 2
 # A pipelined GET costs the router about as much CPU time as the nodes. So the quotas of the largest cluster together
@@ -33,6 +35,7 @@ QUOTA_PERCENT, SECONDS = 8, 2
 GET_QUOTA_SHARE = 3 / 8
 SATURATED = 0.9  # A node, a process or the machine is a limit if it uses so much of the CPU time that it can have.
 AIM = 3.6  # The rate of the largest cluster, in rates of the smallest.
+ORDER_CPU_MAX, ORDER_GROWTH_MIN = 1.5, 0.8  # The musts for the strict order, beside the order `keys`.
 NODES = "the nodes"
 TRAFFIC = f"{BIN}/tests/cost/traffic/traffic"
 
@@ -44,13 +47,21 @@ def chosen(text: Optional[str]) -> tuple[list[str], list[str], list[int]]:
         if word not in (*WORDS, *sizes):
             raise ValueError(f"--only {word!r}: with --capacity there are {', '.join(WORDS)}, and numbers of"
                              f" nodes ({', '.join(sizes)})")
-    ops = [op for op in OPS if op in words] or list(OPS)
-    parts = [part for part in PARTS if part in words] or list(STORES if words else PARTS)
+    names_form = bool({*ROUTERS, *CHOICES} & set(words))
+    ops = [op for op in OPS if op in words] or list(ORDERS if names_form else OPS)
+    parts = [part for part in PARTS if part in words] or list(["torc"] if names_form else STORES if words else PARTS)
     parts = [part for part in parts if part not in STORES or set(ops) & set(STORES[part].ops)]
     if not parts:
         raise ValueError("--only leaves nothing to run: only torc has transactions over two shards and orders of"
                          " pipelines, and etcd has no plain SETs")
     return parts, ops, [int(size) for size in sizes if size in words] or list(SIZES)
+
+
+def chosen_forms(text: Optional[str]) -> list[Form]:
+    words = text.split(",") if text else []
+    routers = [count for word, count in ROUTERS.items() if word in words] or ROUTERS.values()
+    choices = [choice for word, choice in CHOICES.items() if word in words] or CHOICES.values()
+    return [Form(*pair) for pair in itertools.product(routers, choices)]
 
 
 # ---- Figures ----
@@ -67,19 +78,24 @@ def limit_of(row: Found) -> str:
     return "waiting, not CPU"
 
 
+def form_of(found: Found) -> Form:
+    return Form(*found.get("form", USUAL))
+
+
 def summed(turns: list[Found]) -> Found:
     """Returns the rate of some turns, and the shares that they used: of a quota, of one CPU, and of the machine."""
     seconds, operations = sum(one["wall_s"] for one in turns), sum(one["operations"] for one in turns)
     nodes = [sum(node) for node in zip(*(one["nodes_cpu_s"] for one in turns), strict=True)]
     quota = seconds * turns[0]["quota_percent"] / 100
-    rates = [one["ops_s"] for one in turns]
+    rates, routers = [one["ops_s"] for one in turns], form_of(turns[0]).routers
     row = {"ops_s": statistics.median(rates), "least": min(rates), "most": max(rates), "seconds": seconds,
            "operations": operations, "errors": sum(one["errors"] for one in turns),
            "node_us": sum(nodes) / max(1, operations) * 1e6,
+           "router_us": sum(one["router_cpu_s"] for one in turns) / max(1, operations) * 1e6,
            # Each turn has its own busiest node: a leader may change between turns.
            "busiest": sum(max(one["nodes_cpu_s"]) for one in turns) / quota, "mean": statistics.mean(nodes) / quota,
-           "router": sum(one["router_cpu_s"] for one in turns) / seconds,
-           "router_wait": sum(one["router_wait_s"] for one in turns) / seconds,
+           "router": sum(one["router_cpu_s"] for one in turns) / seconds / routers,
+           "router_wait": sum(one["router_wait_s"] for one in turns) / seconds / routers,
            "load": sum(one["load_cpu_s"] for one in turns) / seconds,
            "machine": statistics.mean(one["machine_busy"] for one in turns)}
     return {**row, "limit": limit_of(row)}
@@ -96,7 +112,8 @@ def rows_of(turns: list[Found]) -> list[Found]:
         ratios = [one["ops_s"] / base["ops_s"] for one, base in zip(ones, cases.get((store, case, SIZES[0]), []))]
         counts = {name: sum(one["counts"][name] for one in ones) for name in ones[0]["counts"]}
         rows.append({"store": store, "case": case, "op": ones[0]["op"], "nodes": nodes, **summed(ones),
-                     "counts": counts, "times": statistics.median(ratios) if ratios else None})
+                     "form": form_of(ones[0]), "counts": counts,
+                     "times": statistics.median(ratios) if ratios else None})
     return rows
 
 
@@ -109,10 +126,33 @@ def phases_of(samples: list[Found]) -> list[Found]:
 
 def bars(rows: list[Found]) -> list[Found]:
     """A ratio counts only if the nodes were the limit of the smallest cluster. Otherwise it would be too high."""
-    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] in ("set", "keys", "get")]
+    torc = [one for one in rows if one["store"] == LimitedTorc.name and one["op"] in (*ORDERS, "get")
+            and one["form"] == USUAL]
     saturated = {one["case"] for one in torc if one["nodes"] == SIZES[0] and one["limit"] == NODES}
     return judged([(f"{one['case']}: rate of {SIZES[-1]} nodes / of {SIZES[0]}", ">=", AIM,
                     one["times"] if one["case"] in saturated else None) for one in torc if one["nodes"] == SIZES[-1]])
+
+
+def order_pairs(rows: list[Found]) -> list[tuple[Found, Found]]:
+    """Returns the rows of pipelined SETs in the strict order, each with its like in the order `keys`."""
+    keys = {(one["form"], one["nodes"]): one for one in rows if one["op"] == "keys"}
+    return [(one, keys[one["form"], one["nodes"]]) for one in rows
+            if one["store"] == LimitedTorc.name and one["op"] == "set" and (one["form"], one["nodes"]) in keys]
+
+
+def cpu_ratio(strict: Found, keys: Found) -> float:
+    return float((strict["node_us"] + strict["router_us"]) / (keys["node_us"] + keys["router_us"]))
+
+
+def musts(rows: list[Found]) -> list[Found]:
+    listed: list[tuple[str, Optional[str], Optional[float], Optional[float]]] = []
+    for strict, keys in order_pairs(rows):
+        where = f"{strict['form'].title()}, {strict['nodes']} nodes"
+        listed.append((f"{where}: CPU per SET, strict / keys", "<=", ORDER_CPU_MAX, cpu_ratio(strict, keys)))
+        if strict["nodes"] == SIZES[-1] and strict["times"]:
+            listed.append((f"{where}: growth of the rate, strict / keys", ">=", ORDER_GROWTH_MIN,
+                           strict["times"] / keys["times"]))
+    return judged(listed)
 
 
 # ---- Tables ----
@@ -154,6 +194,18 @@ def count_table(rows: list[Found]) -> str:
         for one in rows if one["counts"]])
 
 
+def order_table(rows: list[Found]) -> str:
+    def both(pair: tuple[Found, Found], name: str, style: str) -> str:
+        return "" if pair[0][name] is None else " / ".join(format(one[name], style) for one in pair)
+
+    head = ["pipelined SETs: strict / keys", "nodes", "per second", f"times {SIZES[0]} nodes",
+            "CPU of all nodes per SET, µs", "of all routers", "ratio of both together", "failed commands"]
+    return table(head, [
+        [pair[0]["form"].title(), str(pair[0]["nodes"]), both(pair, "ops_s", ",.0f"), both(pair, "times", ".2f"),
+         both(pair, "node_us", ".1f"), both(pair, "router_us", ".1f"), f"{cpu_ratio(*pair):.2f}",
+         both(pair, "errors", ",")] for pair in order_pairs(rows)])
+
+
 def phase_table(rows: list[Found]) -> str:
     return table(["a rebalance", "seconds", "SETs per second", *USE_HEAD],
                  [[one["phase"], f"{one['seconds']:.0f}", f"{one['ops_s']:,.0f}", *use_cells(one)] for one in rows])
@@ -186,17 +238,22 @@ class Case(NamedTuple):
     case: str
     op: str
     quota_percent: int
+    form: Form = USUAL
 
 
 def get_quota(quota_percent: int) -> int:
     return max(cgroups.PERCENT_MIN, round(GET_QUOTA_SHARE * quota_percent))
 
 
-def cases_of(store: Store, ops: list[str], quota_percent: int) -> list[Case]:
-    """GETs come first. After writes, nodes have work left that would count against the GETs."""
-    cases = [Case(OPS["get"], "get", get_quota(quota_percent))]
-    cases += [Case(OPS[op], op, quota_percent) for op in OPS if op != "get"]
-    return [case for case in cases if case.op in ops and case.op in store.ops]
+def cases_of(store: Store, ops: list[str], forms: list[Form], quota_percent: int) -> list[list[Case]]:
+    """Returns groups of cases that share their rounds, because they are compared with each other.
+    GETs come first. After writes, nodes have work left that would count against the GETs."""
+    groups = [[Case(OPS["get"], "get", get_quota(quota_percent))]]
+    groups += [[Case(OPS[op] + (f", {form.title()}" if form != USUAL else ""), op, quota_percent, form)
+                for op in ORDERS] for form in (forms if store is LimitedTorc else [USUAL])]
+    groups += [[Case(OPS[op], op, quota_percent)] for op in OPS if op not in ("get", *ORDERS)]
+    groups = [[case for case in group if case.op in ops and case.op in store.ops] for group in groups]
+    return [group for group in groups if group]
 
 
 def measure(store: Store, ops: list[str], sizes: list[int], options: argparse.Namespace, folder: str,
@@ -214,9 +271,12 @@ def measure(store: Store, ops: list[str], sizes: list[int], options: argparse.Na
         stack.callback(quotas.lift)
         for pids in (pids for cluster in clusters for pids in cluster.nodes):
             quotas.limit(pids)
-        for case, number in itertools.product(cases_of(store, ops, options.quota), range(options.rounds)):
-            quotas.change(case.quota_percent)
-            for cluster in reversed(clusters) if number % 2 else clusters:
+        groups = cases_of(store, ops, chosen_forms(options.only), options.quota)
+        for group, number in itertools.product(groups, range(options.rounds)):
+            quotas.change(group[0].quota_percent)
+            pairs = list(itertools.product(clusters, group))
+            for cluster, case in reversed(pairs) if number % 2 else pairs:
+                cluster.use(case.form)
                 turns.append({**cluster.turn(case.op, options.seconds, seed=2 + number), **case._asdict()})
                 row = summed(turns[-1:])
                 say(f"  {case.case}, {cluster.size:2} nodes: {row['ops_s']:8,.0f}/s, busiest node at"
@@ -265,18 +325,19 @@ def run_capacity(options: argparse.Namespace, folder: str, machine: Found) -> bo
             say(f"{nodes} simulated nodes")
             traffic.append(json.loads(run([TRAFFIC, str(nodes)])))
     rows, phases = rows_of(turns), phases_of(samples)
-    listed = bars(rows)
-    say("\n\n".join(filter(None, [rate_table(rows), count_table(rows), phase_table(phases), traffic_table(traffic),
-                                  bar_table(listed) if listed else "", verdict(rows) if rows else ""])))
+    listed, needed = bars(rows), musts(rows)
+    say("\n\n".join(filter(None, [
+        rate_table(rows), count_table(rows), order_table(rows), phase_table(phases), traffic_table(traffic),
+        bar_table(listed) if listed else "", verdicts("must", needed), verdict(rows) if rows else ""])))
     settings = {"value": options.value, "rounds": options.rounds, "seconds": options.seconds,
                 "quota_percent": options.quota, "quota_us": cgroups.QUOTA_US, "clients_per_node": CLIENTS_PER_NODE,
                 "pipeline": PIPELINE, "keys_per_node": KEYS_PER_NODE, "get_quota_percent": get_quota(options.quota)}
-    report = {"machine": machine, "settings": settings, "bars": listed, "rows": rows, "turns": turns,
+    report = {"machine": machine, "settings": settings, "bars": listed + needed, "rows": rows, "turns": turns,
               "phases": phases, "samples": samples, "traffic": traffic}
     texts = {options.json: json.dumps(report, indent=1)}
-    if rows or samples:
-        points = [scaling_plot.Point(one["store"], one["case"], one["nodes"], one["ops_s"], one["times"],
-                                     one["limit"] == NODES) for one in rows]
+    points = [scaling_plot.Point(one["store"], one["case"], one["nodes"], one["ops_s"], one["times"],
+                                 one["limit"] == NODES) for one in rows if one["form"] == USUAL]
+    if points or samples:
         seconds = [scaling_plot.Second(one["phase"], one["at_s"], one["ops_s"]) for one in samples]
         title = f"Operations per second, with {quota_text(settings)}"
         texts[options.json.removesuffix(".json") + ".svg"] = scaling_plot.picture(title, points, seconds)

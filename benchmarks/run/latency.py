@@ -16,10 +16,10 @@ import time
 
 import latency_figures
 import outputs
-from filled import Found, bar_table, judged, say, verdicts
+from filled import Found, bar_table, judged, results, say, start, verdicts
 from latency_figures import Turns
 from latency_plan import DISTANCES, LEVELS, Case, Distance, Plan, chosen
-from latency_stores import KEYS, STARTS, Setup, Store, install_ioredis, title_of
+from latency_stores import KEYS, RIVALS, STARTS, Setup, Store, install_ioredis, title_of
 from limited import exact_cpu_seconds
 from processes import Failure, run
 
@@ -44,7 +44,9 @@ def turn(store: Store, case: Case, distance: Distance, ms: int, seed: int) -> Fo
     command = [*store.command(case.load), "--clients", str(level.clients or distance.pool),
                *(["--rate", str(level.rate)] if level.rate else []), "--ms", str(ms), "--seed", str(seed)]
     before = exact_cpu_seconds(store.pids)
+    rivals = [start([*store.client, *RIVALS[case.load], "--ms", str(ms)])] if case.load in RIVALS else []
     found: Found = json.loads(run(command, ms / 1000 + 60, store.env))
+    found["errors"] += sum(rival["errors"] for rival in results(rivals))
     if found["operations"] == 0:
         raise Failure(f"no operation was done by {' '.join(command)[:300]}; --keep keeps the servers' logs")
     return {**found, "is_strict": store.is_strict,

@@ -43,8 +43,9 @@ USUAL_LEVELS = (LONE, "4", "16", "2000/s")
 LOADS = {"get": "GET", "get-x16": "16 pipelined GETs", "mget": "MGET of 10", "set": "SET",
          "set-x16": "16 pipelined SETs", "script": "rate limiter", "watch": "WATCH, GET, EXEC",
          "multi": "two-shard MULTI", "mix-x16": "16 pipelined GETs and SETs",
-         "ioredis": "GETs and SETs over one connection of ioredis"}
-NAMED_LOADS = ("mix-x16", "ioredis")  # These run only if --only names them.
+         "ioredis": "GETs and SETs over one connection of ioredis",
+         "hot-script": "script on 24 keys that pipelines write"}
+NAMED_LOADS = ("mix-x16", "ioredis", "hot-script")  # These run only if --only names them.
 USUAL_LOADS = ("get", "mget", "set", "script", "watch")
 # The must for entries that overlap: this case, at this distance, beside a lone SET.
 STEADY_CASE, STEADY_DISTANCE = Case("set", STEADY), "10ms"

@@ -17,7 +17,8 @@ from servers import FILL, LOAD, Etcd, Redis, Torc, admin_of, redis_name
 from transactions import PAIR, SCRIPTS, owners_of, start_redis
 
 KEYS = 10000
-LIMITER = SCRIPTS["limit"]
+HOT_KEYS = ["--keys", "24"]
+LIMITER, SWAP = SCRIPTS["limit"], SCRIPTS["swap"]
 LIMITER_WINDOW_MS = 3600 * 1000  # No counter expires during a run, which would add work to later turns.
 # The options of torc-load for each load.
 RESP_LOADS = {
@@ -29,7 +30,10 @@ RESP_LOADS = {
     "get-x16": ["--op", "get", "--pipeline", "16"],
     "set-x16": ["--op", "set", "--pipeline", "16"],
     "mix-x16": ["--op", "mix", "--pipeline", "16"],
+    "hot-script": ["--commands", f"EVALSHA {hashlib.sha1(SWAP.encode()).hexdigest()} 1 KEY VALUE", *HOT_KEYS],
 }
+# Other clients that run beside a load. Only their errors count.
+RIVALS = {"hot-script": [*RESP_LOADS["set-x16"], *HOT_KEYS, "--clients", "16"]}
 IOREDIS = ["tests/compat/clients/node.sh", "queues/ioredis_tasks"]
 # etcd has neither scripts nor pipelines.
 ETCD_LOADS = {load: ["--op", load] for load in ("get", "mget", "set", "watch")}
@@ -90,9 +94,10 @@ def install_ioredis(folder: str) -> None:
         raise Failure(f"ioredis cannot run: {said.strip()}")
 
 
-def load_limiter(*ports: int) -> None:
+def load_scripts(*ports: int) -> None:
     for port in ports:
-        run(["redis-cli", "-p", str(port), "SCRIPT", "LOAD", LIMITER], 30)
+        for script in LIMITER, SWAP:
+            run(["redis-cli", "-p", str(port), "SCRIPT", "LOAD", script], 30)
 
 
 def start_torc(setup: Setup, checkout: str = ".", settings: tuple[str, ...] = ()) -> Store:
@@ -104,7 +109,7 @@ def start_torc(setup: Setup, checkout: str = ".", settings: tuple[str, ...] = ()
     torc.start()
     client = setup.client("resp", torc.port)
     fill(client)
-    load_limiter(torc.port)
+    load_scripts(torc.port)
     torc.balance_leaders()
     loads: dict[str, list[str]] = {**RESP_LOADS, "ioredis": []}
     loads["multi"] = ["--commands", PAIR, "--owners", owners_of(torc)]
@@ -129,7 +134,7 @@ def start_single_redis(setup: Setup) -> Store:
     setup.stack.callback(redis.end)
     client = setup.client("resp", setup.port)
     fill(client)
-    load_limiter(setup.port)
+    load_scripts(setup.port)
     return Store(client, distance.environment(detours), RESP_LOADS, [redis.pid], 1)
 
 
@@ -141,7 +146,7 @@ def start_redis_cluster(setup: Setup) -> Store:
     redis.start()
     client = setup.client("redis-cluster", *redis.ports())
     fill(client)
-    load_limiter(*redis.ports())
+    load_scripts(*redis.ports())
     return Store(client, redis.env, CLUSTER_LOADS, redis.pids(), 2 * redis.size)
 
 

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from cgroups import words_in
 from filled import Found, results, start
-from processes import Failure, machine_ticks, run, wait_until
-from servers import ADMIN, LOAD, Etcd, Redis, Torc, redis_name
+from processes import Failure, Process, machine_ticks, run, wait_until
+from servers import ADMIN, BIN, LOAD, Etcd, Redis, Torc, redis_name
 from transactions import PAIR, owners_of
 
 CLIENTS_PER_NODE, PIPELINE, KEYS_PER_NODE, COPIES = 64, 16, 10000, 3
@@ -26,6 +26,21 @@ REDIS_SETTINGS = ["hz", "1", "cluster-node-timeout", "150000"]
 ETCD_FLAGS = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
 OPS = {"set": "SET", "keys": "SET in the order keys", "get": "GET", "plain": "plain SET",
        "multi": "two-shard MULTI"}
+ORDERS = ("set", "keys")  # These run in every form.
+ROUTER, ROUTERS_MAX = f"{BIN}/router/driver/torc-router", 3
+
+
+class Form(NamedTuple):
+    """How clients reach torc. Routers that write the same hot keys are the hardest case for the strict order."""
+
+    routers: int = 1
+    choice: str = "uniform"
+
+    def title(self) -> str:
+        return f"{self.routers} router{'s' * (self.routers > 1)}, {'Zipf' if self.choice == 'zipf' else 'even'} keys"
+
+
+USUAL = Form()
 
 
 def exact_cpu_seconds(pids: Iterable[int]) -> float:
@@ -48,6 +63,19 @@ def resp_options(op: str) -> list[str]:
     if op == "keys":
         return [*resp_options("set"), "--first", "CLIENT ORDER KEYS"]
     return ["--op", "set"] if op == "plain" else ["--op", op, "--pipeline", str(PIPELINE)]
+
+
+def router_info(port: int) -> dict[str, str]:
+    lines = run(["redis-cli", "-p", str(port), "INFO", "torc"]).splitlines()
+    return dict(line.split(":", 1) for line in lines if ":" in line)
+
+
+def serves(port: int) -> bool:
+    """DBSIZE needs every shard, so the router then knows all leaders."""
+    try:
+        return run(["redis-cli", "-p", str(port), "DBSIZE"]).strip().isdigit()
+    except Failure:
+        return False
 
 
 class Usage(NamedTuple):
@@ -97,6 +125,10 @@ class Limited(abc.ABC):
     def prepare(self) -> None:
         """Runs before each turn."""
 
+    def use(self, form: Form) -> None:
+        """Sets the form of the next turns."""
+        assert form == USUAL
+
     def counts(self) -> dict[str, int]:
         """Returns totals that explain the cost of an operation."""
         return {}
@@ -124,7 +156,7 @@ class Limited(abc.ABC):
 
 
 class LimitedTorc(Limited):
-    """As many shards as nodes, with three replicas each. The one router has no quota, since routers can be added."""
+    """As many shards as nodes, with three replicas each. The routers have no quota, since more can be added."""
 
     name, ops = "torc", tuple(OPS)
 
@@ -132,10 +164,12 @@ class LimitedTorc(Limited):
         super().__init__(size, KEYS_PER_NODE * size, value)
         self.torc, self.clients = Torc(folder, port, nodes=size), CLIENTS_PER_NODE * size
         self.torc.settings = [*NODE_SETTINGS, *ROUTER_SETTINGS]
+        self.form, self.ports = USUAL, [port]
+        self.more_routers: list[Process] = []
 
     @staticmethod
     def port_count(size: int) -> int:
-        return 1 + size
+        return ROUTERS_MAX + size
 
     def admin(self, *words: str, limit: float = 60) -> str:
         return run([ADMIN, *words, "--dir", self.torc.folder], limit)
@@ -148,22 +182,43 @@ class LimitedTorc(Limited):
         self.routers = [one["pid"] for one in processes if one["id"].startswith("r")]
 
     def stop(self) -> None:
+        for router in self.more_routers:
+            router.kill()
         self.torc.stop()
+
+    def add_router(self) -> None:
+        port = self.torc.port + self.size + len(self.ports)
+        settings = [f"cluster={self.torc.cluster}", f"seeds=tcp://127.0.0.1:{self.torc.port + 1}", f"id=r{port}",
+                    f"resp.listen=127.0.0.1:{port}", "memory=512MiB", *ROUTER_SETTINGS]
+        router = Process([ROUTER, *(word for one in settings for word in ("--set", one))],
+                         f"{self.torc.folder}-router{port}.log")
+        self.more_routers.append(router)
+        self.routers.append(router.pid)
+        self.ports.append(port)
+        wait_until(lambda: serves(port), f"the router at port {port} serves")
+
+    def use(self, form: Form) -> None:
+        """Routers start only when a form needs them, because even an idle one takes some of the nodes' quotas."""
+        self.form = form
+        while len(self.ports) < form.routers:
+            self.add_router()
+        while len(self.ports) > form.routers:
+            self.more_routers.pop().end()
+            del self.routers[-1], self.ports[-1]
 
     def prepare(self) -> None:
         self.admin("leader", "balance")
 
     def loads(self, op: str) -> list[list[str]]:
-        command = [LOAD, "--ports", str(self.torc.port), "--clients", str(self.clients)]
-        if op == "multi":
-            return [[*command, "--commands", PAIR, "--owners", owners_of(self.torc)]]
-        return [[*command, "--backend", "resp", *resp_options(op)]]
+        options = ["--commands", PAIR, "--owners", owners_of(self.torc)] if op == "multi" else resp_options(op)
+        return [[LOAD, "--backend", "resp", "--ports", str(port), "--clients", str(self.clients // len(self.ports)),
+                 "--choice", self.form.choice, *options] for port in self.ports]
 
     def counts(self) -> dict[str, int]:
         shards = json.loads(self.admin("status", "--json"))["groups"][1:]
-        lines = run(["redis-cli", "-p", str(self.torc.port), "INFO", "torc"]).splitlines()
-        router = dict(line.split(":", 1) for line in lines if ":" in line)
-        return {"replies": int(router["messages_received"]), "leader_changes": int(router["leader_changes"]),
+        routers = [router_info(port) for port in self.ports]
+        return {"replies": sum(int(router["messages_received"]) for router in routers),
+                "leader_changes": int(routers[0]["leader_changes"]),
                 "entries": sum(max(one["chosen"] for one in shard["replicas"]) for shard in shards),
                 "syncs": sum(self.torc.syncs().values())}
 

@@ -64,7 +64,25 @@ class FiguresTest(unittest.TestCase):
 
     def test_every_store_has_one_case_of_gets_with_the_same_quota(self):
         for store in capacity.STORES.values():
-            self.assertEqual(capacity.cases_of(store, ["set", "get"], 8), [("GET", "get", 3), ("SET", "set", 8)])
+            self.assertEqual(capacity.cases_of(store, ["set", "get"], [limited.USUAL], 8),
+                             [[("GET", "get", 3, limited.USUAL)], [("SET", "set", 8, limited.USUAL)]])
+
+    def test_only_chooses_the_forms_of_pipelined_sets(self):
+        self.assertEqual(capacity.chosen("zipf,12"), (["torc"], ["set", "keys"], [12]))
+        self.assertEqual(capacity.chosen_forms("zipf,12"), [(1, "zipf"), (3, "zipf")])
+        self.assertEqual(capacity.chosen_forms("3-routers,even"), [(3, "uniform")])
+        self.assertEqual(len(capacity.cases_of(limited.LimitedTorc, ["set"], capacity.chosen_forms(None), 8)), 4)
+        self.assertEqual(len(capacity.cases_of(limited.LimitedRedis, ["set"], capacity.chosen_forms(None), 8)), 1)
+
+    def test_the_strict_order_is_compared_with_keys_in_the_same_form(self):
+        form = limited.Form(3, "zipf")
+        rows = capacity.rows_of([turn(3, 100, form=form), turn(12, 200, form=form, errors=7),
+                                 *(turn(nodes, rate, form=form, op="keys", case="keys")
+                                   for nodes, rate in ((3, 125), (12, 500)))])
+        self.assertIn("| 3 routers, Zipf keys | 12 | 200 / 500 | 2.00 / 4.00 | 3250.0 / 1300.0 | 1000.0 / 400.0 | 2.50"
+                      " | 7 / 0 |", capacity.order_table(rows))
+        self.assertEqual([(one["value"], one["met"]) for one in capacity.musts(rows)],
+                         [(1.25, True), (2.5, False), (0.5, False)])
 
     def test_the_rates_are_skipped_with_the_reason_where_no_cgroup_can_be_made(self):
         with mock.patch.object(cgroups, "find_place", side_effect=cgroups.Unavailable("it is read-only")):

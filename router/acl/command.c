@@ -90,6 +90,12 @@ bool acl_command_is_in(size_t command, size_t category)
     return (commands[command].categories >> category & 1) != 0;
 }
 
+bool acl_command_uses_data(size_t command)
+{
+    TORC_ASSERT(command < ACL_COMMAND_COUNT);
+    return (commands[command].categories & (KEYSPACE | READ | WRITE)) != 0;
+}
+
 size_t acl_category_find(struct base_bytes name)
 {
     size_t category = 0;

@@ -27,6 +27,8 @@ const char *acl_command_name(size_t command);
 /* How many subcommands it has. Their numbers follow its own. */
 size_t acl_command_sub_count(size_t command);
 bool acl_command_is_in(size_t command, size_t category);
+/* Whether it is in one of the categories keyspace, read and write. */
+bool acl_command_uses_data(size_t command);
 
 /* Finds a category by its name without @, in any case. ACL_CATEGORY_COUNT: there is none. */
 size_t acl_category_find(struct base_bytes name);

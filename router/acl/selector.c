@@ -2,6 +2,7 @@
 
 #include "router/acl/newer.h"
 #include "lib/base/glob.h"
+#include "lib/base/number.h"
 
 /* The kinds of selector->rules. `number` is the category or the command. */
 enum { RULE_CATEGORY, RULE_COMMAND, RULE_FIRST_WORD, RULE_UNKNOWN };
@@ -144,16 +145,33 @@ static const char *command_add(const struct base_allocator *allocator,
     return NULL;
 }
 
-/* Valkey can limit a user to some databases. To ignore such a limit would give the user more rights. */
-static const char *database_rule_flaw(struct base_bytes rule)
+/* ---- Rules on databases ---- */
+
+/* As in Valkey, each of the rules "alldbs", "resetdbs" and "db=0,1" replaces the earlier ones. */
+static const char *databases_set(struct acl_selector *selector, struct base_bytes rule)
 {
-    size_t size = strlen("db=");
-    if (acl_word_is(rule, "resetdbs") ||
-        (rule.size >= size && acl_word_is(base_bytes_of(rule.data, size), "db=")))
-        return "torc cannot limit a user to some databases. Remove this rule if the user may have "
-               "all of them";
-    return acl_word_is(rule, "alldbs") ? NULL : acl_syntax_error;
+    bool *lacks = selector->lacks_database, has_all = acl_word_is(rule, "alldbs");
+    size_t at = strlen("db=");
+    memset(lacks, !has_all, sizeof(selector->lacks_database));
+    if (has_all || acl_word_is(rule, "resetdbs"))
+        return NULL;
+    if (rule.size < at || !acl_word_is(base_bytes_of(rule.data, at), "db="))
+        return acl_syntax_error;
+    for (size_t end; at <= rule.size; at = end + 1) {
+        int64_t number;
+        for (end = at; end < rule.size && rule.data[end] != ',';)
+            end++;
+        if (!base_number_read(base_bytes_of(rule.data + at, end - at), &number))
+            return acl_syntax_error;
+        if (number < 0 || number >= BASE_DATABASES_MAX)
+            return "The provided database ID is out of range";
+        lacks[number] = false;
+    }
+    lacks[ACL_ALL_DATABASES] = memchr(lacks, true, BASE_DATABASES_MAX) != NULL;
+    return NULL;
 }
+
+/* ---- All rules ---- */
 
 const char *acl_selector_apply(const struct base_allocator *allocator,
                                struct acl_selector *selector, struct base_bytes rule,
@@ -179,7 +197,7 @@ const char *acl_selector_apply(const struct base_allocator *allocator,
     } else if (sign == '+' || sign == '-') {
         return command_add(allocator, selector, rule, origin);
     } else {
-        return origin == ACL_FILED ? database_rule_flaw(rule) : acl_syntax_error;
+        return databases_set(selector, rule);
     }
     return NULL;
 }
@@ -263,6 +281,18 @@ void acl_selector_write_channels(const struct acl_selector *selector, struct bas
     }
 }
 
+void acl_selector_write_databases(const struct acl_selector *selector, struct base_builder *out)
+{
+    size_t start = out->size;
+    for (size_t i = 0; i < BASE_DATABASES_MAX && selector->lacks_database[ACL_ALL_DATABASES]; i++) {
+        if (!selector->lacks_database[i])
+            base_builder_format(out, "%s%zu", out->size == start ? "db=" : ",", i);
+    }
+    if (out->size == start)
+        base_builder_text(out, selector->lacks_database[ACL_ALL_DATABASES] ? "resetdbs" : "alldbs");
+}
+
+/* The text has no "alldbs", since Redis knows no rule on databases. */
 void acl_selector_write(const struct acl_selector *selector, struct base_builder *out)
 {
     acl_selector_write_keys(selector, out);
@@ -270,6 +300,10 @@ void acl_selector_write(const struct acl_selector *selector, struct base_builder
     base_builder_text(out, selector->all_channels ? "" : "resetchannels ");
     acl_selector_write_channels(selector, out);
     base_builder_text(out, selector->all_channels || selector->channels.count > 0 ? " " : "");
+    if (selector->lacks_database[ACL_ALL_DATABASES]) {
+        acl_selector_write_databases(selector, out);
+        base_builder_text(out, " ");
+    }
     acl_selector_write_commands(selector, out);
 }
 
@@ -332,6 +366,10 @@ bool acl_selector_has_channel(const struct acl_selector *selector, struct base_b
 struct acl_verdict acl_selector_check(const struct acl_selector *selector,
                                       const struct acl_request *request)
 {
+    for (size_t i = 0; i < request->database_count; i++) {
+        if (selector->lacks_database[request->databases[i].number])
+            return (struct acl_verdict){ACL_DENIED_DATABASE, request->databases[i].word};
+    }
     if (!has_command(selector, request))
         return (struct acl_verdict){ACL_DENIED_COMMAND, 0};
     for (size_t i = 0; i < request->key_count && !selector->all_keys; i++) {
@@ -392,6 +430,10 @@ static bool covers_patterns(const struct acl_list *wide, const struct acl_list *
 
 bool acl_selector_covers(const struct acl_selector *wide, const struct acl_selector *narrow)
 {
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (wide->lacks_database[i] && !narrow->lacks_database[i])
+            return false;
+    }
     bool has_keys = wide->all_keys || has_pattern(&wide->keys, base_bytes_text("*"), BOTH_USES) ||
                     (!narrow->all_keys && covers_patterns(&wide->keys, &narrow->keys));
     bool has_channels = wide->all_channels || (!narrow->all_channels &&

@@ -1,6 +1,6 @@
 /*
- * router/acl/selector -- a set of permissions: commands, keys and channels. A user has one or more, and may run a
- * command if one of them allows the command with all its keys and channels.
+ * router/acl/selector -- a set of permissions: commands, keys, channels and databases. A user has one or more, and
+ * may run a command if one of them allows the command with all its keys, channels and databases.
  *
  * A selector keeps its rules on commands in their order, and its text repeats them. The text is never derived
  * from the set of allowed commands. So `+@all -@dangerous` also forbids a dangerous command that a later
@@ -12,16 +12,21 @@
 #include "router/acl/command.h"
 #include "router/acl/words.h"
 #include "lib/base/builder.h"
+#include "lib/base/key.h"
 
 enum acl_key_use { ACL_READS = 1, ACL_WRITES = 2 };
 
-struct acl_selector { /* All zero: it allows nothing. */
+/* In the place of a database's number: all databases together. A selector lacks it if it lacks any. */
+enum { ACL_ALL_DATABASES = BASE_DATABASES_MAX };
+
+struct acl_selector { /* All zero: it allows no command, key or channel, and all databases. */
     bool all_keys, all_channels;
     bool from_all;                   /* The rules begin with +@all, and not with -@all. */
     struct acl_list rules;           /* On commands, with their signs. */
     struct acl_list keys;            /* Patterns. `kind` has the bits of acl_key_use. */
     struct acl_list channels;        /* Patterns. */
     bool allowed[ACL_COMMAND_COUNT]; /* acl_selector_settle derives it from the rules. */
+    bool lacks_database[ACL_ALL_DATABASES + 1];
 };
 
 /* A command that a client wants to run. */
@@ -37,10 +42,21 @@ struct acl_request {
     const void *context;  /* For key_use. */
     size_t channel_count; /* So many words behind the command's name are channels. */
     bool has_patterns;    /* These are patterns of channels. */
+    struct acl_database {
+        size_t number;
+        size_t word; /* The index of the word that names it. 0: none does. */
+    } databases[2];
+    size_t database_count;
 };
 
 /* If selectors deny a command for different reasons, the highest counts. */
-enum acl_denial { ACL_ALLOWED, ACL_DENIED_COMMAND, ACL_DENIED_KEY, ACL_DENIED_CHANNEL };
+enum acl_denial {
+    ACL_ALLOWED,
+    ACL_DENIED_DATABASE,
+    ACL_DENIED_COMMAND,
+    ACL_DENIED_KEY,
+    ACL_DENIED_CHANNEL
+};
 
 struct acl_verdict {
     enum acl_denial denial;
@@ -52,7 +68,7 @@ extern const char acl_syntax_error[];
 /* Where a rule comes from. That decides which unknown names it may have. */
 enum acl_origin {
     ACL_TYPED,  /* None, as in Redis 7.0. */
-    ACL_FILED,  /* The names of router/acl/newer.h, and the rule `alldbs` of Valkey. */
+    ACL_FILED,  /* The names of router/acl/newer.h. */
     ACL_STORED, /* Any command, since a newer version of torc may know it. */
 };
 
@@ -65,13 +81,14 @@ const char *acl_selector_apply(const struct base_allocator *allocator,
 void acl_selector_settle(const struct base_allocator *allocator, struct acl_selector *selector);
 /* Whether it allows reading any key. */
 bool acl_selector_reads_all(const struct acl_selector *selector);
-/* Frees its memory. Then it allows nothing. */
+/* Frees its memory. Then it is all zero. */
 void acl_selector_clear(const struct base_allocator *allocator, struct acl_selector *selector);
 
 /* Append the parts of its canonical text, as ACL GETUSER shows them, and the whole. */
 void acl_selector_write_commands(const struct acl_selector *selector, struct base_builder *out);
 void acl_selector_write_keys(const struct acl_selector *selector, struct base_builder *out);
 void acl_selector_write_channels(const struct acl_selector *selector, struct base_builder *out);
+void acl_selector_write_databases(const struct acl_selector *selector, struct base_builder *out);
 void acl_selector_write(const struct acl_selector *selector, struct base_builder *out);
 
 struct acl_verdict acl_selector_check(const struct acl_selector *selector,

@@ -2,6 +2,8 @@
 
 #include "router/acl/password.h"
 #include "lib/base/assert.h"
+#include "lib/base/levels.h"
+#include "lib/base/slice.h"
 
 enum { SHOWN_SIZE_MAX = 256 }; /* An error shows so much of a rule. */
 
@@ -15,6 +17,21 @@ bool acl_name_is_default(struct base_bytes name)
 bool acl_user_is_implied(struct base_bytes name, struct base_bytes text)
 {
     return acl_name_is_default(name) && base_bytes_equal(text, base_bytes_text(ACL_DEFAULT_TEXT));
+}
+
+/* No other word of a stored text begins so: patterns and rules on commands begin with a sign. */
+bool acl_text_limits_databases(struct base_bytes text)
+{
+    for (struct base_bytes word; acl_word_next(&text, &word);) {
+        if (base_slice_skip(&word, "db=") || base_slice_is(word, "resetdbs"))
+            return true;
+    }
+    return false;
+}
+
+uint32_t acl_text_level_for_previous_release(struct base_bytes text)
+{
+    return acl_text_limits_databases(text) ? CLUSTER_LEVEL_SAFE : 0;
 }
 
 const char *acl_name_flaw(struct base_bytes name)
@@ -413,7 +430,7 @@ bool acl_user_opens_more(const struct acl_user *next, const struct acl_user *pre
 
 struct acl_verdict acl_user_check(const struct acl_user *user, const struct acl_request *request)
 {
-    struct acl_verdict worst = {ACL_DENIED_COMMAND, 0};
+    struct acl_verdict worst = {ACL_DENIED_DATABASE, 0};
     TORC_ASSERT(request->command < ACL_COMMAND_COUNT);
     for (size_t i = 0; i < user->selector_count; i++) {
         struct acl_verdict verdict = acl_selector_check(&user->selectors[i], request);

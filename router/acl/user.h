@@ -54,6 +54,11 @@ const char *acl_name_flaw(struct base_bytes name);
  * it: a cluster without stored users checks nothing. Other texts may mean the same, and are stored, so that
  * ACL LIST shows them. So use acl_user_is_open to learn whether a user is open. */
 bool acl_user_is_implied(struct base_bytes name, struct base_bytes text);
+/* Whether a selector of this stored text lacks a database. */
+bool acl_text_limits_databases(struct base_bytes text);
+/* The feature level that a cluster needs to store this text, or 0. A router of 0.23.2 cannot read rules on databases, and
+ * would deny such a user everything. */
+uint32_t acl_text_level_for_previous_release(struct base_bytes text);
 /* Returns NULL, or why these are too many rules for one change. */
 const char *acl_rules_size_flaw(const struct base_bytes *rules, size_t count);
 

@@ -31,6 +31,8 @@ struct invalidation {
     const struct base_bytes *names; /* NULL: all keys. */
     size_t count;
     struct router_call *origin; /* The command that has made the change, if it is under way here. */
+    const uint8_t
+        *database; /* That of the keys, for BCAST. NULL: the client has read these names itself. */
 };
 
 BASE_COUNTER(router_stats, invalidations, "tracking_invalidations", TOTAL, "messages",
@@ -79,10 +81,10 @@ static uint64_t filter_of(struct base_bytes name)
 }
 
 static bool is_told(const struct router *router, const struct router_connection *connection,
-                    struct base_bytes name)
+                    const struct invalidation *what, size_t i)
 {
-    return !connection->tracker.is_broadcast ||
-           router->tracking->may_read(router, connection, name);
+    return what->database == NULL ||
+           router->tracking->may_read(router, connection, *what->database, what->names[i]);
 }
 
 /* Makes tracking->message for `connection`, in the protocol of `receiver`. False: there is nothing to tell. */
@@ -92,7 +94,7 @@ static bool message_make(struct router *router, const struct router_connection *
     struct base_builder *out = &router->tracking->message;
     size_t count = 0;
     for (size_t i = 0; i < what->count; i++)
-        count += is_told(router, connection, what->names[i]);
+        count += is_told(router, connection, what, i);
     base_builder_clear(out);
     if ((what->names != NULL && count == 0) ||
         !router_push_begin_invalidation(receiver, connection->tracker.redirect_id != 0, out))
@@ -102,7 +104,7 @@ static bool message_make(struct router *router, const struct router_connection *
     else
         router_reply_array(out, count);
     for (size_t i = 0; i < what->count; i++) {
-        if (is_told(router, connection, what->names[i]))
+        if (is_told(router, connection, what, i))
             router_reply_bulk(out, what->names[i]);
     }
     return true;
@@ -158,7 +160,7 @@ static void forward(struct router *router, struct router_connection *connection,
     struct base_builder *out = &router->tracking->message;
     base_builder_clear(out);
     for (size_t i = 0; i < what->count; i++) {
-        if (is_told(router, connection, what->names[i]))
+        if (is_told(router, connection, what, i))
             router_remote_word_append(out, what->names[i]);
     }
     const struct base_bytes words = base_builder_bytes(out);
@@ -242,7 +244,7 @@ static bool invalidate(struct router *router, struct router_connection *connecti
     if (what->names == NULL)
         follow_earlier_reads(router, connection, what);
     for (size_t i = 0; i < what->count; i++) {
-        const struct invalidation one = {&what->names[i], 1, NULL};
+        const struct invalidation one = {&what->names[i], 1, NULL, what->database};
         if (races_with_read(connection, &one))
             follow_earlier_reads(router, connection, &one);
     }
@@ -278,7 +280,7 @@ void router_tracking_has_read(struct router *router, struct router_call *call,
                              tracking->changed_us[base_hash(name) % CHANGE_SLOTS] >= read_us);
     if (!may_have_changed || TORC_MUTANT(SCRIPT_TRACKS_LATE))
         return;
-    const struct invalidation what = {&name, 1, NULL};
+    const struct invalidation what = {.names = &name, .count = 1};
     if (connection->tracker.is_remote) {
         forward(router, connection, &what);
         return;
@@ -300,15 +302,16 @@ static void key_invalidate(struct router *router, struct base_bytes name,
          at = next) {
         struct router_subscriber *subscriber = at->item;
         next = at->next;
-        if (invalidate(router, subscriber->connection, &(struct invalidation){&name, 1, origin}))
+        if (invalidate(router, subscriber->connection,
+                       &(struct invalidation){.names = &name, .count = 1, .origin = origin}))
             router_subscriptions_remove(&router->tracked, subscriber, ROUTER_CHANNEL, name);
     }
 }
 
 /* Gets the next changed key, and the command that has changed it. *origin carries over from call to call. */
 static bool key_next(const struct router *router, struct base_bytes *rest,
-                     struct router_call **origin, struct base_bytes *ret_name,
-                     struct router_call **ret_origin)
+                     struct router_call **origin, uint8_t *ret_database,
+                     struct base_bytes *ret_name, struct router_call **ret_origin)
 {
     for (struct wire_change change; wire_change_next(rest, &change);) {
         if (change.kind == WIRE_CHANGE_ORIGIN)
@@ -317,6 +320,7 @@ static bool key_next(const struct router *router, struct base_bytes *rest,
                           : NULL;
         if (change.name.size == 0)
             continue;
+        *ret_database = change.database;
         *ret_name = router_key_given(change.name);
         *ret_origin = change.kind == WIRE_CHANGE_WRITTEN ? *origin : NULL;
         /* Only a client that tracks keys cares which write is its own. */
@@ -328,40 +332,42 @@ static bool key_next(const struct router *router, struct base_bytes *rest,
     return false;
 }
 
-static void names_send(struct router *router, const struct router_topic *prefix,
+static void names_send(struct router *router, const struct router_topic *prefix, uint8_t database,
                        struct router_call *origin)
 {
     struct router_tracking *tracking = router->tracking;
-    const struct invalidation what = {tracking->names, tracking->name_count, origin};
+    const struct invalidation what = {tracking->names, tracking->name_count, origin, &database};
     for (const struct router_link *at = what.count > 0 ? prefix->subscribers.first : NULL;
          at != NULL; at = at->next)
         (void)invalidate(router, ((const struct router_subscriber *)at->item)->connection, &what);
     tracking->name_count = 0;
 }
 
-/* Keys that follow each other share a message, if they have the same prefix of this size and the same origin. */
+/* Keys that follow each other share a message, if they have the same prefix of this size, database and origin. */
 static void prefixes_invalidate(struct router *router, struct base_bytes changes, size_t size)
 {
     struct router_tracking *tracking = router->tracking;
     const struct router_topic *shared = NULL;
     struct router_call *last = NULL, *origin, *shared_origin = NULL;
-    for (struct base_bytes name; key_next(router, &changes, &last, &name, &origin);) {
+    uint8_t database, shared_database = 0;
+    for (struct base_bytes name; key_next(router, &changes, &last, &database, &name, &origin);) {
         const struct router_topic *prefix =
             name.size < size ? NULL
                              : router_subscriptions_find(&router->tracked, ROUTER_PATTERN,
                                                          base_bytes_of(name.data, size));
         if (prefix == NULL)
             continue;
-        if (prefix != shared || origin != shared_origin)
-            names_send(router, shared, shared_origin);
+        if (prefix != shared || database != shared_database || origin != shared_origin)
+            names_send(router, shared, shared_database, shared_origin);
         shared = prefix;
+        shared_database = database;
         shared_origin = origin;
         tracking->names =
             base_array_reserve(tracking->allocator, tracking->names, &tracking->name_capacity,
                                tracking->name_count + 1, sizeof(*tracking->names));
         tracking->names[tracking->name_count++] = name;
     }
-    names_send(router, shared, shared_origin);
+    names_send(router, shared, shared_database, shared_origin);
 }
 
 void router_tracking_take(struct router *router, struct base_bytes changes)
@@ -370,12 +376,13 @@ void router_tracking_take(struct router *router, struct base_bytes changes)
     struct router_call *last = NULL, *origin;
     struct base_bytes rest = changes, name;
     size_t longest = 0;
+    uint8_t database;
     if (router->tracker_count == 0)
         return;
     if (tracking->changed_us == NULL)
         tracking->changed_us =
             base_alloc_zero(tracking->allocator, CHANGE_SLOTS * sizeof(uint64_t));
-    while (key_next(router, &rest, &last, &name, &origin)) {
+    while (key_next(router, &rest, &last, &database, &name, &origin)) {
         tracking->changed_us[base_hash(name) % CHANGE_SLOTS] = router->now_us;
         longest = name.size > longest ? name.size : longest;
         key_invalidate(router, name, origin);
@@ -403,11 +410,12 @@ static bool needs_names(const struct router_connection *connection)
 static void keys_name(struct router *router, struct router_connection *connection, bool names_all)
 {
     struct base_bytes names[NAMES_PER_MESSAGE];
-    struct invalidation what = {names, 0, NULL};
+    struct invalidation what = {.names = names};
     for (const struct router_link *at = connection->tracker.keys.topics[ROUTER_CHANNEL].first;
          at != NULL && (names_all || connection->tracked_call != NULL); at = at->next) {
         const struct base_bytes *name = &((const struct router_topic *)at->item)->name;
-        if (names_all || races_with_read(connection, &(struct invalidation){name, 1, NULL}))
+        if (names_all ||
+            races_with_read(connection, &(struct invalidation){.names = name, .count = 1}))
             names[what.count++] = *name;
         if (what.count == NAMES_PER_MESSAGE || (what.count > 0 && at->next == NULL)) {
             (void)tell(router, connection, &what);
@@ -443,7 +451,7 @@ void router_tracking_trim(struct router *router)
         const struct router_topic *key = keys->first->item;
         struct router_subscriber *subscriber = key->subscribers.first->item;
         (void)invalidate(router, subscriber->connection,
-                         &(struct invalidation){&key->name, 1, NULL});
+                         &(struct invalidation){.names = &key->name, .count = 1});
         router_subscriptions_remove(tracked, subscriber, ROUTER_CHANNEL, key->name);
     }
 }

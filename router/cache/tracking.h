@@ -18,7 +18,8 @@ enum { ROUTER_PREFIX_SIZE_MAX = 1024 };
 
 /* Whether the connection's user may read the key. BCAST names no other keys. */
 typedef bool router_may_read(const struct router *router,
-                             const struct router_connection *connection, struct base_bytes name);
+                             const struct router_connection *connection, uint8_t database,
+                             struct base_bytes name);
 
 struct router_tracking *router_tracking_new(const struct base_allocator *allocator,
                                             router_may_read *may_read);

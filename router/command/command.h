@@ -79,6 +79,15 @@ enum router_channels {
     ROUTER_CHANNEL_PATTERNS,
 };
 
+/* Which databases a command needs a permission for. */
+enum router_databases {
+    ROUTER_OWN_DATABASE,    /* The one that it runs in, if it has keys or uses data. */
+    ROUTER_NAMED_DATABASES, /* Only those that the words behind its name give. */
+    ROUTER_TO_LAST_WORD,    /* Its own, and the one that its last word gives. */
+    ROUTER_TO_DB_OPTION,    /* Its own, and that of the last option DB behind its two keys. */
+    ROUTER_ALL_DATABASES,
+};
+
 enum router_command_flags {
     /* Redis's names, as COMMAND INFO shows them. */
     ROUTER_FLAG_WRITE = 1 << 0,
@@ -164,6 +173,7 @@ struct router_command {
     /* The same for commands where that depends on the words. */
     const char *(*key_access_of)(const struct base_bytes *args, size_t arg_count, size_t key);
     enum router_channels channels;
+    enum router_databases databases;
     /* Replaces passwords among the words, so that SLOWLOG does not show them. */
     void (*hide_passwords)(struct base_bytes *args, size_t arg_count);
 

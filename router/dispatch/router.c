@@ -193,7 +193,7 @@ static void blocked_clients_check(struct router *router)
         const struct router_statement *statement = &transaction->statements.list[0];
         const struct router_words words = {statement->command, statement->args,
                                            statement->arg_count};
-        if (router_guard_judge(router, at->user, &words).denial != ACL_ALLOWED)
+        if (router_guard_judge(router, at->user, &words, statement->database).denial != ACL_ALLOWED)
             router_users_expel(router, at, "blocked_command_lost");
     }
 }

@@ -38,7 +38,7 @@ static const char *harm_of(const struct acl_user *before, const struct acl_user 
         return "need a password from now on";
     if (before->is_on && !after->needs_no_password && loses_password(before, after))
         return "cannot log in with the old password any more";
-    return loses_rights(before, after) ? "may lose commands, keys or channels" : NULL;
+    return loses_rights(before, after) ? "may lose commands, keys, channels or databases" : NULL;
 }
 
 void admin_user_harm(struct base_bytes name, struct base_bytes before, struct base_bytes after,

@@ -157,6 +157,11 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
         bool repeated = false;
         change_clear(users);
         int code = plan(users, context);
+        for (size_t i = 0; i < users->set_texts.count && code == 0; i++)
+            code = admin_level_require(
+                users->map->feature_level,
+                acl_text_level_for_previous_release(users->set_texts.items[i].word),
+                "rules on databases");
         if (code == 0 ? admin_dry_run_stops() : admin_dry_run_has_stopped())
             return change_show(users);
         if (code != 0)

@@ -144,6 +144,17 @@ static bool is_new(const struct access_record *record, bool is_source)
     return may_do_all;
 }
 
+static int check_level_for_previous_release(const struct access_record *record,
+                                            const Torc__Wire__Map *map)
+{
+    int code = 0;
+    for (size_t i = 0; i < record->user_count && code == 0; i++)
+        code = admin_level_require(map->feature_level,
+                                   acl_text_level_for_previous_release(record->users[i].rules),
+                                   "users with rules on databases");
+    return code;
+}
+
 static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
                      const Torc__Wire__Map *map)
 {
@@ -164,7 +175,7 @@ static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
         return admin_fail("the newest users of the history cannot be read, and those of the point "
                           "may have been revoked since; give --keep-users or --replace-users");
     plan->fate = decide(plan, wish->replaces);
-    return 0;
+    return plan->changes_nothing ? 0 : check_level_for_previous_release(&plan->backup, map);
 }
 
 static void plan_fini(struct plan *plan)
@@ -283,6 +294,8 @@ int admin_backup_users_replace(struct base_bytes record, const Torc__Wire__Map *
     int code = record.size == 0 || access_record_decode(record, &plan.backup) == TORC_OK
                    ? plan_read(&plan, map)
                    : admin_fail("the users of the point cannot be read; use the newest torc-admin");
+    if (code == 0)
+        code = check_level_for_previous_release(&plan.backup, map);
     if (code == 0) {
         plan.fate = decide(&plan, true /* replaces */);
         code = apply(&plan, map);

@@ -35,17 +35,19 @@ void router_local_acl_list(struct router_local *local)
 
 /* ---- GETUSER ---- */
 
-/* Writes three pairs of a map. */
-static void reply_selector(struct router_local *local, const struct acl_selector *selector)
+/* Writes the first `count` parts as pairs of a map. */
+static void reply_selector(struct router_local *local, const struct acl_selector *selector,
+                           size_t count)
 {
     static const struct {
         const char *name;
         void (*write)(const struct acl_selector *selector, struct base_builder *out);
     } parts[] = {{"commands", acl_selector_write_commands},
                  {"keys", acl_selector_write_keys},
-                 {"channels", acl_selector_write_channels}};
+                 {"channels", acl_selector_write_channels},
+                 {"databases", acl_selector_write_databases}};
     struct base_builder *text = &local->router->scratch;
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < count; i++) {
         text->size = 0;
         parts[i].write(selector, text);
         router_reply_bulk_text(local->out, parts[i].name);
@@ -64,7 +66,9 @@ void router_local_acl_getuser(struct router_local *local)
         return;
     }
     size_t flag_count = acl_user_flags(user, flags);
-    router_reply_map(out, protocol, 6);
+    /* Clients of Redis do not expect the part "databases", so only a user with such rules has it. */
+    size_t part_count = acl_text_limits_databases(base_builder_bytes(&user->text)) ? 4 : 3;
+    router_reply_map(out, protocol, 3 + part_count);
     router_reply_bulk_text(out, "flags");
     router_reply_set(out, protocol, flag_count);
     for (size_t i = 0; i < flag_count; i++)
@@ -73,12 +77,12 @@ void router_local_acl_getuser(struct router_local *local)
     router_reply_array(out, user->passwords.count);
     for (size_t i = 0; i < user->passwords.count; i++)
         router_reply_bulk(out, user->passwords.items[i].word);
-    reply_selector(local, &user->selectors[0]);
+    reply_selector(local, &user->selectors[0], part_count);
     router_reply_bulk_text(out, "selectors");
     router_reply_array(out, user->selector_count - 1);
     for (size_t i = 1; i < user->selector_count; i++) {
-        router_reply_map(out, protocol, 3);
-        reply_selector(local, &user->selectors[i]);
+        router_reply_map(out, protocol, part_count);
+        reply_selector(local, &user->selectors[i], part_count);
     }
 }
 
@@ -130,6 +134,9 @@ static void reply_verdict(struct router_local *local, const struct router_words 
     base_builder_text(text, "This user has no permissions to ");
     if (verdict.denial == ACL_DENIED_COMMAND) {
         base_builder_format(text, "run the '%s' command", words->command->name);
+    } else if (verdict.denial == ACL_DENIED_DATABASE) {
+        base_builder_text(text, "access database ");
+        base_builder_append(text, words->args[verdict.word]);
     } else {
         base_builder_text(text, "access the '");
         base_builder_append(text, words->args[verdict.word]);
@@ -153,7 +160,8 @@ void router_local_acl_dryrun(struct router_local *local)
         router_local_fail_word(local, "ERR wrong number of arguments for '",
                                base_bytes_text(words.command->name), "' command");
     else
-        reply_verdict(local, &words, router_guard_judge(local->router, user, &words));
+        reply_verdict(local, &words,
+                      router_guard_judge(local->router, user, &words, local->connection->database));
 }
 
 /* ---- GENPASS ---- */

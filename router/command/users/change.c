@@ -7,6 +7,7 @@
  * turns. The reply comes when all routers obey the change: the placement group holds its result back until then.
  */
 #include "lib/base/assert.h"
+#include "lib/base/level_refusal.h"
 #include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
@@ -159,7 +160,8 @@ static bool is_allowed(const struct router *router, const struct router_call *ca
     const struct router_words words = {call->command, &name, 1};
     return !connection->is_expelled &&
            (connection->user == NULL ||
-            router_guard_judge(router, connection->user, &words).denial == ACL_ALLOWED);
+            router_guard_judge(router, connection->user, &words, connection->database).denial ==
+                ACL_ALLOWED);
 }
 
 /* Sends the first change, or ends it. */
@@ -187,6 +189,10 @@ static void attempt(struct router *router, struct router_change *change)
         base_builder_text(&router->scratch, "ERR ");
         base_builder_append(&router->scratch, base_builder_bytes(&change->after));
         end(router, "error");
+    } else if (sent.set != NULL &&
+               map->feature_level < acl_text_level_for_previous_release(sent.set->rules)) {
+        fail(router, "error", "ERR ",
+             base_level_refusal(map->feature_level, CLUSTER_LEVEL_SAFE, "rules on databases").text);
     } else if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
         fail(router, "error",
              CLUSTER_LEVEL_TEXT("ERR users need feature level ", ACCESS,

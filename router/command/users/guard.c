@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "router/acl/words.h"
+#include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/command/keyspace.h"
 #include "router/command/users/users.h"
@@ -53,12 +55,14 @@ void router_guard_init(struct router *router)
 }
 
 bool router_guard_may_read(const struct router *router, const struct router_connection *connection,
-                           struct base_bytes name)
+                           uint8_t database, struct base_bytes name)
 {
     const struct router_users *users = router_users_of(router);
     const struct acl_user *user = connection->user;
     for (size_t i = 0; user != NULL && i < user->selector_count; i++) {
         const struct acl_selector *selector = &user->selectors[i];
+        if (selector->lacks_database[database])
+            continue;
         if (acl_selector_allows_any(selector, users->shows_key, name, ACL_READS) ||
             acl_selector_allows_any(selector, users->tells_of_key, name, 0 /* either use */))
             return true;
@@ -79,11 +83,46 @@ static size_t cluster_rule_of(const struct router *router, const struct router_w
     return container;
 }
 
-static struct acl_request request_of(const struct router *router, const struct router_words *words)
+/* A word that can be no database needs no permission, since the command fails. The setting `databases` does not count
+ * here: it may grow between the check and the run of a command. */
+static void named_database_add(struct acl_request *request, size_t word)
+{
+    int64_t number;
+    if (base_number_read(request->args[word], &number) && number >= 0 &&
+        number < BASE_DATABASES_MAX)
+        request->databases[request->database_count++] = (struct acl_database){(size_t)number, word};
+}
+
+/* `database` is the one that the command runs in. */
+static void databases_add(struct acl_request *request, const struct router_command *command,
+                          uint8_t database)
+{
+    bool has_keys = (request->key_count > 0 || command->script != ROUTER_NO_SCRIPT) &&
+                    (command->flags & ROUTER_FLAG_PUBSUB) == 0;
+    size_t target = command->databases == ROUTER_TO_LAST_WORD ? request->arg_count - 1 : 0;
+    if (command->databases == ROUTER_NAMED_DATABASES) {
+        TORC_ASSERT(request->arg_count <= 3);
+        for (size_t word = 1; word < request->arg_count; word++)
+            named_database_add(request, word);
+    } else if (has_keys || acl_command_uses_data(request->command)) {
+        request->databases[request->database_count++].number =
+            command->databases == ROUTER_ALL_DATABASES ? ACL_ALL_DATABASES : database;
+    }
+    for (size_t i = 3; command->databases == ROUTER_TO_DB_OPTION && i + 1 < request->arg_count;
+         i++) {
+        if (base_word_is(request->args[i], "DB"))
+            target = ++i;
+    }
+    if (target != 0)
+        named_database_add(request, target);
+}
+
+static struct acl_request request_of(const struct router *router, const struct router_words *words,
+                                     uint8_t database)
 {
     const struct router_command *command = words->command;
     struct router_key_words keys = router_command_keys(command, words->args, words->arg_count);
-    return (struct acl_request){
+    struct acl_request request = {
         .command = command->on_cluster_port != NULL ? cluster_rule_of(router, words)
                                                     : router_users_command(router, command),
         .is_free = (command->flags & ROUTER_FLAG_NO_AUTH) != 0,
@@ -100,22 +139,24 @@ static struct acl_request request_of(const struct router *router, const struct r
                                                                    : words->arg_count - 1,
         .has_patterns = command->channels == ROUTER_CHANNEL_PATTERNS,
     };
+    databases_add(&request, command, database);
+    return request;
 }
 
 struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
-                                      const struct router_words *words)
+                                      const struct router_words *words, uint8_t database)
 {
-    const struct acl_request request = request_of(router, words);
+    const struct acl_request request = request_of(router, words, database);
     return acl_user_check(user, &request);
 }
 
 bool router_guard_hides_keys(const struct router *router, const struct acl_user *user,
-                             const struct router_words *words)
+                             const struct router_words *words, uint8_t database)
 {
     enum collection_command_id id = words->command->collection;
     if (user == NULL || (id != COLLECTION_SORT && id != COLLECTION_SORT_RO))
         return false;
-    const struct acl_request request = request_of(router, words);
+    const struct acl_request request = request_of(router, words, database);
     for (size_t i = 0; i < user->selector_count; i++) {
         if (acl_selector_reads_all(&user->selectors[i]) &&
             acl_selector_check(&user->selectors[i], &request).denial == ACL_ALLOWED)
@@ -130,16 +171,17 @@ BASE_COUNTER(router_stats, commands_denied, NULL, TOTAL, "commands",
 enum acl_denial router_guard_check(struct router *router,
                                    const struct router_connection *connection,
                                    const struct acl_user *user, const struct router_words *words,
-                                   enum router_context context)
+                                   uint8_t database, enum router_context context)
 {
-    static const char *const reasons[] = {NULL, "command", "key", "channel"};
-    static const char *const outcomes[] = {NULL, "command_denied", "key_denied", "channel_denied"};
+    static const char *const reasons[] = {NULL, "database", "command", "key", "channel"};
+    static const char *const outcomes[] = {NULL, "database_denied", "command_denied", "key_denied",
+                                           "channel_denied"};
     if (user == NULL)
         return ACL_ALLOWED;
-    struct acl_verdict verdict = router_guard_judge(router, user, words);
+    struct acl_verdict verdict = router_guard_judge(router, user, words, database);
     if (verdict.denial == ACL_ALLOWED)
         return ACL_ALLOWED;
-    bool is_command = verdict.denial == ACL_DENIED_COMMAND;
+    bool is_command = verdict.word == 0;
     const struct router_denied denied = {
         .reason = reasons[verdict.denial],
         .context = context,
@@ -244,11 +286,15 @@ static enum router_entry enter_known(struct router *router, struct router_connec
     if (connection->login != ROUTER_LOGIN_DONE &&
         (words->command->flags & ROUTER_FLAG_NO_AUTH) == 0)
         return turn_away(router, "NOAUTH Authentication required.");
+    const struct router_multi *multi = &connection->multi;
     enum acl_denial denial =
         router_guard_check(router, connection, connection->user, words,
-                           connection->multi.open ? ROUTER_IN_MULTI : ROUTER_AT_TOP);
+                           multi->open ? multi->database : connection->database,
+                           multi->open ? ROUTER_IN_MULTI : ROUTER_AT_TOP);
     if (denial == ACL_ALLOWED)
         return ROUTER_ENTERS;
+    if (denial == ACL_DENIED_DATABASE)
+        return turn_away(router, "NOPERM No permissions to access database");
     turn_away(router, "NOPERM this user has no permissions to ");
     if (denial == ACL_DENIED_COMMAND)
         base_builder_format(&router->scratch, "run the '%s' command", words->command->name);

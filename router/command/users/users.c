@@ -78,7 +78,8 @@ static bool may_monitor(const struct router *router, const struct router_connect
     const struct router_words words = {router_command_find(router_table(router), name), &name, 1};
     return connection->login != ROUTER_LOGIN_MISSING &&
            (connection->user == NULL ||
-            router_guard_judge(router, connection->user, &words).denial == ACL_ALLOWED);
+            router_guard_judge(router, connection->user, &words, connection->database).denial ==
+                ACL_ALLOWED);
 }
 
 /* The client whose own command has taken its rights still gets the reply. */

@@ -121,20 +121,20 @@ struct router_words {
 void router_guard_init(struct router *router);
 /* Whether any command lets the connection's user read the key. The type is router_may_read. */
 bool router_guard_may_read(const struct router *router, const struct router_connection *connection,
-                           struct base_bytes name);
+                           uint8_t database, struct base_bytes name);
 
-/* Has no side effect. */
+/* `database` is the one that the command runs in. Has no side effect. */
 struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
-                                      const struct router_words *words);
+                                      const struct router_words *words, uint8_t database);
 /* The same, and records a denial. `user` NULL: no users are stored, so all is allowed. */
 enum acl_denial router_guard_check(struct router *router,
                                    const struct router_connection *connection,
                                    const struct acl_user *user, const struct router_words *words,
-                                   enum router_context context);
+                                   uint8_t database, enum router_context context);
 /* Whether this is a SORT that must take no patterns. A pattern may read any key, and one selector has to allow
  * that together with the rest of the command. `user` may be NULL. */
 bool router_guard_hides_keys(const struct router *router, const struct acl_user *user,
-                             const struct router_words *words);
+                             const struct router_words *words, uint8_t database);
 /* Whether the command must not run while the users are unknown. Commands on keys need not wait here: the
  * courier sends none of that time (router/courier/users.h). */
 bool router_guard_needs_users(const struct router_words *words);
@@ -175,7 +175,7 @@ struct router_denial {
 };
 
 struct router_denied {
-    const char *reason; /* "command", "key", "channel" or "auth". */
+    const char *reason; /* "database", "command", "key", "channel" or "auth". */
     enum router_context context;
     struct base_bytes object, user;
 };

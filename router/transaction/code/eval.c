@@ -70,7 +70,8 @@ static bool allows(const void *context, const struct base_bytes *args, size_t ar
         router_command_find_words(router_table(router), args, arg_count, &router->scratch), args,
         arg_count};
     return words.command != NULL && router_command_arity_fits(words.command, arg_count) &&
-           router_guard_judge(router, batch->current->user, &words).denial == ACL_ALLOWED;
+           router_guard_judge(router, batch->current->user, &words, batch->eval.database).denial ==
+               ACL_ALLOWED;
 }
 
 /* Sets eval->script. False: the error is in router->scratch, or the batch wants rows. */
@@ -161,6 +162,7 @@ static bool begin(const struct router_execution *execution)
 static const char *denial_of(const struct router_batch *batch, const struct router_command *command)
 {
     static const char *const texts[] = {
+        [ACL_DENIED_DATABASE] = "ERR ACL failure in script: No permissions to access database",
         [ACL_DENIED_COMMAND] =
             "ERR The user executing the script can't run this command or subcommand",
         [ACL_DENIED_KEY] =
@@ -173,7 +175,8 @@ static const char *denial_of(const struct router_batch *batch, const struct rout
     if (!router_users_are_known(batch->router) && router_guard_needs_users(&words))
         return ROUTER_USERS_UNKNOWN;
     return texts[router_guard_check(batch->router, batch->current->call->connection,
-                                    batch->current->user, &words, ROUTER_IN_SCRIPT)];
+                                    batch->current->user, &words, batch->eval.database,
+                                    ROUTER_IN_SCRIPT)];
 }
 
 static const char *refusal_of(const struct router_batch *batch,

@@ -450,7 +450,8 @@ void router_collections_run(const struct router_execution *execution)
     run.follows_redis_8 = !router_replies_are_early(batch->router);
     run.hides_keys = router_guard_hides_keys(
         batch->router, batch->current->user,
-        &(struct router_words){statement->command, statement->args, statement->arg_count});
+        &(struct router_words){statement->command, statement->args, statement->arg_count},
+        statement->database);
     collection_command_run(command, &run);
     if (run.pace->is_stopped) {
         router_opening_drop(&running.opening);

@@ -61,6 +61,7 @@ static void exec_check(struct router *router, struct router_transaction *transac
 {
     static const struct router_command denied[] = {
         [ACL_ALLOWED] = {.name = "", .refusal = "ERR Command not allowed inside a transaction"},
+        [ACL_DENIED_DATABASE] = {.name = "", .refusal = NO_LONGER "access the database"},
         [ACL_DENIED_COMMAND] = {.name = "",
                                 .refusal = NO_LONGER "execute the command or subcommand"},
         [ACL_DENIED_KEY] = {.name = "", .refusal = NO_LONGER "touch the specified keys"},
@@ -74,8 +75,8 @@ static void exec_check(struct router *router, struct router_transaction *transac
         struct router_statement *statement = &transaction->statements.list[i];
         const struct router_words words = {statement->command, statement->args,
                                            statement->arg_count};
-        enum acl_denial denial =
-            router_guard_check(router, connection, transaction->user, &words, ROUTER_IN_MULTI);
+        enum acl_denial denial = router_guard_check(router, connection, transaction->user, &words,
+                                                    database, ROUTER_IN_MULTI);
         statement->database = database;
         if (denial != ACL_ALLOWED || router_guard_bars_from_multi(router, &words))
             statement->command = &denied[denial];

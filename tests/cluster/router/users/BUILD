@@ -8,6 +8,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     )
     for name in [
         "beside_redis",
+        "databases",
         "one_selector",
         "saved_files",
         "users",

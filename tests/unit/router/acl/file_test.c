@@ -48,22 +48,19 @@ Test(acl_file, rules_of_newer_servers_are_taken)
            "(~z resetchannels alldbs -@all +get)",
            "u=on sanitize-payload ~a* resetchannels &c -@all +@read -vemb "
            "(~z resetchannels -@all +get);");
+    expect("user u db=0,1 +@all (resetdbs)",
+           "u=off resetchannels db=0,1 +@all (resetchannels resetdbs -@all);");
     expect("user u on ~* &* +@all -@array -client|no-touch", "u=on ~* &* +@all -client|no-touch;");
     expect("user u +@json +JSON.GET (+@search +ft.search)",
            "u=off resetchannels -@all +json.get (resetchannels -@all +ft.search);");
 }
 
 /* To pass over one of these rules would leave the user more rights than the file gives. */
-Test(acl_file, slips_and_limits_on_databases_are_refused)
+Test(acl_file, slips_are_refused)
 {
 #define ERROR(rule) "line 1: Error in ACL SETUSER modifier '" rule "': "
-#define NO_LIMITS                                                                                  \
-    "torc cannot limit a user to some databases. Remove this rule if the user may have all of "    \
-    "them"
     expect("user u +@all -flushal", ERROR("-flushal") "Unknown command or category name in ACL");
     expect("user u +@all -@danger", ERROR("-@danger") "Unknown command or category name in ACL");
     expect("user u +@all -flushall.",
            ERROR("-flushall.") "Unknown command or category name in ACL");
-    expect("user u db=0,1 +@all", ERROR("db=0,1") NO_LIMITS);
-    expect("user u (resetdbs +@all)", ERROR("(resetdbs +@all)") NO_LIMITS);
 }

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "lib/base/levels.h"
 #include "tests/lib/counting.h"
 
 /* The example of FIPS 180-2: the SHA-256 of "abc". */
@@ -93,6 +94,10 @@ Test(acl_user, the_text_is_canonical)
         {"+@read -get +@read", "off resetchannels -@all +@read"},
         {"+select|1 -@fast +select|2", "off resetchannels -@all -@fast +select|2"},
         {"%RW~* ~a", "off %RW~* ~a resetchannels -@all"},
+        {"db=2 DB=255,1,1 +get", "off resetchannels db=1,255 -@all +get"},
+        {"db=1 resetdbs (&* db=0)", "off resetchannels resetdbs -@all (&* db=0 -@all)"},
+        {"db=1 alldbs", "off resetchannels -@all"},
+        {"db=1 reset", "off sanitize-payload resetchannels -@all"},
         {"(~a)) ( +get )",
          "off resetchannels -@all (~a) resetchannels -@all) (resetchannels -@all +get)"},
     };
@@ -112,9 +117,29 @@ Test(acl_user, wrong_rules_are_refused)
         {"#ABC", "64 characters"},        {"<abc", "'<...': The password"},
         {"(+get", "Unmatched"},           {"(on)", "Syntax error"},
         {"born=1", "Syntax error"},       {"+get|a)", "Syntax error"},
+        {"db=", "Syntax error"},          {"db=1,", "Syntax error"},
+        {"db=,1", "Syntax error"},        {"db=a", "Syntax error"},
+        {"db=256", "out of range"},       {"db=-1", "out of range"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
         cr_assert_not_null(strstr(apply("", cases[i][0]), cases[i][1]), "%s", cases[i][0]);
+}
+
+Test(acl_user, fewer_databases_are_fewer_rights)
+{
+    struct acl_user *one = user_of("db=1 +@all"), *two = user_of("db=1,2 +@all");
+    cr_assert(acl_user_keeps_rights(two, one) && !acl_user_keeps_rights(one, two));
+    acl_user_release(one);
+    acl_user_release(two);
+}
+
+Test(acl_user, only_a_limit_on_databases_needs_the_newest_level)
+{
+    static const char *const cases[] = {"db=0", "resetdbs", "(db=0)",
+                                        "alldbs ~db=1 &resetdbs +select|db=1"};
+    for (size_t i = 0; i < 4; i++)
+        cr_assert_eq(acl_text_level_for_previous_release(base_bytes_text(apply("", cases[i]))),
+                     i < 3 ? CLUSTER_LEVEL_SAFE : 0);
 }
 
 Test(acl_user, the_text_has_a_limit)

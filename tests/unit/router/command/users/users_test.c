@@ -432,6 +432,20 @@ Test(router_users, a_blocked_client_is_closed_when_its_user_loses_the_key)
     cr_assert(world.closed[loser] && !world.closed[other]);
 }
 
+Test(router_users, the_previous_level_stores_no_limit_on_databases)
+{
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "ACL SETUSER u db=1\r\n");
+    cr_assert_not_null(strstr(world.replies[client], "needs level 24 for rules on databases"));
+    expect(client, "-ERR");
+    cr_assert_eq(world.sent[WIRE_TYPE_PLACE], 0);
+    say(client, "ACL SETUSER u alldbs +get\r\n");
+    answer_place();
+    expect(client, "+OK");
+    expect_stored("u", "born=1 off resetchannels -@all +get");
+}
+
 /* ---- Leases ---- */
 
 #define HASH_OF_X "#2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"

@@ -51,6 +51,7 @@ struct shard_events {
     struct base_conditions silent, leaderless, degraded, slow, clock_wrong, no_time, blocked,
         disk_full, state_full, routers;
     struct seen_replicas seen, seen_before;
+    bool has_logged_old_level;
     /* So many of each were logged. */
     size_t kept_copies;
     uint64_t splits, damaged, replacement_orders, recommendations;
@@ -546,10 +547,24 @@ void shard_events_refused(struct shard_events *events, enum torc_status status, 
     base_process_events_refused(&events->process, status, node);
 }
 
+static void log_old_level(struct shard_events *events, uint64_t now_ms)
+{
+    const struct cluster_map *map = shard_node_map(events->node);
+    if (!events->has_logged_old_level)
+        base_log(BASE_LOG_ERROR, "upgrade_needed", "node=%u feature_level=%u why=\"%s\"",
+                 events->id, map->feature_level, SHARD_UPGRADE_TEXT);
+    events->has_logged_old_level = true;
+    shard_map_events_look(&events->map, map, now_ms);
+}
+
 void shard_events_look(struct shard_events *events, uint64_t now_ms)
 {
     if (!base_process_events_look(&events->process, now_ms))
         return;
+    if (shard_node_awaits_upgrade(events->node)) {
+        log_old_level(events, now_ms);
+        return; /* Other lines would only tell of the effects, such as shards without leaders. */
+    }
     /* Causes come before their effects. */
     log_silence(events, now_ms);
     log_slowness(events, now_ms);

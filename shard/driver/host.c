@@ -198,8 +198,7 @@ static void connect_peers(struct host *host, const struct cluster_map *map)
         if (peer == NULL)
             continue;
         /* The first beacon must not wait for a handshake on a link that is full by then. */
-        if (map->feature_level >= CLUSTER_LEVEL_STEADY &&
-            shard_node_shares_group(host->node, node->id))
+        if (shard_node_shares_group(host->node, node->id))
             net_open_bypass(host->net, peer);
         host->peer_nodes[host->peer_count] = node->id;
         /* net_connect returns the same peer for the same address. */

@@ -117,7 +117,7 @@ static void find(struct shard_clocks *clocks, const struct shard_clock_sample *h
     clocks->is_known = clocks->machine_count == 1 ||
                        (clocks->machine_count > 1 && is_median_sure(clocks, heard, now_ms));
     /* A cluster of two nodes sets expiries from its guess, so it must not wait for a pulse. */
-    if (age_ms == AGE_UNKNOWN && (clocks->machine_count == 2 || clocks->has_no_pulses))
+    if (age_ms == AGE_UNKNOWN && clocks->machine_count == 2)
         age_ms = 0;
     if (count == 2 && clocks->machine_count >= 2 && age_ms != AGE_UNKNOWN)
         decide_between_two(clocks, heard, (int64_t)age_ms);

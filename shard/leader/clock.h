@@ -58,7 +58,6 @@ struct shard_clocks {
 
     uint32_t node;                   /* This one. */
     uint32_t machine, machine_count; /* This node's, and how many the cluster has. */
-    bool has_no_pulses;              /* The feature level is too low. */
     bool serves_alone;               /* This machine has most voters of a shard. */
     struct shard_clock_peer peers[SHARD_CLOCK_NODES_MAX];
     uint32_t peer_count;

@@ -34,7 +34,7 @@ static inline bool is_recent(const struct shard_clocks *clocks,
 
 static inline bool is_checked(const struct shard_clocks *clocks)
 {
-    return clocks->peer_count > 0 && clocks->machine_count > 1 && !clocks->has_no_pulses;
+    return clocks->peer_count > 0 && clocks->machine_count > 1;
 }
 
 /* Returns the latest time that this node may put into a stamp. */

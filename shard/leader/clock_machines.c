@@ -67,7 +67,6 @@ void shard_clocks_place(struct shard_clocks *clocks, const struct cluster_map *m
     /* Fewer than three hosts cannot outvote one of them, but their nodes can still outvote a process. */
     bool by_host = count_machines(map, is_shut_out, true /* by host */) >= 3;
     clocks->machine_count = count_machines(map, is_shut_out, by_host);
-    clocks->has_no_pulses = map->feature_level < CLUSTER_LEVEL_MEMBERS;
     clocks->node = own_node;
     clocks->machine = SHARD_CLOCK_NODES_MAX;
     take_nodes(clocks, map, is_shut_out);

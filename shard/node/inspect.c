@@ -15,6 +15,11 @@ bool shard_node_disk_is_full(const struct shard_node *node)
     return node_room(node->health)->full;
 }
 
+bool shard_node_awaits_upgrade(const struct shard_node *node)
+{
+    return node_awaits_upgrade(&node->core);
+}
+
 const struct access_record *shard_node_access(const struct shard_node *node)
 {
     return &node->core.access.record;
@@ -35,13 +40,12 @@ int64_t shard_node_clock_error_ms(const struct shard_node *node)
     return shard_clocks_error_ms(&node->core.clocks, node->core.config.id);
 }
 
-/* Below CLUSTER_LEVEL_MEMBERS a peer may run a version without pulses. */
+/* Only nodes that serve exchange pulses, and without those, silence means nothing. */
 uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer)
 {
     const struct node_core *core = &node->core;
     size_t at = BASE_LOWER_BOUND(i, core->peer_count, core->peers[i].id < peer);
-    if (at == core->peer_count || core->peers[at].id != peer ||
-        core->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+    if (at == core->peer_count || core->peers[at].id != peer || !node_serves(core))
         return 0;
     return core->now_ms - core->peers[at].heard_ms;
 }

@@ -64,6 +64,8 @@ const char *shard_node_why_not_ready(struct shard_node *node)
         return "the node has no cluster map: `torc-admin init` or `grow` gives it one";
     if (self == NULL || !cluster_node_has_address(self))
         return "the node was removed from the cluster";
+    if (node_awaits_upgrade(core))
+        return SHARD_UPGRADE_TEXT;
     if (node->watch.was_ready)
         return NULL;
     if (core->greeting)
@@ -81,7 +83,7 @@ const char *shard_node_why_not_ready(struct shard_node *node)
 
 static void tally_peers(const struct node_core *node, struct tally *tally)
 {
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+    if (!node_serves(node))
         return; /* Without pulses, silence means nothing. */
     for (size_t i = 0; i < node->peer_count; i++) {
         if (node->now_ms - node->peers[i].reached_ms >= NODE_SILENT_MS)
@@ -207,8 +209,7 @@ static void tally_replica(const struct node_core *node, const struct node_replic
     tally->moved_bytes += shard_moves_counters(moves)->moved_bytes;
     for (struct move_cursor cursor = {0}; shard_moves_status(moves, &cursor, &move);)
         tally->differing += move.differs;
-    if (node->map.feature_level >= CLUSTER_LEVEL_GUARDS)
-        tally->differing += shard_first_count_differs(shard_service_machine(replica->service));
+    tally->differing += shard_first_count_differs(shard_service_machine(replica->service));
     tally_transactions(node, replica->service, tally);
     tally_journal(replica, tally);
     shard_service_add_backlog(replica->service, &node->clocks, node->now_ms, &tally->backlog);

@@ -348,12 +348,24 @@ static bool turn_replicas(struct shard_node *node)
     return core->counters.damaged != damaged;
 }
 
+/* Runs the parts that change the map or the stored rows. Returns when one is due again. */
+static uint64_t turn_changes(struct shard_node *node)
+{
+    uint64_t at_ms = node_balancer_turn(node->balancer);
+    node_publish_turn(node->lifecycle);
+    node_closing_turn(node->lifecycle);
+    node_removals_turn(node->lifecycle);
+    at_ms = base_earlier(at_ms, node_recounts_turn(&node->recounts, &node->core));
+    return base_earlier(at_ms, node_lifecycle_wake_at(node->lifecycle));
+}
+
 /* Runs all parts. Returns when one is due again. */
 static uint64_t turn_parts(struct shard_node *node)
 {
     struct node_core *core = &node->core;
-    if (core->map.version > 0) {
+    if (node_serves(core))
         node_births_turn(node->lifecycle);
+    if (core->map.version > 0) {
         node_addresses_turn(core);
         node_map_turn(core, node_members_change(node->repair));
         node_access_turn(core);
@@ -370,17 +382,13 @@ static uint64_t turn_parts(struct shard_node *node)
     at_ms = base_earlier(at_ms, node_repair_turn(node->repair));
     if (turn_replicas(node))
         at_ms = core->now_ms; /* The damaged replica must give up leading. */
-    at_ms = base_earlier(at_ms, node_balancer_turn(node->balancer));
-    node_publish_turn(node->lifecycle);
+    if (node_serves(core))
+        at_ms = base_earlier(at_ms, turn_changes(node));
     if (core->requesters.push_at_ms <= core->now_ms)
         node_requesters_push_map(core);
-    node_closing_turn(node->lifecycle);
-    node_removals_turn(node->lifecycle);
     node_flush_turn(core);
     at_ms = base_earlier(at_ms, node_trim_turn(node->repair));
-    at_ms = base_earlier(at_ms, node_recounts_turn(&node->recounts, core));
-    /* Later steps give these three more work, so their deadlines are known only now. */
-    at_ms = base_earlier(at_ms, node_lifecycle_wake_at(node->lifecycle));
+    /* Later steps give these two more work, so their deadlines are known only now. */
     at_ms = base_earlier(at_ms, node_groups_wake_at(node->groups));
     return base_earlier(at_ms, node_core_wake_at(core));
 }

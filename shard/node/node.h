@@ -172,6 +172,8 @@ bool shard_node_is_drained(const struct shard_node *node);
 
 /* The newest map that this node knows; version 0: none. The driver connects to its nodes. */
 const struct cluster_map *shard_node_map(const struct shard_node *node);
+/* Whether the map's feature level is too old for this version to serve clients (core/gates.c). */
+bool shard_node_awaits_upgrade(const struct shard_node *node);
 /* The newest access record that this node knows. Valid until the next call that changes the node. */
 const struct access_record *shard_node_access(const struct shard_node *node);
 /* Where a node of that map is reached: at the address that it has announced, or else at the map's. Valid

@@ -27,6 +27,8 @@ static void receive_group_message(struct node_core *core, const struct node_peer
                                   uint32_t group, struct consensus_message *message)
 {
     struct node_replica *replica = node_find_replica(core, group);
+    if (!node_runs_group(core, group))
+        return;
     message->node = peer->id;
     if (replica == NULL || replica->consensus == NULL || replica->replica != message->to ||
         replica->is_stopped || is_elsewhere(replica, message->from, peer) ||
@@ -175,7 +177,7 @@ static bool receive_part(struct shard_node *node, const struct node_sender *send
     struct node_core *core = &node->core;
     struct node_replica *replica = node_find_replica(core, part->group);
     if (!has_place || replica == NULL || replica->service == NULL || replica->consensus == NULL ||
-        replica->is_damaged || replica->is_stopped || core->greeting ||
+        replica->is_damaged || replica->is_stopped || core->greeting || !node_serves(core) ||
         node_refuses_old_router(core, sender, part->knows_access) ||
         (part->unknown_access_version != 0 &&
          part->unknown_access_version <= core->access.record.version)) {

@@ -115,6 +115,19 @@ cc_library(
 )
 
 cc_library(
+    name = "trio_old",
+    testonly = True,
+    srcs = ["trio_old.c"],
+    hdrs = ["trio_old.h"],
+    deps = [
+        ":trio_map",
+        "//lib/base",
+        "//ring/cluster",
+        "//shard/machine",
+    ],
+)
+
+cc_library(
     name = "trio_map",
     testonly = True,
     srcs = ["trio_map.c"],

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "lib/base/builder.h"
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
@@ -160,11 +161,17 @@ void trio_power_loss(struct trio *trio, uint32_t id)
 
 struct trio *trio_new(uint32_t group_count)
 {
+    return trio_new_at(group_count, TORC_LEVEL_MAX);
+}
+
+struct trio *trio_new_at(uint32_t group_count, uint32_t level)
+{
     struct trio *trio = calloc(1, sizeof(*trio));
     TORC_ASSERT(trio != NULL);
     trio->allocator = counting_init(&trio->counting);
     TORC_ASSERT(group_count < TRIO_GROUPS_MAX);
     trio->group_count = group_count;
+    trio->level = level;
     trio->config = config_usual();
     trio->now_ms = 1000;
     trio->cluster.bytes[0] = 0xC1;
@@ -173,6 +180,7 @@ struct trio *trio_new(uint32_t group_count)
     for (uint32_t i = 0; i < TRIO_NODES; i++) {
         struct trio_host *host = &trio->hosts[i];
         base_pool_init(&host->pool, trio->allocator, TRIO_POOL_SIZE);
+        host->level = level;
         host->kv = store_sim_kv_new(trio->allocator, i + 1);
         host->storage.bytes[0] = (uint8_t)(0x50 + i);
         host->note = base_builder_empty(trio->allocator);
@@ -438,6 +446,11 @@ void trio_run(struct trio *trio, uint64_t ms)
     }
 }
 
+void trio_settle(struct trio *trio)
+{
+    trio_run(trio, 1500);
+}
+
 void trio_check_rarely(struct trio *trio)
 {
     trio->checks_rarely = true;
@@ -595,7 +608,7 @@ static void make_map(struct trio *trio)
     cluster_map_reserve(map, TRIO_NODES, trio->group_count + 1, TRIO_VNODE_BITS);
     map->cluster = trio->cluster;
     map->version = 1;
-    map->feature_level = 1;
+    map->feature_level = trio->level;
     map->read_mode = CONSENSUS_READ_QUORUM;
     map->limits = (struct wire_limits){
         .key_size_max = 4096, .value_size_max = 65536, .request_size_max = 131072};
@@ -616,8 +629,10 @@ static void make_map(struct trio *trio)
     TORC_ASSERT(trio->group_count > 0);
     for (uint32_t vnode = 0; vnode < 1u << TRIO_VNODE_BITS; vnode++) {
         map->owners[vnode] = 1 + vnode % trio->group_count;
+        map->targets[vnode] = map->owners[vnode];
         map->epochs[vnode] = 1;
     }
+    map->next_group = trio->group_count + 1;
     TORC_ASSERT(cluster_map_flaw(map) == NULL);
 }
 

@@ -36,8 +36,11 @@ struct trio_result {    /* Newest RESULT that the client received. */
     uint32_t leader_node;
 };
 
-/* Starts three nodes without a map. trio_init makes a map with `group_count` data groups. */
+/* Starts three nodes without a map. trio_init makes a map with `group_count` data groups. The map has the newest
+ * feature level, and the disks are marked with it already, so the nodes take the map at the first attempt. */
 struct trio *trio_new(uint32_t group_count);
+/* The same for another level. */
+struct trio *trio_new_at(uint32_t group_count, uint32_t level);
 void trio_free(struct trio *trio);
 
 /* Sends the first map to every node. */
@@ -49,6 +52,8 @@ void trio_init_with(struct trio *trio, const struct cluster_map *map);
 void trio_drain(struct trio *trio, uint32_t id);
 /* Runs all nodes for this time, in steps of one millisecond. */
 void trio_run(struct trio *trio, uint64_t ms);
+/* Runs long enough for all nodes to have the newest map, and to have exchanged pulses. */
+void trio_settle(struct trio *trio);
 /* Checks the nodes' invariants once a second instead of in every turn. A check reads all request records. */
 void trio_check_rarely(struct trio *trio);
 /* Runs until every group has a leader that serves. Returns false if that takes longer than `ms`. */

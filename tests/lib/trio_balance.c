@@ -11,7 +11,7 @@ struct trio *trio_balance_new(void)
     struct trio *trio = trio_new(TRIO_NODES);
     trio_init(trio);
     TORC_ASSERT(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, TORC_LEVEL_MAX);
+    trio_settle(trio);
     for (uint32_t group = 0; group <= TRIO_NODES; group++)
         trio_txn_lead(trio, group, group == CLUSTER_PLACEMENT_GROUP ? 1 : group);
     return trio;

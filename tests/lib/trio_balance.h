@@ -6,7 +6,7 @@
 
 #include "tests/lib/trio_map.h"
 
-/* Starts a trio at the newest feature level, in which node N leads shard N, and node 1 the placement group. */
+/* Starts a trio in which node N leads shard N, and node 1 the placement group. */
 struct trio *trio_balance_new(void);
 void trio_balance_set(struct trio *trio, struct cluster_auto_balance settings);
 /* Gives node 1 a USAGE with this body, in the name of node `from`. The node's own messages still count. */

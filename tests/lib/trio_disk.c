@@ -131,7 +131,7 @@ void trio_format(struct trio *trio, uint32_t id)
     store_kv_close(host->kv);
     host->kv = store_sim_kv_new(trio->allocator, id);
     host->incarnation = 0;
-    host->level = 0;
+    host->level = trio->level;
     base_builder_clear(&host->note);
     trio_storage_change(trio, id);
 }

@@ -57,7 +57,7 @@ void trio_raise_level(struct trio *trio, uint32_t level)
     place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
     place.raise_level = &raise;
     trio_change(trio, &place);
-    trio_run(trio, 1500);
+    trio_settle(trio);
 }
 
 void trio_add_group(struct trio *trio, uint32_t id)
@@ -127,7 +127,7 @@ void trio_init_with_dead_node(struct trio *trio)
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
     TORC_ASSERT(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
 }
 
 void trio_move_replica(struct trio *trio, uint32_t group, uint32_t from, uint32_t to)

@@ -14,16 +14,10 @@ struct trio *trio_recover_new(uint32_t consensus, uint32_t lease_ms)
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
-    map.feature_level = CLUSTER_LEVEL_PLACES;
-    map.next_group = SHARD + 1;
     map.groups[0].consensus = map.groups[SHARD].consensus = consensus;
     map.lease_ms = lease_ms;
     map.read_mode = lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
-    for (uint32_t vnode = 0; vnode < VNODES; vnode++)
-        map.targets[vnode] = SHARD;
     TORC_ASSERT(cluster_map_flaw(&map) == NULL);
-    trio_init_with(trio, &map); /* The nodes refuse it until they have stored its level. */
-    trio_run(trio, 50);
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
     TORC_ASSERT(trio_run_until_serving(trio, 5000 + 10 * lease_ms));

@@ -7,7 +7,7 @@
 
 #include "tests/lib/trio_map.h"
 
-/* Starts a trio at the feature level of recoveries. `consensus` is an enum cluster_consensus. */
+/* Starts a trio with one shard. `consensus` is an enum cluster_consensus. */
 struct trio *trio_recover_new(uint32_t consensus, uint32_t lease_ms);
 
 /* Returns a step of the run with this number. FENCE and FORCE name both groups. */

@@ -11,17 +11,11 @@ struct trio *trio_txn_new(enum cluster_commit commit, enum trio_txn_layout layou
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
-    map.feature_level = CLUSTER_LEVEL_PROTOCOLS;
     map.commit = commit;
-    map.next_group = TRIO_TXN_GROUPS + 1;
-    for (size_t vnode = 0; vnode < (size_t)1 << map.vnode_bits; vnode++)
-        map.targets[vnode] = map.owners[vnode];
     for (uint32_t group = 1; group <= TRIO_TXN_GROUPS && layout == TRIO_TXN_APART; group++) {
         map.groups[group].replicas[0] = map.groups[group].replicas[group - 1];
         map.groups[group].replica_count = 1;
     }
-    trio_init_with(trio, &map); /* The nodes refuse it until they have stored its level. */
-    trio_run(trio, 50);
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
     bool serves = trio_run_until_serving(trio, 5000);

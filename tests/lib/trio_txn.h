@@ -14,7 +14,7 @@ enum trio_txn_layout {
     TRIO_TXN_APART,
 };
 
-/* Starts a trio at the feature level of protocols, and runs until all groups serve. With
+/* Starts a trio, and runs until all groups serve. With
  * TRIO_TXN_REPLICATED too, node n leads group n. */
 struct trio *trio_txn_new(enum cluster_commit commit, enum trio_txn_layout layout);
 /* Makes the node the leader of the group. */

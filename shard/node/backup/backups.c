@@ -247,7 +247,7 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
                                  node->now_ms)
                    ? NULL
                    : malformed;
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->greeting)
+    if (!node_serves(node) || node->greeting)
         return "is not ready for backups";
     if (request->step == TORC__WIRE__BACKUP__STEP__TRIM)
         return node_trim_journals(node, arguments) ? NULL : malformed;

@@ -7,10 +7,9 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/base/levels.h"
 #include "shard/node/core/core.h"
 
-/* The value is an AnnounceAddresses. Earlier versions ignore the row. */
+/* The value is an AnnounceAddresses. */
 static const uint8_t addresses_key[] = {'m', 'a', 'd', 'd', 'r'};
 
 static struct cluster_nodes map_nodes(const struct node_core *node)
@@ -107,11 +106,6 @@ static const char *take_own(struct node_core *node, const Torc__Wire__AnnounceAd
         cluster_addresses_find(&node->addresses.known, node->config.id);
     if (!cluster_address_is_valid(message->own))
         return "an address must be such as tcp://10.0.0.4:7380, in at most 255 bytes";
-    /* Earlier versions would drop the announcement, and the map would refuse the address. */
-    if (strlen(message->own) >= CLUSTER_SHORT_ADDRESS_SIZE &&
-        node->map.feature_level < CLUSTER_LEVEL_PLACES)
-        return CLUSTER_LEVEL_TEXT("an address of more than 63 bytes needs feature level ", PLACES,
-                                  "");
     if (self == NULL || !cluster_node_has_address(self))
         return "this node was removed from the cluster";
     if (before != NULL && strcmp(before->address, message->own) == 0 &&
@@ -176,7 +170,7 @@ static void follow_own(struct node_core *node)
         done.in_map = true;
         done.map_version = node->map.version;
         announce(node, done);
-    } else if (node->map.feature_level >= CLUSTER_LEVEL_MEMBERS) {
+    } else if (node_serves(node)) {
         place_own(node, self, own);
     }
 }

@@ -56,8 +56,7 @@ void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, e
                           const ProtobufCMessage *body, struct base_bytes payload)
 {
     struct node_peer *peer = node_find_peer(node, to);
-    if (peer == NULL || payload.size < SHARD_LINK_BULK_SIZE ||
-        node->map.feature_level < CLUSTER_LEVEL_STEADY) {
+    if (peer == NULL || payload.size < SHARD_LINK_BULK_SIZE) {
         node_send(node, to, 0, type, body, payload);
         return;
     }
@@ -90,7 +89,7 @@ uint64_t node_send_beacons(struct node_core *node)
 {
     static const uint8_t padding[SHARD_LINK_PADDING_SIZE];
     uint64_t at_ms = BASE_NEVER;
-    if (node->map.feature_level < CLUSTER_LEVEL_STEADY)
+    if (!node_serves(node))
         return at_ms;
     for (size_t i = 0; i < node->peer_count; i++) {
         struct node_peer *peer = &node->peers[i];

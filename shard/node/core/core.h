@@ -286,6 +286,16 @@ static inline bool node_holds(const struct node_core *node)
     return node->fence.hold != 0;
 }
 
+/* gates.c */
+/* Whether the node has a map of a level at which this version serves. Otherwise it runs at most shard 0. */
+bool node_serves(const struct node_core *node);
+/* Whether the node has a map of an older level. A new node, which has no map, is not old. */
+bool node_awaits_upgrade(const struct node_core *node);
+/* Whether a replica of the group gets ticks and messages. Otherwise it only applies what its own log has decided. */
+bool node_runs_group(const struct node_core *node, uint32_t group);
+/* Whether a message of this type may go to a peer, or come from one. */
+bool node_gates_pass(const struct node_core *node, enum wire_type type);
+
 /* note.c */
 /* `ret_note` must be zeroed. TORC_DAMAGED: the bytes are no note. */
 enum torc_status node_note_decode(struct base_bytes bytes, const struct base_allocator *allocator,
@@ -377,7 +387,7 @@ void node_free_peers(struct node_core *node);
  * earlier incarnation, and for the first time. */
 enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer, bool on_dealer,
                                  const struct wire_envelope *envelope);
-/* Whether the start-up handshake lets a message of this type go to the peer, or come from it. */
+/* Whether the gates and the start-up handshake let a message of this type go to the peer, or come from it. */
 bool node_may_exchange(const struct node_core *node, const struct node_peer *peer,
                        enum wire_type type);
 /* Call it for every accepted message of a peer. */

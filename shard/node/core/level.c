@@ -11,8 +11,6 @@
 #include "lib/base/version.h"
 #include "shard/node/core/core.h"
 
-_Static_assert((int)TORC_LEVEL_MAX >= (int)CLUSTER_LEVEL_MOVES, "this version moves vnodes");
-
 void node_level_init(struct node_core *node)
 {
     node->level.stored = node->config.level < TORC_LEVEL_MIN ? TORC_LEVEL_MIN : node->config.level;

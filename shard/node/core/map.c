@@ -42,7 +42,8 @@ void node_map_put(struct store_batch *batch, const struct cluster_map *map)
 
 /* Writes the map for the next start of this node, which then knows the addresses of its peers. It is
  * never the truth for voting. A flush writes all of the state that is in memory, and while vnodes
- * move there are several maps a second: so only new addresses, and the end of a hold, are worth one. */
+ * move there are several maps a second: so only new addresses, a new level and the end of a hold are worth
+ * one. */
 static void write_map_hint(struct node_core *node, bool flush)
 {
     struct store_batch *batch = store_batch_new(node->allocator);
@@ -123,6 +124,8 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     struct cluster_map_birth birth = node_cluster_birth(node);
     bool nodes_change = !same_nodes(&node->map, map);
     bool ends_recovery = map->recovery.ended != node->map.recovery.ended;
+    /* With an old map, a restarted node would serve nobody until it gets the raised one again. */
+    bool raises_level = map->feature_level != node->map.feature_level;
     if (node->map.version == 0)
         node_greet(node); /* The start knew no peer to wait for. */
     cluster_map_copy(&node->map, map);
@@ -130,7 +133,7 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     node_rebuild_peers(node);
     if (nodes_change)
         node_greet_now(node);
-    write_map_hint(node, nodes_change || ends_recovery);
+    write_map_hint(node, nodes_change || ends_recovery || raises_level);
     note_new_map(node);
     if (nodes_change)
         node->nodes_version = map->version;

@@ -44,8 +44,7 @@ static void take_newer_map(struct node_core *node, const Torc__Wire__MapReply *r
 static void bring_map(struct node_core *node, uint32_t to, uint64_t its_version)
 {
     const struct cluster_map_node *peer = cluster_map_find_node(&node->map, to);
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->map.birth.hash == 0 ||
-        peer == NULL || its_version >= node->nodes_version ||
+    if (node->map.birth.hash == 0 || peer == NULL || its_version >= node->nodes_version ||
         (its_version == 0 && !peer->joined && node->map.groups[0].order == 0))
         return;
     Torc__Wire__Init init = TORC__WIRE__INIT__INIT;

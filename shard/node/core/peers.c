@@ -118,6 +118,8 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
 bool node_may_exchange(const struct node_core *node, const struct node_peer *peer,
                        enum wire_type type)
 {
+    if (!node_gates_pass(node, type))
+        return false;
     if ((peer->welcomed && node->works_with_peers) || TORC_MUTANT(NO_GREETING))
         return true;
     /* Replicas send these types, and so vouch for their logs. The other types help nodes to find each other. */

@@ -71,6 +71,8 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
         return;
     }
     const char *refusal = recovery_refusal(node, place);
+    if (!node_serves(node) && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
+        refusal = SHARD_UPGRADE_TEXT;
     if (refusal == NULL)
         refusal = users_refusal(node, place);
     if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {

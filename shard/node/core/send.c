@@ -160,13 +160,6 @@ static void pack_and_forward(struct node_core *node, uint32_t proxy, uint64_t ro
     base_builder_fini(&packed);
 }
 
-/* Versions up to 0.20.3 refuse a FORWARD with a USAGE. */
-static bool may_take_proxy(const struct node_core *node, enum wire_type type)
-{
-    return wire_leg_carries(WIRE_LEG_FROM_ORIGIN, type) &&
-           (type != WIRE_TYPE_USAGE || node->map.feature_level >= CLUSTER_LEVEL_JOINT);
-}
-
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
@@ -175,7 +168,7 @@ void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_ty
         return;
     if (type == WIRE_TYPE_RESULT || type == WIRE_TYPE_BACKUP_REPLY)
         node_audit_answer(node, route, (const Torc__Wire__Result *)body);
-    uint32_t proxy = peer != NULL && may_take_proxy(node, type)
+    uint32_t proxy = peer != NULL && wire_leg_carries(WIRE_LEG_FROM_ORIGIN, type)
                          ? wire_paths_send(&node->paths, to, node->now_ms)
                          : 0;
     if (proxy == 0 && route < NODE_ORIGIN_ROUTES)

@@ -67,6 +67,11 @@ struct shard_node_config {
     "have writes that the cluster has lost; to use this machine again, format a new directory, "   \
     "and run `torc-admin node add ADDRESS`"
 
+/* Why a node with a map of an old feature level does not serve (gates.c). */
+#define SHARD_UPGRADE_TEXT                                                                         \
+    "this version serves no client at the cluster's feature level: start it on all nodes, and "    \
+    "run `torc-admin upgrade`"
+
 /* Why a node ends whose handshake has failed. */
 #define SHARD_OLDER_COPY_TEXT                                                                      \
     "a peer saw writes that this log lacks: this data directory is an older copy, and lacks "      \

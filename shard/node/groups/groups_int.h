@@ -13,6 +13,7 @@ struct node_leader { /* The leader of a group that has no replica here. */
 };
 
 struct node_replica_groups { /* Each replica with consensus has one. */
+    uint64_t ran_ms;         /* Its last turn. */
     bool may_rest;           /* As consensus was last told. */
     uint32_t stretch_ms;     /* The same. */
     /* While it rests: when its next turn is due, so that no turn of the node has to ask. */

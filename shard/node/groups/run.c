@@ -13,6 +13,7 @@ enum { NODE_ROUNDS_MAX = 4 }; /* A group with more work than this in one turn wa
 enum {
     STOPPED_RETRY_MS = 5
 }; /* A stopped replica has no timers, and looks so often until it is at rest. */
+enum { REPLAY_INTERVAL_MS = 1 }; /* Not 0, because the replay may wait for the store. */
 
 /* A replica keeps its buffers between turns, so that a steady load allocates nothing. Each kind of
  * buffer may keep so many bytes in all replicas together. */
@@ -210,8 +211,7 @@ static void trim(const struct node_core *node, struct node_replica *replica)
 
 static void step(struct node_core *node, struct node_replica *replica)
 {
-    bool may_rest = node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
-                    node->replica_count > node->config.restless_groups_max;
+    bool may_rest = node_serves(node) && node->replica_count > node->config.restless_groups_max;
     if (may_rest != replica->groups->may_rest)
         node_tell_replica(node, replica,
                           (struct consensus_event){.type = CONSENSUS_REST, .u.may_rest = may_rest});
@@ -222,9 +222,11 @@ static void step(struct node_core *node, struct node_replica *replica)
             node, replica,
             (struct consensus_event){.type = CONSENSUS_STRETCH, .u.stretch_ms = stretch_ms});
     replica->groups->stretch_ms = stretch_ms;
-    if (!replica->is_stopped)
+    /* Without a tick, not even the only voter of a group elects itself. */
+    if (!replica->is_stopped && node_runs_group(node, replica->group))
         node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
     node_replica_runs(replica);
+    replica->groups->ran_ms = node->now_ms;
     for (int round = 0; round < NODE_ROUNDS_MAX; round++) {
         lead(node, replica);
         run_group(node, replica);
@@ -313,6 +315,11 @@ uint64_t node_replica_wake_at(const struct node_core *node, const struct node_re
         return BASE_NEVER;
     if (replica->dirty)
         return node->now_ms;
+    /* The timers of consensus would be due all the time. The replay takes as many turns as it needs. */
+    if (!node_runs_group(node, replica->group))
+        return shard_group_is_idle(replica->consensus) || replica->trouble_stays
+                   ? BASE_NEVER
+                   : replica->groups->ran_ms + REPLAY_INTERVAL_MS;
     if (replica->groups->rests)
         return replica->groups->rests_until_ms;
     uint64_t wake_at = shard_group_wake_at(replica->consensus);

@@ -62,7 +62,7 @@ uint64_t node_health_turn(struct node_health *health)
     uint64_t at_ms = node_damaged_turn(health->node);
     if (health->node->now_ms < health->stop_until_ms)
         node_stop_turn(health);
-    if (health->node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+    if (!node_serves(health->node))
         return at_ms;
     at_ms = base_earlier(at_ms, node_pulse_turn(health));
     node_handover_turn(health);

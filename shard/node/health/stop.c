@@ -41,7 +41,7 @@ void node_stop_begin(struct node_health *health)
         node->now_ms + (uint64_t)STOP_TIMEOUTS * node->config.timing.election_timeout_ms;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (replica->state == NODE_REPLICA_RUNNING)
+        if (replica->state == NODE_REPLICA_RUNNING && node_runs_group(node, replica->group))
             node_replica_health(node, replica)->awaits_successor = true;
     }
 }

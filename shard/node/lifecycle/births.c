@@ -268,23 +268,13 @@ static void add_mark(struct node_core *node, struct marks *marks,
 /* Asks the placement group to mark the ids. The answer is the next map. */
 static void ask_to_mark(struct node_core *node, struct marks *marks)
 {
+    Torc__Wire__MarkAllUsed all = TORC__WIRE__MARK_ALL_USED__INIT;
+    all.marks = marks->pointers;
+    all.n_marks = marks->count;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    uint32_t to = node_place_target(node);
-    if (node->map.feature_level >= CLUSTER_LEVEL_MEMBERS) {
-        Torc__Wire__MarkAllUsed all = TORC__WIRE__MARK_ALL_USED__INIT;
-        all.marks = marks->pointers;
-        all.n_marks = marks->count;
-        place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED;
-        place.mark_all_used = &all;
-        node_place(node, to, &place);
-        return;
-    }
-    for (size_t i = 0; i < marks->count; i++) {
-        place.id = marks->list[i].replica;
-        place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_USED;
-        place.mark_used = &marks->list[i];
-        node_place(node, to, &place);
-    }
+    place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED;
+    place.mark_all_used = &all;
+    node_place(node, node_place_target(node), &place);
 }
 
 /* Starts the replica if the map marked its id for this record, and gives it up if the mark is for

@@ -99,8 +99,7 @@ void node_closing_turn(struct node_lifecycle *lifecycle)
 {
     struct node_core *node = lifecycle->node;
     bool due = node->now_ms >= lifecycle->closing_at_ms;
-    if (node->map.feature_level < CLUSTER_LEVEL_CLOSES ||
-        (!due && lifecycle->closing_map == node->map.version))
+    if (!due && lifecycle->closing_map == node->map.version)
         return;
     bool any = false;
     for (size_t i = 0; i < node->replica_count; i++) {

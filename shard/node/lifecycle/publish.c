@@ -138,7 +138,7 @@ void node_publish_turn(struct node_lifecycle *lifecycle)
     struct node_core *node = lifecycle->node;
     struct unpublished unpublished = {0};
     bool waits = lifecycle->publish_at_ms != BASE_NEVER && node->now_ms < lifecycle->publish_at_ms;
-    if (node->map.feature_level < CLUSTER_LEVEL_MOVES || waits)
+    if (waits)
         return;
     compare(lifecycle, &unpublished);
     bool pauses = pause_is_wanted(node);

@@ -3,7 +3,6 @@
  */
 #include <string.h>
 
-#include "lib/base/levels.h"
 #include "ring/cluster/recovery.h"
 #include "shard/machine/format/flushed.h"
 #include "shard/node/recover/recover_int.h"
@@ -62,10 +61,9 @@ static struct node_outcome check_run(const struct node_core *node,
 {
     if (request->number == 0 || request->number > CLUSTER_RECOVERIES_MAX)
         return (struct node_outcome){TORC_INVALID, "it was told a number that no run can have"};
-    if (node->level.stored < CLUSTER_LEVEL_PLACES || node->map.version == 0)
-        return (struct node_outcome){
-            TORC_UNSUPPORTED,
-            CLUSTER_LEVEL_TEXT("it has no map, or its data is below feature level ", PLACES, "")};
+    if (!node_serves(node))
+        return (struct node_outcome){TORC_UNSUPPORTED,
+                                     "it has no map, or waits for `torc-admin upgrade`"};
     if (request->number <= node->fence.note.number || request->number <= node->map.recovery.begun)
         return (struct node_outcome){TORC_STALE,
                                      "it has noted another run of `torc-admin recover`"};

@@ -18,8 +18,8 @@ void node_handle_recover(struct node_core *node, struct node_lifecycle *lifecycl
                          const Torc__Wire__Recover *request)
 {
     Torc__Wire__Recover__Step step = request->step;
-    bool obeys = node_holds(node) && request->number == node->fence.note.number &&
-                 request->run == node->fence.note.run;
+    bool obeys = node_holds(node) && node_serves(node) &&
+                 request->number == node->fence.note.number && request->run == node->fence.note.run;
     if (node->fatal != NULL)
         return; /* The node may be lost, and its next turn ends it. */
     if (step == TORC__WIRE__RECOVER__STEP__LOOK)

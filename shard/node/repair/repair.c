@@ -65,9 +65,8 @@ void node_receive_snapshot(struct node_repair *repair, const struct node_peer *p
 {
     struct node_core *node = repair->node;
     struct node_replica *replica = node_find_replica(node, body->group);
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || replica == NULL ||
-        replica->consensus == NULL || replica->is_stopped || replica->replica != body->to ||
-        body->from == 0) {
+    if (!node_runs_group(node, body->group) || replica == NULL || replica->consensus == NULL ||
+        replica->is_stopped || replica->replica != body->to || body->from == 0) {
         /* Reports go to all replicas of the map, also to those that do not run yet or any more. */
         node->counters.refused_replica += body->progress == NULL && body->backlog == NULL;
         return;
@@ -90,9 +89,7 @@ void node_receive_snapshot(struct node_repair *repair, const struct node_peer *p
 
 uint64_t node_repair_turn(struct node_repair *repair)
 {
-    if (repair->node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        return BASE_NEVER;
-    uint64_t at_ms = node_members_turn(repair);
+    uint64_t at_ms = node_serves(repair->node) ? node_members_turn(repair) : BASE_NEVER;
     at_ms = base_earlier(at_ms, node_repairs_turn(repair));
     at_ms = base_earlier(at_ms, node_snapshots_in_turn(repair));
     at_ms = base_earlier(at_ms, node_progress_turn(repair));

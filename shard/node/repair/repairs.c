@@ -204,7 +204,7 @@ static bool differs(const char *setting, const char *label)
 static void report_labels(struct node_core *node)
 {
     const struct cluster_map_node *self = cluster_map_find_node(&node->map, node->config.id);
-    if (node->map.feature_level < CLUSTER_LEVEL_PLACES || self == NULL ||
+    if (self == NULL ||
         !(differs(node->config.host, self->host) || differs(node->config.zone, self->zone)))
         return;
     Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
@@ -225,7 +225,7 @@ uint64_t node_repairs_turn(struct node_repair *repair)
     if (node->now_ms < repair->repairs.at_ms)
         return repair->repairs.at_ms;
     repair->repairs.at_ms = node_next_tick(node, REPAIRS_INTERVAL_MS);
-    if (node_holds(node)) {
+    if (node_holds(node) || !node_serves(node)) {
         repair->repairs.followed_ms = repair->repairs.whole_ms = node->now_ms;
         repair->repairs.facts.is_planner = false;
         return repair->repairs.at_ms;

@@ -48,7 +48,7 @@ static bool needs_snapshot(const struct node_core *node, const struct node_repli
 {
     struct consensus_info info;
     if (replica->consensus == NULL || replica->trouble_stays || replica->is_stopped ||
-        node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        !node_runs_group(node, replica->group))
         return false;
     shard_group_info(replica->consensus, &info);
     /* A contradicted state may be the only one that has some acknowledged writes. */
@@ -66,9 +66,6 @@ static const char *passing_trouble(const struct node_replica *replica,
         return "it needs a snapshot, and waits until its disk has room";
     if (node_rebuild(replica)->is_needed)
         return "it is being rebuilt from a snapshot";
-    if (info->behind_compaction)
-        return "the entries that it lacks are no longer in the leader's log: it needs a rebuild, "
-               "which begins when `torc-admin upgrade` has raised the feature level";
     if (shard_group_stall(replica->consensus) == TORC_FULL)
         return BASE_TROUBLE_NO_ROOM " for its state: it applies nothing until there is some";
     return NULL;

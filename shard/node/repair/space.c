@@ -115,7 +115,7 @@ bool node_space_watch(struct node_repair *repair, const enum cluster_liveness *l
     bool drains = has_drain(&node->map), is_needed = drains, is_first = repair->space == NULL;
     for (uint32_t at = 0; at < node->map.node_count; at++)
         is_needed |= liveness[at] > CLUSTER_FULL;
-    if (!is_needed || node->map.feature_level < CLUSTER_LEVEL_BALANCE) {
+    if (!is_needed) {
         node_space_forget(repair);
         return true;
     }

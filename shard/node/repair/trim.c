@@ -39,9 +39,8 @@ static void count_logged(const struct node_core *node)
 static uint64_t droppable_slot(const struct node_repair *repair, const struct node_replica *replica,
                                const struct consensus_info *info)
 {
-    const struct node_core *node = repair->node;
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || TORC_MUTANT(TRIM_BY_OWN_STATE))
-        return UINT64_MAX; /* No replica gives up its state. */
+    if (TORC_MUTANT(TRIM_BY_OWN_STATE))
+        return UINT64_MAX;
     if (repair->backlogs.given_up == replica->replica)
         return info->majority_floor;
     /* A snapshot is of no use without the entries after it. */
@@ -67,8 +66,7 @@ static bool is_too_large(const struct node_repair *repair, const struct node_rep
 {
     bool lacks_room = node_room(repair->health)->tight || repair->backlogs.is_short;
     return repair->log_is_large || repair->backlogs.given_up == replica->replica ||
-           (lacks_room && repair->node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
-            awaits_repair(repair->node, replica));
+           (lacks_room && awaits_repair(repair->node, replica));
 }
 
 /* Returns the slot up to which the log may drop the replica's entries. They must be in the flushed
@@ -100,7 +98,7 @@ uint64_t node_trim_turn(struct node_repair *repair)
     if (node->now_ms < repair->trim_at_ms)
         return repair->trim_at_ms;
     repair->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);
-    for (size_t i = 0; i < node->replica_count; i++) {
+    for (size_t i = 0; i < node->replica_count && node_serves(node); i++) {
         struct node_replica *replica = node->replicas[i];
         /* The rows of a stopped replica may be ahead of it, while a recovery forces it. */
         if (replica->state != NODE_REPLICA_RUNNING || replica->is_stopped)

@@ -25,7 +25,7 @@ void node_status_of_repair(const struct node_core *node, const struct node_repli
     }
     if (status->role == CONSENSUS_LEADER && node_change_obstacle(replica) != NULL)
         status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
-    if (replica->service != NULL && node->map.feature_level >= CLUSTER_LEVEL_GUARDS) {
+    if (replica->service != NULL && node_serves(node)) {
         const struct shard_machine *machine = shard_service_machine(replica->service);
         status->counting = !shard_first_count_is_settled(machine);
         status->count_differs = shard_first_count_differs(machine);
@@ -41,12 +41,12 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
     static const char removed[] =
         BASE_TROUBLE_REMOVED " from the cluster: stop it, and delete its data directory";
     reply->replace_after_ms = node->config.replace_after_ms;
-    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        return; /* Without pulses, silence means nothing. */
-    if (cluster_map_find_node(&node->map, node->config.id) == NULL) {
+    if (node->map.version > 0 && cluster_map_find_node(&node->map, node->config.id) == NULL) {
         reply->trouble = (char *)(uintptr_t)removed;
         return;
     }
+    if (!node_serves(node))
+        return; /* Without pulses, silence means nothing. */
     const struct shard_speed speed = node_speed(facts->health);
     reply->disk_ms = speed.disk_ms;
     reply->link_ms = speed.link_ms;

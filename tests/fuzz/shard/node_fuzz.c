@@ -4,7 +4,7 @@
  * neither in the node that gets the message nor in those that it talks to. The test does not check
  * the stored data, because nodes trust their peers (docs/understand/architecture.md).
  *
- * A first byte from NEWEST_LEVEL on chooses a cluster that has snapshots and changes of members. Its
+ * A first byte from SMALL_CACHES on chooses a cluster whose replicas keep no old entries in memory. Its
  * low bits choose Raft, and a replica that waits for a snapshot.
  */
 #include <stdint.h>
@@ -23,7 +23,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { GROUPS = 2, MESSAGES_MAX = 24, ENTRIES_MAX = 3, VALUE_SIZE_MAX = 256 };
-enum { NEWEST_LEVEL = 240, WITH_RAFT = 1, WITH_ONE_BEHIND = 2 };
+enum { SMALL_CACHES = 240, WITH_RAFT = 1, WITH_ONE_BEHIND = 2 };
 
 /* ---- Messages ---- */
 
@@ -34,11 +34,11 @@ struct fuzz {
     uint32_t group;
     struct consensus_info info; /* State of the receiver's replica in `group`. */
     uint64_t number;
-    uint8_t mode;    /* 0, or the first byte if it is at least NEWEST_LEVEL. */
+    uint8_t mode;    /* 0, or the first byte if it is at least SMALL_CACHES. */
     uint32_t behind; /* The node whose replica of group 1 waits for a snapshot, or 0. */
 };
 
-/* Nodes drop messages of earlier incarnations, and init_newest and leave_behind restart nodes. */
+/* Nodes drop messages of earlier incarnations, and init_with_small_caches and leave_behind restart nodes. */
 static uint32_t incarnation_of(const struct fuzz *fuzz, uint32_t node)
 {
     return 1u + (fuzz->mode != 0) + (node == fuzz->behind);
@@ -433,7 +433,7 @@ static void leave_precommitted(struct trio *trio)
     trio_lose(trio, WIRE_TYPE_TRANSACTION);
 }
 
-static void init_newest(struct trio *trio, bool with_raft)
+static void init_with_small_caches(struct trio *trio, bool with_raft)
 {
     trio_config(trio)->timing.cache_bytes_max = 1; /* Old entries come from the log, or are gone. */
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
@@ -443,14 +443,8 @@ static void init_newest(struct trio *trio, bool with_raft)
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
-    map.feature_level = CLUSTER_LEVEL_PROTOCOLS;
-    map.next_group = GROUPS + 1;
-    for (size_t vnode = 0; vnode < (size_t)1 << map.vnode_bits; vnode++)
-        map.targets[vnode] = map.owners[vnode];
     for (uint32_t group = 0; group <= GROUPS && with_raft; group++)
         map.groups[group].consensus = CLUSTER_CONSENSUS_RAFT;
-    trio_init_with(trio, &map); /* The nodes refuse it until they have stored its level. */
-    trio_run(trio, 50);
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
 }
@@ -505,14 +499,14 @@ static void restart_and_elect(struct trio *trio, uint32_t node)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input input = {data, size};
-    uint8_t mode = size > 0 && data[0] >= NEWEST_LEVEL ? take(&input) : 0;
+    uint8_t mode = size > 0 && data[0] >= SMALL_CACHES ? take(&input) : 0;
     bool three_phases = mode == 0 && size % 4 == 3;
     struct trio *trio = three_phases ? trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED)
                                      : trio_new(GROUPS);
     if (three_phases)
         leave_precommitted(trio);
     else if (mode != 0)
-        init_newest(trio, (mode & WITH_RAFT) != 0);
+        init_with_small_caches(trio, (mode & WITH_RAFT) != 0);
     else
         trio_init(trio);
     bool served = trio_run_until_serving(trio, 10000);

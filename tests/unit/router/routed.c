@@ -300,7 +300,7 @@ static void begin(enum trio_txn_layout layout)
 {
     static const char *const seeds[] = {ADDRESS_PREFIX "1"};
     struct trio *trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, layout);
-    trio_raise_level(trio, TORC_LEVEL_MAX);
+    trio_settle(trio);
     routed = (struct routed){.trio = trio, .keys = trio_txn_keys(trio, "k")};
     trio_pass_messages(trio, take_reply, NULL);
     own.requests = own.replies = base_builder_empty(base_allocator_system());

@@ -11,7 +11,6 @@ enum { STALL_MS = 3 * ROUTED_TIMEOUT_MS / 2 };
 static void begin(void)
 {
     routed_begin();
-    trio_raise_level(routed.trio, CLUSTER_LEVEL_SAFE);
     trio_check_rarely(routed.trio);
     trio_config(routed.trio)->memory.memory_records = 4 << 20; /* Expired records get a part. */
     for (uint32_t node = 1; node <= 3; node++) {

@@ -48,7 +48,7 @@ static void begin(void)
     }
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     events = shard_events_new(trio_node(trio, 1), 1, "data");
     give_lead(0, 1);
     give_lead(GROUP, 1);
@@ -95,8 +95,8 @@ Test(node_events, a_lost_majority, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "event=group_has_leader node=1 group_ids=\"0,1\" count=2 after_s=9");
 }
 
-/* The new voter dies before the map has learned of its promotion. */
-Test(node_events, the_voters_of_the_log_count, .fini = end)
+/* During a swap, the new voters have a majority, but the old ones have none. */
+Test(node_events, both_sets_of_joint_voters_count, .fini = end)
 {
     trio = trio_new(1);
     trio_init_with_dead_node(trio);
@@ -106,9 +106,9 @@ Test(node_events, the_voters_of_the_log_count, .fini = end)
     for (int ms = 0; ms < 5000 && !(members->count == 4 && members->list[3].voter); ms++)
         trio_run(trio, 1);
     trio_lose(trio, WIRE_TYPE_PLACE);
-    trio_kill(trio, 3);
+    trio_kill(trio, 2);
     run(10);
-    LOGGED_EXPECT(1, "this node reaches 2 of the 4 voters of shard 1; unreachable nodes: 4, 3");
+    LOGGED_EXPECT(1, "this node reaches 1 of the 3 voters of shard 1; unreachable nodes: 2, 4");
 }
 
 Test(node_events, leaders_say_why, .init = begin, .fini = end)

@@ -58,7 +58,7 @@ static void short_is_refused(void)
 static void long_lock(void)
 {
     trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, TRIO_TXN_APART);
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     hot = trio_txn_keys(trio, "h");
     cold = trio_txn_keys(trio, "c");
     cr_assert(opens_stage(hot.names[0], 50));
@@ -116,7 +116,7 @@ Test(gap, no_gap_follows_a_commit_for_which_nobody_waits)
 Test(gap, brief_stages_leave_a_gap_only_once_a_request_starves)
 {
     trio = trio_txn_new(CLUSTER_COMMIT_TWO_PHASE, TRIO_TXN_APART);
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     hot = trio_txn_keys(trio, "h");
     cr_assert(opens_stage(hot.names[0], 50));
     const struct wire_op add = trio_txn_add(hot.names[0], 1);

@@ -40,7 +40,7 @@ static void start(void)
     trio_run(trio, 50);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_HISTORY);
+    trio_settle(trio);
     set_history(false /* ends */);
 }
 

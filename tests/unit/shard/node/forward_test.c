@@ -279,7 +279,7 @@ Test(node_forward, a_silent_origin_loses_its_place)
 Test(node_forward, a_large_answer_through_a_proxy_starts_beacons)
 {
     static const uint8_t value[SHARD_LINK_BULK_SIZE];
-    trio_raise_level(trio, CLUSTER_LEVEL_STEADY);
+    trio_settle(trio);
     cr_assert_eq(ask(&hello), WIRE_TYPE_WELCOME);
     const struct shard_link *link = &node_find_peer(core(TARGET), PROXY)->link;
     uint64_t now_ms = trio_now_ms(trio);

@@ -235,7 +235,7 @@ Test(node_start, a_lost_map_comes_back_from_the_state)
     trio_free(trio);
 }
 
-/* A node that has lost the map in both places knows no other node. Its elections reach no peer, and
+/* A node that has lost the map in both places knows no other node. It begins no election, and
  * the others go on. */
 Test(node_start, a_node_without_a_map_disturbs_no_other)
 {
@@ -249,7 +249,7 @@ Test(node_start, a_node_without_a_map_disturbs_no_other)
     trio_run(trio, 3000);
     struct consensus_info info;
     cr_assert(shard_node_replica_info(trio_node(trio, node), 1, &info));
-    cr_assert_eq(info.role, CONSENSUS_CANDIDATE);
+    cr_assert_eq(info.role, CONSENSUS_FOLLOWER);
     cr_assert_eq(trio_leader(trio, 1), leader);
     cr_assert(append(trio, "a"));
     trio_free(trio);

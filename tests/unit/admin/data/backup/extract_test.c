@@ -89,7 +89,7 @@ static void start(void)
     trio = trio_new(3);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     write_all(1);
 }
 
@@ -166,7 +166,6 @@ Test(admin_extract, a_change_of_split_values_is_whole_or_absent)
     struct wire_op ops[KEYS];
     struct trio_answer answer;
     start();
-    trio_raise_level(trio, CLUSTER_LEVEL_PIECES);
     trio_run(trio, 1000);
     for (size_t step = 0; step < STEPS; step++) {
         for (size_t i = 0; i < KEYS; i++)
@@ -261,7 +260,6 @@ Test(admin_extract, a_change_of_collections_is_whole_or_absent, .init = start)
     char dir[SCRATCH_PATH_SIZE];
     size_t size = KEYS;
     spool.dir = scratch_make(dir);
-    trio_raise_level(trio, CLUSTER_LEVEL_COLLECTIONS);
     for (size_t step = 1; step <= 3; step++) {
         list_grow(&changes);
         for (size_t i = 0; i < KEYS; i++) {

@@ -7,6 +7,7 @@
 #include "lib/base/builder.h"
 #include "lib/base/key.h"
 #include "ring/token.h"
+#include "lib/base/version.h"
 #include "tests/lib/trio_map.h"
 
 enum { SHARDS = 3, HOLD_MS = 20, STEPS = TORC__WIRE__BACKUP__STEP__END + 1 };
@@ -54,13 +55,13 @@ static void on_message(void *context, struct base_bytes message)
 static void start(void)
 {
     const struct base_allocator *allocator = base_allocator_system();
-    trio = trio_new(SHARDS);
+    trio = trio_new_at(SHARDS, TORC_LEVEL_SERVED);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     instant = admin_instant_new(
         &(struct admin_instant_config){allocator, trio_newest_map(trio), on_send, NULL});
     result = admin_instant_result(instant);
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES); /* So each test begins with an old map. */
+    trio_raise_level(trio, TORC_LEVEL_MAX); /* So each test begins with an old map. */
     first_leader = trio_leader(trio, 1);
     arena = wire_arena_new(allocator, 1 << 20);
     answers = base_builder_empty(allocator);
@@ -137,7 +138,7 @@ Test(admin_instant, cuts_follow_each_other)
             cr_assert(result->leaders[at] == trio_leader(trio, result->shards[at]) &&
                       result->clocks[at].clock > 0);
     }
-    cr_assert_eq(admin_instant_map(instant)->feature_level, CLUSTER_LEVEL_STAGES);
+    cr_assert_eq(admin_instant_map(instant)->feature_level, TORC_LEVEL_MAX);
 }
 
 /* Old nodes would hold for a second, so the tool ends their holds. */

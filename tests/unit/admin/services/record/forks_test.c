@@ -1,13 +1,14 @@
 /* A recorder starts with a state that is ahead of the cluster, which thus seems to have gone back in time. */
 #include "admin/data/points/lineage.h"
 #include "ring/cluster/settings.h"
+#include "lib/base/version.h"
 #include "tests/unit/admin/services/record/rig.h"
 
 static struct admin_history_state state;
 
 static void set_up(void)
 {
-    rig_set_up();
+    rig_set_up_at(TORC_LEVEL_SERVED);
     rig.config.watches_promotion = true;
     rig_fill("key", 20, 20);
     rig_start_recorder();

@@ -405,11 +405,3 @@ Test(recorder, the_wrong_archive_is_refused)
     rig.config.archive = "/another";
     expect_refusal("in another archive, /history");
 }
-
-Test(recorder, a_low_feature_level_is_refused)
-{
-    trio_free(rig.trio);
-    rig.trio = trio_new(RIG_SHARDS);
-    rig_join_cluster(CLUSTER_LEVEL_HISTORY - 1);
-    expect_refusal("needs level 19");
-}

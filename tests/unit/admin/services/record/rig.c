@@ -1,3 +1,4 @@
+#include "lib/base/version.h"
 #include "tests/unit/admin/services/record/rig.h"
 
 #include <stdio.h>
@@ -142,29 +143,35 @@ void rig_listen(void)
     trio_pass_messages(rig.trio, on_message, NULL);
 }
 
-void rig_join_cluster(uint32_t level)
+static void join_cluster(void)
 {
     trio_init(rig.trio);
     cr_assert(trio_run_until_serving(rig.trio, 5000));
-    trio_raise_level(rig.trio, level);
+    trio_settle(rig.trio);
     rig_listen();
 }
 
 void rig_go_back(void)
 {
     uint64_t now_ms = trio_now_ms(rig.trio);
+    uint32_t first_level = trio_map(rig.trio)->feature_level;
     trio_free(rig.trio);
-    rig.trio = trio_new(RIG_SHARDS);
+    rig.trio = trio_new_at(RIG_SHARDS, first_level);
     trio_check_rarely(rig.trio);
     trio_run(rig.trio, now_ms + 2000);
-    rig_join_cluster(CLUSTER_LEVEL_HISTORY);
+    join_cluster();
     store_batch_clear(rig.model);
 }
 
 void rig_set_up(void)
 {
+    rig_set_up_at(TORC_LEVEL_MAX);
+}
+
+void rig_set_up_at(uint32_t level)
+{
     const struct base_allocator *allocator = base_allocator_system();
-    rig = (struct rig){.trio = trio_new(RIG_SHARDS),
+    rig = (struct rig){.trio = trio_new_at(RIG_SHARDS, level),
                        .objects = admin_objects_memory(),
                        .model = store_batch_new(allocator),
                        .answers = base_builder_empty(allocator),
@@ -179,7 +186,7 @@ void rig_set_up(void)
                                                 .send = on_send,
                                                 .store = on_store,
                                                 .note = on_note};
-    rig_join_cluster(CLUSTER_LEVEL_HISTORY);
+    join_cluster();
 }
 
 void rig_tear_down(void)

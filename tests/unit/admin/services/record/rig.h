@@ -46,9 +46,8 @@ extern struct rig rig;
 
 /* For TestSuite. The cluster has the newest feature level, and no recorder runs yet. */
 void rig_set_up(void);
+void rig_set_up_at(uint32_t level);
 void rig_tear_down(void);
-/* Initialises a new `trio`. */
-void rig_join_cluster(uint32_t level);
 /* Takes the nodes' messages again, after a test has passed them elsewhere. */
 void rig_listen(void);
 

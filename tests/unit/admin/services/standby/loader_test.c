@@ -272,7 +272,7 @@ Test(standby_loader, the_loader_raises_limits_and_stops_before_a_higher_level)
     cr_assert_eq(follow(), ADMIN_LOADER_REPLACED, "%s", admin_loader_failure(world->loader));
     expect_newest();
     cr_assert_eq(world->map.limits.key_size_max, source->head.limits.key_size_max);
-    source->head.feature_level++;
+    source->head.feature_level = world->map.feature_level + 1;
     (void)record(10, 0, 0);
     expect_failure(ADMIN_LOADER_FAILED, "feature level");
     expect_point(before + 1);

@@ -289,7 +289,7 @@ struct world *world_new_with(uint64_t seed, uint32_t shard_count, uint32_t vnode
     first.vnode_bits = vnode_bits;
     trio_init_with(world->trio, &first);
     TORC_ASSERT(trio_run_until_serving(world->trio, 5000));
-    trio_raise_level(world->trio, CLUSTER_LEVEL_COSTS);
+    trio_settle(world->trio);
     cluster_map_copy(&world->map, trio_newest_map(world->trio));
     trio_pass_messages(world->trio, on_node_message, world);
     source_init(&world->source, &world->prng, world->map.limits);

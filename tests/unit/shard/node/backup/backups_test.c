@@ -12,7 +12,7 @@ static void start(void)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     leader = trio_leader(trio, 1);
 }
 
@@ -120,7 +120,7 @@ Test(node_backups, a_committed_stage_refuses_the_cut)
         {.type = WIRE_OP_STAGE, .key = base_key_stage_write(key, 0, (struct base_stage_id){1, 1})},
         {.type = WIRE_OP_PUT},
     };
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     for (; ops[0].a < PARTS; ops[0].a++) {
         ops[1].key = base_bytes_of(&ops[0].a, sizeof(ops[0].a));
         cr_assert(trio_request_ops(trio, leader, 1 + ops[0].a, ops, 2, 500, &answer));
@@ -154,7 +154,7 @@ static bool opens_stage(uint64_t number, uint64_t began_unix_us, uint64_t wait_m
 Test(node_backups, new_long_transactions_give_way_to_a_cut)
 {
     const uint64_t past = 1, future = UINT64_MAX / 2;
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     cr_assert(opens_stage(1, future, 300));
     cr_assert(STEP(1, HOLD) && STEP(1, END)); /* Another node has refused. */
     cr_assert(opens_stage(2, past, 300));
@@ -169,7 +169,7 @@ Test(node_backups, new_long_transactions_give_way_to_a_cut)
 Test(node_backups, a_cut_that_yields_leaves_long_transactions_alone)
 {
     const uint64_t future = UINT64_MAX / 2;
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     yields = true;
     cr_assert(STEP(1, HOLD) && STEP(1, END));
     cr_assert(opens_stage(1, future, 300));

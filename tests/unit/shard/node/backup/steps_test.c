@@ -18,7 +18,7 @@ static void start(void)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_HISTORY);
+    trio_settle(trio);
     leader = trio_leader(trio, 1);
     arguments = base_builder_empty(base_allocator_system());
 }

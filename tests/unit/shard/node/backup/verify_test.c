@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/lib/trio_map.h"
+#include "tests/lib/trio_old.h"
 
 enum { GROUP = 1, KEYS = 100, CUT = 5 };
 
@@ -26,7 +26,7 @@ static void start(void)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_PROTOCOLS);
+    trio_settle(trio);
     leader = trio_leader(trio, GROUP);
     follower = leader % TRIO_NODES + 1;
     for (unsigned i = 0; i < KEYS; i++)
@@ -40,12 +40,6 @@ static void finish(void)
 }
 
 TestSuite(node_verify, .init = start, .fini = finish);
-
-static void begin_sums(void)
-{
-    trio_raise_level(trio, CLUSTER_LEVEL_GUARDS);
-    trio_run(trio, 1000);
-}
 
 static struct store_iterator *iterate_keys(uint32_t node, uint8_t group)
 {
@@ -125,7 +119,6 @@ static enum torc_status take_step(uint32_t node, Torc__Wire__Backup__Step step, 
 /* The damaged leader keeps voting, so that the third replica can lead and send the snapshot. */
 Test(node_verify, a_snapshot_does_not_copy_a_hole)
 {
-    begin_sums();
     lose_a_key(leader);
     replace_replica_on(follower);
     expect_only_damaged(leader);
@@ -137,7 +130,6 @@ Test(node_verify, a_snapshot_does_not_copy_a_hole)
 
 Test(node_verify, a_move_does_not_copy_a_hole)
 {
-    begin_sums();
     lose_a_key(leader);
     trio_add_group(trio, GROUP + 1);
     trio_order_all(trio, GROUP, GROUP + 1);
@@ -148,7 +140,6 @@ Test(node_verify, a_move_does_not_copy_a_hole)
 
 Test(node_verify, a_backup_does_not_copy_a_hole)
 {
-    begin_sums();
     lose_a_key(leader);
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
         cr_assert(STEP(node, HOLD, 0) == TORC_OK && STEP(node, RELEASE, 0) == TORC_OK);
@@ -159,7 +150,6 @@ Test(node_verify, a_backup_does_not_copy_a_hole)
 
 Test(node_verify, an_audit_finds_a_hole_in_a_follower)
 {
-    begin_sums();
     lose_a_key(follower);
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
         cr_assert_eq(STEP(node, VIEW, status_on(node)->applied), TORC_OK);
@@ -173,7 +163,6 @@ Test(node_verify, a_damaged_replica_neither_leads_nor_answers)
     struct trio_answer answer;
     const struct wire_op get = {.type = WIRE_OP_GET, .key = base_bytes_text("key1")};
     uint32_t damaged = leader;
-    begin_sums();
     lose_a_key(damaged);
     cr_assert_eq(STEP(damaged, VIEW, status_on(damaged)->applied), TORC_OK);
     cr_assert_eq(STEP(damaged, SUM, 0), TORC_DAMAGED);
@@ -211,11 +200,24 @@ Test(node_verify, views_are_taken_at_the_wanted_slot)
     cr_assert_eq(STEP(follower, SUM, 0), TORC_NOT_FOUND);
 }
 
+static void upgrade_with_hole(uint32_t node)
+{
+    trio_free(trio);
+    trio = trio_new_at(1, CLUSTER_LEVEL_GUARDS - 1);
+    trio_old_init(trio, trio_map(trio), KEYS);
+    if (node != 0)
+        lose_a_key(node);
+    trio_old_upgrade(trio);
+    trio_run(trio, 1000);
+}
+
 /* The leader had its hole before there were sums. Its followers stay good, and no move deletes their rows. */
 Test(node_verify, an_old_hole_pauses_moves_until_its_replica_is_replaced)
 {
-    lose_a_key(leader);
-    begin_sums();
+    upgrade_with_hole(0); /* The trio is deterministic, so this run shows which node will lead. */
+    leader = trio_leader(trio, GROUP);
+    follower = leader % TRIO_NODES + 1;
+    upgrade_with_hole(leader);
     expect_only_damaged(0);
     cr_assert(status_on(follower)->count_differs);
     cr_assert_eq(trio_metric(trio, follower, "torc_copies_differing"), 1);

@@ -6,6 +6,7 @@
 #include "lib/access/lease.h"
 #include "lib/base/prng.h"
 #include "shard/node/node.h"
+#include "lib/base/version.h"
 #include "tests/lib/trio.h"
 #include "tests/lib/trio_map.h"
 
@@ -68,18 +69,20 @@ static enum torc_status set_user(const char *name)
 
 static void serve_at(uint32_t level)
 {
-    trio = trio_new(1);
+    trio = trio_new_at(1, level);
     trio_run(trio, 50);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, level);
+    trio_settle(trio);
+    trio_run(trio,
+             ACCESS_LEASE_HOLD_MS); /* A node that has started may have granted leases before. */
     for (unsigned role = 0; role <= ACCESS_ROLE_BACKUP; role++)
         callers[role] = (struct access_caller){ACCESS_PROOF_KEY, {(uint8_t)role}, "10.0.0.7"};
 }
 
 static void set_up(void)
 {
-    serve_at(CLUSTER_LEVEL_ACCESS);
+    serve_at(TORC_LEVEL_MAX);
     for (enum access_role role = ACCESS_ROLE_CLIENT; role <= ACCESS_ROLE_ADMIN; role++)
         cr_assert_eq(add_key(role), TORC_OK);
 }
@@ -303,7 +306,7 @@ Test(node_access, routers_that_ignore_users_are_refused)
 /* After a crash, a node's file may have users although its map names no record. */
 Test(node_access_level, the_file_alone_keeps_old_routers_out, .fini = tear_down)
 {
-    serve_at(CLUSTER_LEVEL_ACCESS);
+    serve_at(TORC_LEVEL_MAX);
     const struct access_user user = {base_bytes_text("default"), base_bytes_text("off")};
     shard_node_take_access(trio_node(trio, 1),
                            &(struct access_record){.version = 1, .users = &user, .user_count = 1});
@@ -331,7 +334,7 @@ static bool ask_lease(uint32_t id, uint64_t version)
 
 static void serve_with_leases(void)
 {
-    serve_at(CLUSTER_LEVEL_SAFE);
+    serve_at(TORC_LEVEL_MAX);
     trio_run(trio, 3000);
     for (uint32_t id = 1; id <= TRIO_NODES; id++)
         cr_assert(ask_lease(id, 0));
@@ -395,22 +398,16 @@ Test(node_leases, a_node_refuses_what_was_admitted_without_a_lease_on_older_user
 
 /* ---- The record ---- */
 
-/* Below level 9 nothing is stored, and without a record no node sends a message about it. */
-Test(node_access_level, a_record_needs_level_9, .fini = tear_down)
+Test(node_access_level, no_node_asks_for_a_record_that_does_not_exist, .fini = tear_down)
 {
-    serve_at(CLUSTER_LEVEL_PIECES);
-    cr_assert_eq(add_key(ACCESS_ROLE_ADMIN), TORC_UNSUPPORTED);
-    trio_raise_level(trio, CLUSTER_LEVEL_ACCESS);
+    serve_at(TORC_LEVEL_MAX);
     cr_assert_eq(trio_sent(trio, WIRE_TYPE_ACCESS_REQUEST), 0);
     cr_assert_eq(add_key(ACCESS_ROLE_ADMIN), TORC_OK);
     cr_assert_eq(trio_newest_map(trio)->access_version, 1);
 }
 
-/* An older node could not read a record with the role. */
-Test(node_access, the_role_backup_needs_level_19)
+Test(node_access, the_role_backup_may_send_only_its_messages)
 {
-    cr_assert_eq(add_key(ACCESS_ROLE_BACKUP), TORC_UNSUPPORTED);
-    trio_raise_level(trio, CLUSTER_LEVEL_HISTORY);
     cr_assert_eq(add_key(ACCESS_ROLE_BACKUP), TORC_OK);
     check_all_types(1, &callers[ACCESS_ROLE_BACKUP], ACCESS_ROLE_BACKUP);
 }

@@ -14,7 +14,7 @@ static void begin(void)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 10000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
 }
 
 static void end(void)
@@ -172,14 +172,10 @@ Test(node_addresses, a_peer_that_only_answers_is_silent)
     cr_assert_eq(status->silent_peers[0]->node, 2);
 }
 
-/* Earlier versions would drop the announcement of a long address. */
-Test(node_addresses, a_long_address_needs_its_level)
+Test(node_addresses, an_address_may_have_255_bytes)
 {
     char name[CLUSTER_ADDRESS_SIZE];
     snprintf(name, sizeof(name), "tcp://%0247d:1", 0);
-    cr_assert_eq(tell(1, name), TORC_INVALID);
-    trio_raise_level(trio, CLUSTER_LEVEL_PLACES);
-    trio_run(trio, 3000);
     cr_assert_eq(tell(1, name), TORC_OK);
     trio_run(trio, 5000);
     cr_assert_str_eq(in_map(1), name);

@@ -7,11 +7,13 @@
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
 
+enum { PREVIOUS = TORC_LEVEL_SERVED, NEWEST = TORC_LEVEL_MAX };
+
 static struct trio *trio;
 
 static void set_up(void)
 {
-    trio = trio_new(1);
+    trio = trio_new_at(1, PREVIOUS);
     trio_run(trio, 50);
 }
 
@@ -22,15 +24,13 @@ static void serve(void)
     trio_run(trio, 500);
 }
 
-/* Sends a first map of this level, with every vnode where the map wants it. */
+/* Sends a first map of this level. */
 static void send_first(uint32_t level)
 {
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
     map.feature_level = level;
-    map.next_group = 2;
-    memcpy(map.targets, map.owners, sizeof(*map.targets) << map.vnode_bits);
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
 }
@@ -72,19 +72,19 @@ static uint32_t map_level(uint32_t id)
 Test(node_level, a_first_map_waits_for_the_mark, .init = set_up)
 {
     trio_disk_hold(trio, 1, true);
-    send_first(2);
+    send_first(NEWEST);
     trio_run(trio, 20);
     cr_assert_eq(trio_result(trio)->status, TORC_BUSY);
-    send_first(2);
+    send_first(NEWEST);
     trio_run(trio, 20);
     cr_assert_eq(shard_node_map(trio_node(trio, 1))->version, 0);
-    cr_assert_eq(trio_status(trio, 1)->level, 1);
+    cr_assert_eq(trio_status(trio, 1)->level, PREVIOUS);
     trio_disk_hold(trio, 1, false);
-    send_first(2);
+    send_first(NEWEST);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_run(trio, 500);
     for (uint32_t id = 1; id <= TRIO_NODES; id++)
-        cr_assert(map_level(id) == 2 && trio_status(trio, id)->level == 2);
+        cr_assert(map_level(id) == NEWEST && trio_status(trio, id)->level == NEWEST);
     trio_free(trio);
 }
 
@@ -95,20 +95,20 @@ Test(node_level, a_map_waits_for_the_mark, .init = set_up)
     serve();
     uint32_t leader = trio_leader(trio, 0), other = leader % TRIO_NODES + 1;
     trio_mark_lose(trio, other, true);
-    cr_assert_eq(raise(leader, 2, false), TORC_BUSY);
-    cr_assert_eq(raise(leader, 2, false), TORC_OK);
+    cr_assert_eq(raise(leader, NEWEST, false), TORC_BUSY);
+    cr_assert_eq(raise(leader, NEWEST, false), TORC_OK);
     trio_run(trio, 2000);
-    cr_assert(map_level(leader) == 2 && map_level(other) == 1);
-    cr_assert_eq(trio_status(trio, other)->level, 1);
+    cr_assert(map_level(leader) == NEWEST && map_level(other) == PREVIOUS);
+    cr_assert_eq(trio_status(trio, other)->level, PREVIOUS);
     trio_kill(trio, other);
     trio_start(trio, other);
     trio_run(trio, 2000);
-    cr_assert_eq(map_level(other), 1);
+    cr_assert_eq(map_level(other), PREVIOUS);
     trio_kill(trio, other);
     trio_mark_lose(trio, other, false);
     trio_start(trio, other);
     trio_run(trio, 2000);
-    cr_assert(map_level(other) == 2 && trio_status(trio, other)->level == 2);
+    cr_assert(map_level(other) == NEWEST && trio_status(trio, other)->level == NEWEST);
     trio_free(trio);
 }
 
@@ -117,18 +117,18 @@ Test(node_level, a_map_waits_for_the_mark, .init = set_up)
 Test(node_level, marked_nodes_serve_at_the_lower_level, .init = set_up)
 {
     serve();
-    cr_assert_eq(raise(1, 2, true), TORC_BUSY);
+    cr_assert_eq(raise(1, NEWEST, true), TORC_BUSY);
     trio_kill(trio, 1);
     trio_start(trio, 1);
     cr_assert(trio_run_until_serving(trio, 5000));
-    cr_assert(map_level(1) == 1 && trio_status(trio, 1)->level == 2);
-    cr_assert_eq(raise(1, 2, true), TORC_OK);
+    cr_assert(map_level(1) == PREVIOUS && trio_status(trio, 1)->level == NEWEST);
+    cr_assert_eq(raise(1, NEWEST, true), TORC_OK);
     for (uint32_t id = 2; id <= TRIO_NODES; id++)
-        cr_assert_eq(raise(id, 2, true), TORC_BUSY);
-    cr_assert_eq(raise(trio_leader(trio, 0), 2, false), TORC_OK);
+        cr_assert_eq(raise(id, NEWEST, true), TORC_BUSY);
+    cr_assert_eq(raise(trio_leader(trio, 0), NEWEST, false), TORC_OK);
     trio_run(trio, 500);
     for (uint32_t id = 1; id <= TRIO_NODES; id++)
-        cr_assert_eq(map_level(id), 2);
+        cr_assert_eq(map_level(id), NEWEST);
     trio_free(trio);
 }
 
@@ -136,7 +136,7 @@ Test(node_level, marked_nodes_serve_at_the_lower_level, .init = set_up)
 Test(node_level, a_level_stays, .init = set_up)
 {
     serve();
-    raise_all(2);
+    raise_all(NEWEST);
     trio_run(trio, 500);
     uint64_t version = shard_node_map(trio_node(trio, 1))->version;
     for (uint32_t id = 1; id <= TRIO_NODES; id++) {
@@ -144,11 +144,11 @@ Test(node_level, a_level_stays, .init = set_up)
         trio_start(trio, id);
     }
     cr_assert(trio_run_until_serving(trio, 5000));
-    cr_assert_eq(raise(1, 2, true), TORC_OK);
-    cr_assert_eq(raise(trio_leader(trio, 0), 2, false), TORC_OK);
+    cr_assert_eq(raise(1, NEWEST, true), TORC_OK);
+    cr_assert_eq(raise(trio_leader(trio, 0), NEWEST, false), TORC_OK);
     trio_run(trio, 500);
     for (uint32_t id = 1; id <= TRIO_NODES; id++) {
-        cr_assert_eq(map_level(id), 2);
+        cr_assert_eq(map_level(id), NEWEST);
         cr_assert_eq(shard_node_map(trio_node(trio, id))->version, version);
     }
     trio_free(trio);
@@ -163,7 +163,7 @@ Test(node_level, an_unknown_level_is_refused, .init = set_up)
     serve();
     cr_assert_eq(raise(1, TORC_LEVEL_MAX + 1, true), TORC_UNSUPPORTED);
     cr_assert_eq(raise(1, TORC_LEVEL_MAX + 1, false), TORC_UNSUPPORTED);
-    cr_assert_eq(trio_status(trio, 1)->level, 1);
+    cr_assert_eq(trio_status(trio, 1)->level, PREVIOUS);
     trio_free(trio);
 }
 

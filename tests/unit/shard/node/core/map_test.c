@@ -243,7 +243,8 @@ static void map_of_node_2(struct cluster_map *ret_map)
     cluster_map_reserve(ret_map, 1, 2, 0);
     ret_map->cluster = bench.map.cluster;
     ret_map->version = 1;
-    ret_map->feature_level = 1;
+    ret_map->feature_level = bench.map.feature_level;
+    ret_map->next_group = 2;
     ret_map->read_mode = CONSENSUS_READ_QUORUM;
     ret_map->limits = bench.map.limits;
     ret_map->nodes[0] = bench.map.nodes[1];
@@ -255,7 +256,7 @@ static void map_of_node_2(struct cluster_map *ret_map)
             (struct cluster_map_replica){.id = g + 1, .node = 2, .voter = true};
     }
     ret_map->next_replica = 3;
-    ret_map->owners[0] = 1;
+    ret_map->owners[0] = ret_map->targets[0] = 1;
     ret_map->epochs[0] = 1;
 }
 
@@ -358,7 +359,7 @@ Test(node_map, a_replica_waits_for_memory)
     cr_assert(trio_run_until_serving(bench.trio, 5000));
     trio_run(bench.trio, 400);
     struct cluster_map_group group = bench.map.groups[1];
-    group.id = 2;
+    group.id = bench.map.next_group++;
     for (uint32_t i = 0; i < TRIO_NODES; i++)
         group.replicas[i].id = bench.map.next_replica++;
     cluster_map_add_group(&bench.map, &group);

@@ -24,7 +24,7 @@ Test(node_send, a_peer_that_answers_nothing_gets_a_bounded_amount_and_catches_up
     trio_check_rarely(trio);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     trio_txn_lead(trio, 1, 1);
     uint64_t before = applied_on(trio, 3);
     trio_cut(trio, 3, 1, true);

@@ -31,7 +31,7 @@ static void begin(void)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_run(trio, 400);
-    trio_raise_level(trio, CLUSTER_LEVEL_CLOSES);
+    trio_settle(trio);
     trio_add_group(trio, ADDED);
     trio_run(trio, 2000);
     while (trio_leader(trio, ADDED) == 0 || trio_leader(trio, ADDED) == trio_leader(trio, 1)) {

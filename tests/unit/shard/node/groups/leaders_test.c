@@ -18,7 +18,7 @@ static void start(void)
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, TORC_LEVEL_MAX);
+    trio_settle(trio);
     for (uint32_t group = 0; group <= 2; group++)
         trio_txn_lead(trio, group, group == 2 ? 2 : 1);
 }

@@ -41,13 +41,7 @@ static struct trio *serving(void)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_run(trio, 400);
-    Torc__Wire__RaiseLevel raise = TORC__WIRE__RAISE_LEVEL__INIT;
-    raise.level = CLUSTER_LEVEL_MOVES;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
-    place.raise_level = &raise;
-    change(trio, &place);
-    trio_run(trio, 1500);
+    trio_settle(trio);
     return trio;
 }
 
@@ -335,7 +329,7 @@ Test(node_move, a_copy_that_differs_pauses_all_moves)
     disks_fill(trio, false);
     for (int ms = 0; ms < 5000 && state_of(trio, 1, vnode) != MOVE_SEALED; ms++)
         trio_run(trio, 1);
-    row_delete(trio_kv(trio, trio_leader(trio, 1)), 1, token, base_bytes_text(key));
+    row_delete(trio_kv(trio, trio_leader(trio, 2)), 2, token, base_bytes_text(key));
     trio_run(trio, 2000);
     cr_assert_eq(state_of(trio, 2, vnode), MOVE_OWNED);
     cr_assert_eq(state_of(trio, 1, vnode), MOVE_SEALED);

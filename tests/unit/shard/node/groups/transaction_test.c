@@ -180,7 +180,7 @@ Test(node_txn, a_request_waits_for_a_lock)
 static void expect_cost(uint32_t second, unsigned count, struct trio_txn_cost most)
 {
     struct trio *trio = serving();
-    trio_raise_level(trio, CLUSTER_LEVEL_DATABASES);
+    trio_settle(trio);
     trio_txn_lead(trio, 2, trio_leader(trio, 1) % TRIO_NODES + 1);
     struct trio_txn_cost before = trio_txn_spent(trio);
     for (unsigned i = 0; i < count; i++) {
@@ -220,7 +220,7 @@ static uint64_t leader_decided_slot(struct trio *trio, uint32_t group)
 Test(node_txn, an_idle_group_ends_a_transaction_by_its_own_timer)
 {
     struct trio *trio = serving();
-    trio_raise_level(trio, CLUSTER_LEVEL_DATABASES);
+    trio_settle(trio);
     trio_txn_lead(trio, 2, trio_leader(trio, 1) % TRIO_NODES + 1);
     struct trio_txn_keys keys = trio_txn_keys(trio, "k");
     struct wire_op ops[] = {trio_txn_add(keys.names[0], 1), trio_txn_add(keys.names[1], 1)};

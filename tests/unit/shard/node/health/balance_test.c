@@ -20,7 +20,7 @@ static void begin(bool balances)
     }
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     for (uint32_t group = 1; group <= SHARDS; group++)
         trio_txn_lead(trio, group, 1);
 }
@@ -171,7 +171,7 @@ Test(node_balance, the_setting_turns_it_off, .fini = end)
 Test(node_balance, wanted_leaders_take_over_and_stay, .fini = end)
 {
     begin(true);
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_settle(trio);
     want((uint32_t[]){3, 2, 2, 2, 2, 2}, SHARDS);
     uint64_t before = elections();
     trio_run(trio, 60000);
@@ -189,7 +189,7 @@ Test(node_balance, wanted_leaders_take_over_and_stay, .fini = end)
 Test(node_balance, a_pin_beats_the_wanted_leader_and_the_rest_is_even, .fini = end)
 {
     begin(true);
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_settle(trio);
     tell(1, 1, false);
     want((uint32_t[]){2, 2, 2, 9}, 4);
     trio_run(trio, 45000);

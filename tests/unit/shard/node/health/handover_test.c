@@ -34,7 +34,7 @@ static void begin(uint32_t node)
     }
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     trio_txn_lead(trio, CLUSTER_PLACEMENT_GROUP, 5 - node);
     trio_txn_lead(trio, GROUP, 1);
     write_for(500);

@@ -13,7 +13,7 @@ static void set_up(void)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     trio_lose(trio, WIRE_TYPE_FORWARD); /* Only sightings can tell of a node. */
 }
 
@@ -122,7 +122,7 @@ Test(node_detours, no_leader_goes_to_a_leaving_voter_in_vain, .fini = tear_down)
     trio = trio_new(1);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_JOINT);
+    trio_settle(trio);
     Torc__Wire__AddGroup add = TORC__WIRE__ADD_GROUP__INIT;
     add.id = GROUP;
     add.nodes = (uint32_t[]){1, 2};

@@ -289,7 +289,7 @@ static void begin_with_idle_node(void)
     trio_init_with(trio, &map);
     cluster_map_fini(&map);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_PROTOCOLS);
+    trio_settle(trio);
     for (uint32_t group = 0; group <= 1; group++) {
         if (trio_leader(trio, group) != 1)
             trio_txn_lead(trio, group, 1);

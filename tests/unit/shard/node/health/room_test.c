@@ -117,7 +117,7 @@ Test(node_room, writes_that_drain_go_on_until_the_reserve_is_spent)
         {.type = WIRE_OP_PUT, .key = base_bytes_text("a")},
         {.type = WIRE_OP_PUT, .key = base_bytes_text("b"), .flags = WIRE_OP_DRAINS},
     };
-    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    trio_settle(trio);
     set_free_all(trio, LOW);
     cr_assert(trio_request(trio, trio_leader(trio, GROUP), ++number, &ops[1], 500, &answer));
     cr_assert_eq(answer.status, WIRE_DONE);

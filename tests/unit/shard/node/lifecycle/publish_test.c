@@ -30,7 +30,7 @@ static void begin(uint32_t *ret_empty, uint32_t *ret_other)
     trio_run(trio, 50);
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MOVES);
+    trio_settle(trio);
     for (uint32_t id = FIRST_GROUPS + 1; id <= GROUPS; id++)
         trio_add_group(trio, id);
     trio_run(trio, 3000);

@@ -129,7 +129,7 @@ static void expect_nothing_left(void)
     }
 }
 
-static void begin(uint32_t level)
+static void begin(void)
 {
     number = 0;
     trio = trio_new(FIRST_GROUPS);
@@ -137,14 +137,14 @@ static void begin(uint32_t level)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_run(trio, 400);
-    trio_raise_level(trio, level);
+    trio_settle(trio);
     add_group(ADDED);
 }
 
 /* A group that had keys gives them back and is removed. No node keeps any of its data. */
 Test(node_removals, a_removed_group_leaves_no_data)
 {
-    begin(CLUSTER_LEVEL_CLOSES);
+    begin();
     trio_order_all(trio, 1, ADDED);
     wait_until_owned(1, 0);
     add_to_keys(1);
@@ -162,10 +162,10 @@ Test(node_removals, a_removed_group_leaves_no_data)
 /* Nodes die at each moment of a removal, and it still finishes. */
 Test(node_removals, nodes_may_die_during_a_removal)
 {
-    begin(CLUSTER_LEVEL_CLOSES);
+    begin();
     trio_free(trio);
     for (uint32_t moment = 0; moment < 24; moment += test_is_long() ? 1 : 4) {
-        begin(CLUSTER_LEVEL_CLOSES);
+        begin();
         uint32_t node = 1 + moment % TRIO_NODES;
         trio_remove_group(trio, ADDED);
         for (int death = 0; death < 3; death++) {
@@ -186,7 +186,7 @@ Test(node_removals, nodes_may_die_during_a_removal)
  * before it closes, and no write is lost. */
 Test(node_removals, an_unknown_vnode_is_given_away_first)
 {
-    begin(CLUSTER_LEVEL_CLOSES);
+    begin();
     add_to_keys(1);
     uint32_t leader = trio_leader(trio, ADDED);
     if (leader ==
@@ -216,7 +216,7 @@ Test(node_removals, an_unknown_vnode_is_given_away_first)
 /* A node that was down during the removal deletes the group's data afterwards. */
 Test(node_removals, a_node_that_was_down_deletes_later)
 {
-    begin(CLUSTER_LEVEL_CLOSES);
+    begin();
     trio_order_all(trio, 1, ADDED);
     wait_until_owned(1, 0);
     add_to_keys(1);
@@ -232,40 +232,12 @@ Test(node_removals, a_node_that_was_down_deletes_later)
     trio_free(trio);
 }
 
-/* Below feature level 3 a group is removed although it may own a vnode. At level 3 it returns to
- * the map, gives its vnodes away, and is removed for good. */
-Test(node_removals, a_group_that_had_not_closed_returns)
-{
-    begin(CLUSTER_LEVEL_MOVES);
-    add_to_keys(1);
-    uint32_t leader = trio_leader(trio, ADDED);
-    if (leader == trio_leader(trio, CLUSTER_PLACEMENT_GROUP)) {
-        trio_drain(trio, leader);
-        trio_run(trio, 1000);
-    }
-    trio_lose(trio, WIRE_TYPE_PLACE);
-    trio_order_all(trio, 1, ADDED);
-    trio_run(trio, 3000);
-    trio_order_all(trio, ADDED, 1);
-    trio_remove_group(trio, ADDED);
-    trio_lose(trio, 0);
-    trio_run(trio, 2000);
-    cr_assert_null(cluster_map_find_group(trio_newest_map(trio), ADDED));
-    cr_assert_gt(rows_of(leader, ADDED), 0);
-    trio_raise_level(trio, CLUSTER_LEVEL_CLOSES);
-    trio_run(trio, 10000);
-    cr_assert(cluster_map_has_closed(trio_newest_map(trio), ADDED));
-    expect_nothing_left();
-    add_to_keys(2);
-    trio_free(trio);
-}
-
 /* A node deletes the rows of one removed group when another one is removed, whose replica it has
  * lost before. It goes over to that one, and must not touch the group between them. */
 Test(node_removals, two_removals_spare_the_group_between)
 {
     enum { NODE = 3, KEPT = ADDED + 1, LOST = ADDED + 2, MANY = 100000, FEW = 10 };
-    begin(CLUSTER_LEVEL_CLOSES);
+    begin();
     add_group(KEPT);
     add_group(LOST);
     trio_run(trio, 1000);

@@ -91,8 +91,8 @@ Test(pace, a_follower_halves_the_rate_until_it_dies)
     (void)flood(1, 2);
     cr_assert_eq(shard_node_pacing(trio_node(trio, 1)).held_ms, 0);
     is_behind[3] = true;
-    (void)flood(1, 2);
-    assert_near(flood(1, 1), 100); /* Between two probes, which let the waiting writes pass. */
+    (void)flood(1, 1);
+    assert_near(flood(1, 2), 100); /* Between two probes, which let the waiting writes pass. */
     struct shard_pacing pacing = shard_node_pacing(trio_node(trio, 1));
     cr_assert(pacing.limit.cause == SHARD_LIMIT_FOLLOWER && pacing.limit.node == 3 &&
               pacing.group == 1);
@@ -235,7 +235,7 @@ Test(pace, no_write_enters_a_queued_log_behind_a_swap)
 Test(pace, the_coordinator_of_a_swap_keeps_its_queued_log_free_for_the_decision)
 {
     begin(TRIO_TXN_APART);
-    trio_raise_level(trio, CLUSTER_LEVEL_STEADY);
+    trio_settle(trio);
     const struct wire_op op = put(keys.names[0]);
     for (int i = 0; i < 20; i++, step()) {
         if (i == 1)

@@ -298,19 +298,13 @@ Test(force, placement_takes_a_record_with_the_first_map)
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
-    map.feature_level = CLUSTER_LEVEL_PLACES;
-    map.next_group = SHARD + 1;
-    for (uint32_t vnode = 0; vnode < 1u << map.vnode_bits; vnode++)
-        map.targets[vnode] = SHARD;
     map.access_version = 1;
     trio_init_with(trio, &map);
     trio_run(trio, 50);
     cr_assert_eq(trio_result(trio)->status, TORC_INVALID, "init may name no record");
     map.access_version = 0;
-    for (int i = 0; i < 2; i++) { /* The node first stores the level. */
-        trio_init_with(trio, &map);
-        trio_run(trio, 600);
-    }
+    trio_init_with(trio, &map);
+    trio_run(trio, 1200);
     cluster_map_fini(&map);
     cr_assert_eq(trio_look(trio, 1)->map_version, 1);
     uint8_t bytes[ACCESS_KEY_SIZE] = {1};

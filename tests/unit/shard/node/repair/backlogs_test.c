@@ -124,12 +124,7 @@ static void start(uint32_t consensus, uint64_t copy_rate)
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
     cluster_map_copy(&map, trio_map(trio));
-    map.feature_level = CLUSTER_LEVEL_PLACES;
-    map.next_group = GROUP + 1;
     map.groups[GROUP].consensus = consensus;
-    for (uint32_t vnode = 0; vnode < UINT32_C(1) << map.vnode_bits; vnode++)
-        map.targets[vnode] = GROUP;
-    trio_init_with(trio, &map); /* The nodes refuse it until they have stored its level. */
     trio_run(trio, 50);
     trio_init_with(trio, &map);
     cluster_map_fini(&map);

@@ -148,13 +148,13 @@ Test(node_log, a_large_log_drops_its_oldest_quarter)
     trio_run(trio, 1000);
     for (int round = 0; round < 3; round++) {
         uint64_t before = trio_trimmed(trio, leader, GROUP);
-        uint64_t flushed = info_of(trio, leader).applied;
+        uint64_t last = info_of(trio, leader).majority_floor;
         if (before == 0)
             before = info_of(trio, leader).floor;
         shard_node_log_facts(trio_node(trio, leader), (uint64_t)LARGE + 1, 0, 0);
         trio_run(trio, 3000);
         uint64_t after = trio_trimmed(trio, leader, GROUP);
-        cr_assert_eq(after, before + (flushed - before) / 4);
+        cr_assert_eq(after, before + (last - before) / 4);
         cr_assert_eq(info_of(trio, leader).compacted, after);
     }
     shard_node_log_facts(trio_node(trio, leader), LARGE, 0, 0);
@@ -176,10 +176,11 @@ Test(node_log, a_replica_that_needs_a_rebuild_says_so)
     flush_all(trio);
     shard_node_log_facts(trio_node(trio, leader), (uint64_t)LARGE + 1, 0, 0);
     trio_run(trio, 1000);
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
     trio_start(trio, down);
     trio_run(trio, 3000);
     const Torc__Wire__ReplicaStatus *status = replica_status(trio, down);
-    cr_assert_not_null(strstr(status->trouble, "needs a rebuild"), "'%s'", status->trouble);
+    cr_assert_not_null(strstr(status->trouble, "being rebuilt"), "'%s'", status->trouble);
     cr_assert_gt(status->trouble_since_ms, 0);
     cr_assert(info_of(trio, down).behind_compaction);
     put_many(trio, 300, "value"); /* More entries than a window has. */
@@ -199,6 +200,7 @@ Test(node_log, another_leader_may_spare_a_rebuild)
     store_kv_flush(trio_kv(trio, leader)); /* The third node keeps all entries. */
     shard_node_log_facts(trio_node(trio, leader), (uint64_t)LARGE + 1, 0, 0);
     trio_run(trio, 1000);
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
     trio_start(trio, down);
     trio_run(trio, 2000);
     cr_assert_str_neq(replica_status(trio, down)->trouble, "");

@@ -36,7 +36,7 @@ static void start(void)
     }
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    trio_settle(trio);
     put_many(20);
     leader = trio_leader(trio, GROUP);
     follower = leader % TRIO_NODES + 1;
@@ -132,7 +132,7 @@ static uint64_t missing_on(uint32_t node)
 Test(node_repair, a_snapshot_waits_for_room)
 {
     start();
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_settle(trio);
     trio_run(trio, 3000);
     trio_kill(trio, follower);
     put_many(150);

@@ -128,14 +128,9 @@ static void map_change(struct trio *trio, const Torc__Wire__Place *place)
 static uint32_t all_order(struct trio *trio, uint32_t from, uint32_t to)
 {
     uint32_t vnodes[VNODES_MAX], targets[VNODES_MAX];
-    Torc__Wire__RaiseLevel raise = TORC__WIRE__RAISE_LEVEL__INIT;
     Torc__Wire__SetTargets set = TORC__WIRE__SET_TARGETS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    raise.level = CLUSTER_LEVEL_MOVES;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
-    place.raise_level = &raise;
-    map_change(trio, &place);
-    trio_run(trio, 1500);
+    trio_settle(trio);
     const struct cluster_map *map = shard_node_map(trio_node(trio, 1));
     for (uint32_t v = 0; v < 1u << vnode_bits; v++) {
         if (map->owners[v] != from)

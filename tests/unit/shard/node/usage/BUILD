@@ -10,6 +10,7 @@ load("//tests:defs.bzl", "torc_unit_test")
             "//shard/node/usage",
             "//tests/lib:trio",
             "//tests/lib:trio_map",
+            "//tests/lib:trio_old",
         ],
     )
     for name in [

@@ -4,13 +4,13 @@
 #include <stdio.h>
 
 #include "shard/machine/state/bytes.h"
-#include "tests/lib/trio_map.h"
+#include "tests/lib/trio_old.h"
 
 enum { GROUPS = 2, KEYS = 150, ROW_SIZE = 7 + 5, LOG_SIZE_MAX = 8 << 10 };
 
 static struct trio *trio;
 
-static void start_at(uint32_t level)
+static void start(void)
 {
     trio = trio_new(GROUPS);
     trio_config(trio)->log_size_max = LOG_SIZE_MAX;
@@ -20,7 +20,7 @@ static void start_at(uint32_t level)
     }
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, level);
+    trio_settle(trio);
 }
 
 static void finish(void)
@@ -69,21 +69,17 @@ static void restart(uint32_t node)
     trio_start(trio, node);
 }
 
-/* Below level 16 a node counts its replicas at each start, one after the other. From then on it need not. */
-Test(node_recounts, a_start_needs_one_only_below_the_level)
+/* Below level 16 nothing stores the numbers. A node counts such replicas after the upgrade. */
+Test(node_recounts, only_old_data_needs_one_at_a_start)
 {
-    start_at(CLUSTER_LEVEL_BALANCE - 1);
-    put_keys(KEYS);
+    trio = trio_new_at(GROUPS, CLUSTER_LEVEL_BALANCE - 1);
+    trio_old_init(trio, trio_map(trio), KEYS);
     restart(1);
     cr_assert_eq(known_count(1), 0);
-    for (unsigned ms = 0, known = 0; known < GROUPS; ms++) {
-        trio_run(trio, 1);
-        cr_assert(ms < 3000 && known_count(1) <= known + 1);
-        known = known_count(1);
-    }
+    trio_old_upgrade(trio);
+    trio_run(trio, 1000);
+    cr_assert_eq(known_count(1), GROUPS);
     expect_all_bytes(1);
-    cr_assert(trio_run_until_serving(trio, 5000));
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
     put_keys(10); /* The next entry of each group stores the numbers. */
     restart(1);
     cr_assert_eq(known_count(1), GROUPS);
@@ -93,7 +89,7 @@ Test(node_recounts, a_start_needs_one_only_below_the_level)
 /* A snapshot does not bring the sender's numbers, and leaves none of the receiver's older ones. */
 Test(node_recounts, a_snapshot_is_followed_by_one)
 {
-    start_at(CLUSTER_LEVEL_BALANCE);
+    start();
     put_keys(10);
     store_kv_flush(trio_kv(trio, 3));
     trio_kill(trio, 3);

@@ -79,18 +79,15 @@ static const struct cluster_vnode_usage *told_of(const char *key)
     return &table[trio_group_of(trio, key)][vnode_of(key)];
 }
 
-/* Each leader tells its own vnodes, if it is asked. Bytes are known only when the sums cover all rows. */
+/* Each leader tells its own vnodes, if it is asked. */
 Test(node_usage, leaders_tell_what_they_know)
 {
     put_keys();
-    struct ring_usage sum = gather();
-    cr_assert(sum.bytes == 0 && sum.keys == 0 && sum.traffic.writes > 0 && sum.traffic.reads == 0);
-    cr_assert_not(told_of("key0000")->knows_bytes);
     const Torc__Wire__StatusReply *reply = trio_status(trio, trio_leader(trio, 1));
-    cr_assert(reply->n_usage == 0 && !reply->replicas[1]->knows_keys);
-    trio_raise_level(trio, CLUSTER_LEVEL_GUARDS);
-    trio_run(trio, 1000);
-    sum = gather();
+    cr_assert_eq(reply->n_usage, 0);
+    trio_run(trio, 2500);
+    struct ring_usage sum = gather();
+    cr_assert(sum.traffic.writes > 0 && sum.traffic.reads == 0);
     cr_assert(sum.bytes == (uint64_t)KEYS * ROW_SIZE && sum.keys == KEYS);
     for (uint32_t vnode = 0; vnode < vnode_count; vnode++) {
         uint32_t owner = trio_map(trio)->owners[vnode];
@@ -110,7 +107,7 @@ Test(node_usage, leaders_tell_what_they_know)
 /* A new leader knows the bytes at once, and says for how short a time it has seen the load. */
 Test(node_usage, the_span_begins_with_the_leadership)
 {
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_settle(trio);
     put_keys();
     trio_run(trio, 3000);
     (void)gather();
@@ -127,7 +124,7 @@ Test(node_usage, the_span_begins_with_the_leadership)
 /* Bytes go with their vnode, and the status never counts them twice. The load begins anew. */
 Test(node_usage, a_moved_vnode_takes_its_bytes_along)
 {
-    trio_raise_level(trio, CLUSTER_LEVEL_BALANCE);
+    trio_settle(trio);
     put_keys();
     trio_run(trio, 6000);
     (void)gather();

@@ -82,7 +82,7 @@ enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
 
 /* Which commands of a connection take effect in their order. The first three are the setting pipeline_order. */
 enum router_order {
-    ROUTER_ORDER_AUTO, /* For the setting: the feature level decides. For a connection: the setting does. */
+    ROUTER_ORDER_AUTO,   /* For the setting: as STRICT. For a connection: the setting decides. */
     ROUTER_ORDER_STRICT, /* All. */
     ROUTER_ORDER_KEYS,   /* Commands on a common key. */
     ROUTER_ORDER_SLOTS,  /* Commands in a common slot. */
@@ -102,7 +102,7 @@ struct router_config {
     /* Tests make transactions long from so many keys on, and give parts this size. 0: as in the product. */
     uint32_t long_key_count, part_size;
     const char *version;       /* The version of torc. The router borrows all texts for its life. */
-    const char *redis_version; /* NULL or empty: the feature level decides. */
+    const char *redis_version; /* NULL or empty: ROUTER_REDIS_VERSION. */
     const char *run_id;        /* 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */
     /* The cluster port and the ordinary port, as clients reach them: "host:port". NULL: there is no cluster port. */

@@ -108,7 +108,7 @@ enum torc_status {
     TORC_FOREIGN = 15,
     TORC_NEWER = 16,
     TORC_DAMAGED = 17,     /* The stored data is damaged. */
-    TORC_UNSUPPORTED = 18, /* The cluster's feature level is too low for the request. */
+    TORC_UNSUPPORTED = 18, /* The cluster's feature level is too low for this library. */
     TORC_CONDITION = 19,   /* A condition did not hold. */
     TORC_CLOSED = 20,      /* The handle was closed before the call was done. */
     TORC_LOADING = 21,     /* A restore of the cluster has begun, and has not ended. */

@@ -314,15 +314,12 @@ bool wire_request_writes(const struct wire_request *request)
     return false;
 }
 
-static bool op_drains(const struct wire_op *op)
-{
-    return info_of(op->type)->effect == WIRE_ADDS && (op->flags & WIRE_OP_DRAINS) != 0;
-}
-
 enum wire_growth wire_op_growth(const struct wire_op *op)
 {
     if (info_of(op->type)->effect == WIRE_ADDS || (op->type == WIRE_OP_LOAD && op->b != 0))
-        return op_drains(op) ? WIRE_GROWTH_DRAINING : WIRE_GROWTH_ANY;
+        return info_of(op->type)->effect == WIRE_ADDS && (op->flags & WIRE_OP_DRAINS) != 0
+                   ? WIRE_GROWTH_DRAINING
+                   : WIRE_GROWTH_ANY;
     return WIRE_GROWTH_NONE;
 }
 
@@ -357,51 +354,15 @@ bool wire_op_answers_value(const struct wire_op *op)
 
 /* ---- Feature levels ---- */
 
-static bool knows_fields(const struct wire_op *op)
-{
-    return op->type == WIRE_OP_CHECK
-               ? op->flags == 0 && op->b != 0
-               : (op->flags & FIELDS) != 0 && info_of(op->type)->kind == WIRE_KIND_PAGES;
-}
-
-bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
+bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? CLUSTER_LEVEL_COLLECTIONS
-                          : op_drains(&op)                             ? CLUSTER_LEVEL_STAGES
-                                                                       : info_of(op.type)->level;
-        if ((level < CLUSTER_LEVEL_CACHES && base_key_is_code(op.key)) ||
-            (level < CLUSTER_LEVEL_FIELDS && knows_fields(&op)) ||
-            (level < CLUSTER_LEVEL_COSTS && op.type == WIRE_OP_FETCH && op.b != 0) ||
-            /* In a walk, which has no key, that flag is WIRE_OP_COVER. */
-            (level < CLUSTER_LEVEL_COSTS && op.key.size > 0 && (op.flags & WIRE_OP_LONG) != 0) ||
-            (level < CLUSTER_LEVEL_COSTS && op.type == WIRE_OP_SCAN &&
-             op.value.size >= WIRE_SCAN_HEAD_SIZE))
-            return false;
+        uint32_t needed = info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
     }
     return true;
-}
-
-static bool uses_databases(const struct wire_op *op)
-{
-    return (op->flags & (WIRE_OP_ALL_DATABASES | WIRE_OP_LIST_DATABASES)) != 0 ||
-           base_key_is_marked(op->key) ||
-           (info_of(op->type)->kind == WIRE_KIND_WALK && op->value.size > 0);
-}
-
-bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
-{
-    struct wire_op op;
-    for (size_t cursor = 0; level < CLUSTER_LEVEL_GUARDS && wire_op_next(request, &cursor, &op);) {
-        if ((op.flags & WIRE_OP_WATCH) != 0 ||
-            (level < CLUSTER_LEVEL_DATABASES && uses_databases(&op)))
-            return false;
-    }
-    return (level >= CLUSTER_LEVEL_DATABASES || request->op_count <= WIRE_OPS_BASIC_MAX) &&
-           wire_request_ops_fit_level(request, level);
 }
 
 enum { RECORDS_MAX_BITS = 10 };

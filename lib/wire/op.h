@@ -63,10 +63,11 @@ enum {
     WIRE_LONG_SETTINGS_SIZE = 32,
     WIRE_STRING_SETTINGS_SIZE = 36, /* The same, followed by a u32 string_size_max that is not 0. */
     WIRE_OPS_MAX = 32768,           /* Limit of operations in one request. */
-    WIRE_OPS_BASIC_MAX = 4096,      /* That limit below feature level 5. */
-    WIRE_GROUPS_MAX = 256,          /* Limit of groups whose keys a request that writes may have. */
-    WIRE_DATABASE_SET_SIZE = 32,    /* A bit for each database, the lowest first. */
-    WIRE_CALL_WEIGHT_MAX = 1024,    /* Elements that one CALL may touch. */
+    WIRE_OPS_BASIC_MAX =
+        4096, /* The same for a request of libtorc, and for the keys of BITOP and PFCOUNT. */
+    WIRE_GROUPS_MAX = 256,       /* Limit of groups whose keys a request that writes may have. */
+    WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
+    WIRE_CALL_WEIGHT_MAX = 1024, /* Elements that one CALL may touch. */
     WIRE_CALL_WEIGHT_WORK = 32 << 10, /* The work that counts for each: a few paths of pages. */
     WIRE_CALL_AHEAD_SHIFT = 16,       /* See WIRE_OP_SETS_EXPIRY. */
     /* Entries of lower feature levels have 0 as their level. */
@@ -155,27 +156,27 @@ enum wire_op_flags {
      * even if the operation changed nothing. CALL: the reply may have elements. */
     WIRE_OP_RETURN_OLD = 1,
     WIRE_OP_BITS = 2, /* BIT_COUNT, BIT_POSITION: a and b count bits, not bytes. */
-    /* PUT, SET_RANGES, STORE_ADD, STORE_MORE, from feature level 12 on: the script has removed something before it
+    /* PUT, SET_RANGES, STORE_ADD, STORE_MORE: the script has removed something before it
      * has added anything, as the worker of a queue does. A nearly full disk takes such a write. */
     WIRE_OP_DRAINS = 2,
     WIRE_OP_ONE = 4, /* BIT_POSITION: look for the first 1. Without this flag, for the first 0. */
     /* BIT_POSITION: b is 0, and the range ends with the value. If all its bits are 1, the first 0
      * is right after the value. Not with BITS. */
     WIRE_OP_NO_END = 8,
-    /* Operations on a collection: it needs feature level 18, so nodes of older versions refuse it. Only a FETCH
-     * with this flag gets a hash with expiring fields. */
+    /* Operations on a collection: the sender knows expiring fields and extended streams. Only a FETCH with this
+     * flag gets them. Old logs have operations without it. */
     WIRE_OP_FIELDS = 4,
     /* CALL, STORE, with WIRE_OP_FIELDS: it may give a field an expiry. The upper 48 bits of such a CALL's a are
      * the milliseconds by which the group's clock is ahead. The leader sets them. */
     WIRE_OP_SETS_EXPIRY = 8,
-    /* STAT, FETCH, from feature level 23 on: the sender knows long strings (lib/collection/long_string.h). Without
+    /* STAT, FETCH: the sender knows long strings (lib/collection/long_string.h). Without
      * this flag such a key looks like an ordinary string that is too large to be read. */
     WIRE_OP_LONG = 16,
     /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (lib/base/key.h), not just names. */
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
     WIRE_OP_LIST_DATABASES = 64,
-    /* From feature level 7 on. STAT: the version of an absent key is the group's clock.
+    /* STAT: the version of an absent key is the group's clock.
      * CHECK: the condition must have held ever since a read that gave the version a, and whose
      * answer counted b swaps. With WIRE_IF_ALWAYS, no databases may have been swapped since. */
     WIRE_OP_WATCH = 128,
@@ -192,7 +193,7 @@ enum wire_request_flags {
      * age in milliseconds is in the place of the last time. */
     WIRE_REQUEST_STALE = 4,
     /* As without a flag, but once the request has looked at 64 MiB of values, its further operations
-     * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. From feature level 5 on. */
+     * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. */
     WIRE_REQUEST_BOUNDED = 8,
 };
 
@@ -201,7 +202,7 @@ struct wire_client_id {
     uint64_t high, low;
 };
 
-/* The kinds of the loading mark. All but the first need feature level 19. Logs store these numbers. */
+/* The kinds of the loading mark. Logs store these numbers. */
 enum wire_mark {
     WIRE_MARK_RESTORE = 0,
     WIRE_MARK_STANDBY, /* The cluster follows the history of another one. */
@@ -304,7 +305,7 @@ enum wire_result_kind {
     WIRE_RESULT_STAT,    /* number: expiry or 0; bytes: u64 summary (lib/base/type.h). */
     WIRE_RESULT_KEYS,    /* SCAN COUNT CLEAR: number: next token, 0 = end of the ring;
                             bytes: SCAN: (u64 token, u16 size, key)*, else u64 count;
-                            version: COUNT: wire_expiring, or 0 from older versions. */
+                            version: COUNT: wire_expiring. */
     WIRE_RESULT_ERROR,   /* error: enum wire_error. This operation changed nothing. */
     WIRE_RESULT_COLLECTION, /* FETCH: number: expiry or 0; bytes: a bundle (lib/collection/bundle.h). */
     /* FETCH_RANGES: number: expiry or 0; bytes: u32 size of the string, then contents (lib/wire/ranges.h). */
@@ -322,7 +323,7 @@ enum wire_error {
     /* The key is a collection. number: its summary. Older routers know no further errors, so this one
      * travels as TOO_LARGE, with a version that no key has. */
     WIRE_ERROR_WRONG_TYPE,
-    /* Only for HLL_ADD, which older routers do not send. */
+    /* Only for HLL_ADD. */
     WIRE_ERROR_NOT_HLL,     /* The string is no HyperLogLog. */
     WIRE_ERROR_HLL_DAMAGED, /* It begins as one, but its registers do not decode. */
     /* These two travel as TOO_LARGE too, and have no version. */
@@ -443,9 +444,6 @@ static inline bool wire_request_is_staged(const struct wire_request *request)
  * BASE_HLC_NEVER_MS on never come, so neither count. */
 bool wire_request_sets_expiry(const struct wire_request *request);
 /* Returns true if all nodes of a cluster at this feature level know the request's operations. */
-bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level);
-/* Returns true if they also know all else that it uses: databases, flags, and more than
- * WIRE_OPS_BASIC_MAX operations. */
 bool wire_request_fits_level(const struct wire_request *request, uint32_t level);
 
 /* Reads a log entry, but not the requests in it. TORC_MALFORMED: the entry is invalid. */

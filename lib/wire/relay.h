@@ -3,9 +3,8 @@
  *
  * Each message is: u32 size of the channel, u32 size of the text, channel, text. Little-endian.
  *
- * From feature level 18 on, the top bit of the first size marks a message of SPUBLISH. To older versions that
- * size is too large, so they drop the whole batch. Therefore routers never mix kinds in a batch. From level 22 on,
- * the next bit marks a message about a client of another router (router/connection/remote.h).
+ * The top bit of the first size marks a message of SPUBLISH, and the next bit a message about a client of another
+ * router (router/connection/remote.h).
  */
 #ifndef TORC_LIB_WIRE_RELAY_H
 #define TORC_LIB_WIRE_RELAY_H

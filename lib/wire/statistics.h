@@ -2,7 +2,7 @@
  * lib/wire/statistics -- what results tell a router for INFO.
  *
  * Only requests that write nothing get these numbers. No replica stores such answers, so the numbers need no
- * feature level. Older nodes leave them out, and older routers do not look at them.
+ * feature level.
  */
 #ifndef TORC_LIB_WIRE_STATISTICS_H
 #define TORC_LIB_WIRE_STATISTICS_H
@@ -19,7 +19,7 @@ enum {
     WIRE_TOLD_EXPIRED_AT = 8,
     WIRE_TOLD_GROUP_AT = 16,
     WIRE_TOLD_SIZE = 20,
-    /* With this b, u64 the expired fields follow. Older routers take no longer result, and older nodes give none. */
+    /* With this b, u64 the expired fields follow. */
     WIRE_TELL_FIELDS = 2,
     WIRE_TOLD_LONG_SIZE = 28,
 };

@@ -3,7 +3,7 @@
 #include "lib/base/assert.h"
 
 enum { NUMBERS = 8, HEAD_SIZE = 1 + 8 * NUMBERS, ENTRY_HEAD_SIZE = 9 };
-enum { REACHES_END = 1, WATCHES = 2, IS_WARMING = 4, HAS_OLD_LISTENERS = 8, WANTS_ALL = 16 };
+enum { REACHES_END = 1, WATCHES = 2, IS_WARMING = 4, WANTS_ALL = 16 };
 
 _Static_assert(ENTRY_HEAD_SIZE + WIRE_TOPIC_NAME_SIZE_MAX <= WIRE_SYNC_CHUNK_SIZE,
                "every topic fits in a chunk");
@@ -39,8 +39,7 @@ static void head_write(const struct wire_sync *sync, uint8_t *at)
     const uint64_t numbers[NUMBERS] = {sync->pass, sync->after, sync->through, sync->got_pass,
                                        sync->got,  sync->whole, sync->spread,  sync->batches};
     at[0] = (uint8_t)((sync->reaches_end ? REACHES_END : 0) | (sync->watches ? WATCHES : 0) |
-                      (sync->wants_all ? WANTS_ALL : 0) | (sync->is_warming ? IS_WARMING : 0) |
-                      (sync->has_old_listeners ? HAS_OLD_LISTENERS : 0));
+                      (sync->wants_all ? WANTS_ALL : 0) | (sync->is_warming ? IS_WARMING : 0));
     for (size_t i = 0; i < NUMBERS; i++)
         base_put_le64(at + 1 + 8 * i, numbers[i]);
 }
@@ -54,7 +53,6 @@ bool wire_sync_read(struct base_bytes payload, struct wire_sync *ret_sync)
                              .watches = (flags & WATCHES) != 0,
                              .wants_all = (flags & WANTS_ALL) != 0,
                              .is_warming = (flags & IS_WARMING) != 0,
-                             .has_old_listeners = (flags & HAS_OLD_LISTENERS) != 0,
                              .entries =
                                  base_bytes_of(payload.data + HEAD_SIZE, payload.size - HEAD_SIZE)};
     uint64_t *const numbers[NUMBERS] = {&sync.pass, &sync.after, &sync.through, &sync.got_pass,

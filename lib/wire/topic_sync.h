@@ -1,6 +1,6 @@
 /*
  * lib/wire/topic_sync -- keeps a copy of a table of topics up to date, in the payloads of LISTEN and LISTENING
- * (docs/understand/messages.md#subscriptions). It needs feature level 22.
+ * (docs/understand/messages.md#subscriptions).
  *
  * The sender has one chunk under way, with the present counts of the topics that changed behind the copy's version.
  * So a lost, repeated or late message does no harm. A *pass* begins at version 0. A new one is needed when the
@@ -30,11 +30,10 @@ struct wire_sync {
     uint64_t spread;  /* LISTENING: the other routers have this version of the router's table. */
     uint64_t batches; /* LISTENING: how many batches so far had messages for the router. */
 
-    bool reaches_end;       /* The chunk has the table's last change. */
-    bool watches;           /* LISTEN: the router takes the others' counts from this relay. */
-    bool wants_all;         /* LISTEN: the router has confirmed subscriptions without this relay. */
-    bool is_warming;        /* LISTENING: the relay has just restarted, and lacks routers. */
-    bool has_old_listeners; /* LISTENING: a router before 0.22.0 listens here. */
+    bool reaches_end; /* The chunk has the table's last change. */
+    bool watches;     /* LISTEN: the router takes the others' counts from this relay. */
+    bool wants_all;   /* LISTEN: the router has confirmed subscriptions without this relay. */
+    bool is_warming;  /* LISTENING: the relay has just restarted, and lacks routers. */
     struct base_bytes entries;
 };
 

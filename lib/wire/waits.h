@@ -52,7 +52,7 @@ enum wire_cause {
 const char *wire_cause_name(enum wire_cause cause);
 
 /* The detail of WIRE_BUSY for a write that adds data to an overloaded shard. The leader still takes reads and
- * deletes. Older routers treat this detail like 0. */
+ * deletes. */
 enum { WIRE_BUSY_PACED = 1 << 15 };
 
 /* Where the time of a request or a command went. */

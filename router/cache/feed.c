@@ -216,7 +216,7 @@ uint64_t router_feed_turn(struct router *router, enum router_feed_want want)
     if (want == ROUTER_FEED_NOTHING)
         return BASE_NEVER;
     const struct router_map *map = router_courier_map(router->courier);
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_CACHES) {
+    if (map != NULL) {
         if (map->version != feed->map_version)
             chains_follow(router, map);
         if (feed->look_at_us <= router->now_us)
@@ -234,8 +234,7 @@ uint64_t router_feed_turn(struct router *router, enum router_feed_want want)
 bool router_feed_is_ready(const struct router *router)
 {
     const struct router_feed *feed = router->feed;
-    const struct router_map *map = router_courier_map(router->courier);
-    if (map != NULL && map->feature_level < CLUSTER_LEVEL_CACHES)
+    if (router_courier_awaits_upgrade(router->courier)) /* A waiting command gets its error now. */
         return true;
     if (feed->want != ROUTER_FEED_ALL)
         return false;

@@ -124,7 +124,8 @@ static bool append_outcome(const struct router_map *map, const struct router_cal
         base_builder_text(text, "UNKNOWN outcome unknown: ");
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
         base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
-    else if (tally->refused > 0 && tally->worst.status == TORC_LOADING)
+    else if (tally->refused > 0 && (tally->worst.status == TORC_LOADING ||
+                                    (tally->worst.status == TORC_UNSUPPORTED && map == NULL)))
         base_builder_text(text, is_read_only(map, call) ? "READONLY " : "LOADING ");
     else if (tally->refused > 0)
         base_builder_text(text, "ERR refused: ");

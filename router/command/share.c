@@ -32,10 +32,8 @@ const struct router_layout *router_layout_of(struct router_layout *layout,
             layout->joined_us = members.list[i].listed_us;
     }
     router_slots_share(members, &layout->slots);
-    /* A router of an older release leaves all keys to the oldest member, so the others must do the same. */
-    bool is_by_slot = router_members_list_by_slot(members);
     for (size_t block = 0; block < ROUTER_BLOCK_COUNT; block++) {
-        size_t lister = is_by_slot ? layout->slots.owners[block] : 0;
+        size_t lister = layout->slots.owners[block];
         layout->blocks_before += lister < layout->self;
         if (lister == layout->self)
             add_block(&layout->share, block);

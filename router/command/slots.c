@@ -81,8 +81,6 @@ void router_slots_share_at(struct router_members members, uint64_t at_us,
     TORC_ASSERT(members.count > 0 && members.count <= WIRE_ROUTERS_MAX);
     uint16_t *owners = ret_slots->owners;
     mark(members, at_us, ret_slots);
-    if (!router_members_list_by_slot(members)) /* As older routers have it. */
-        owners[0] = 0;
     for (size_t block = ROUTER_BLOCK_COUNT - 1; owners[0] == NOBODY; block--) {
         TORC_ASSERT(block > 0);
         owners[0] = owners[block];

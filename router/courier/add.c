@@ -208,13 +208,7 @@ void router_courier_add_walk(struct router_courier *courier, const struct wire_o
     request->keyed = true;
     router_request_append(courier, request, op,
                           (struct router_recipient){call, part, wire_op_writes(op->type)});
-    if (courier->map == NULL || router_request_fits_level(courier, request)) {
-        router_request_route(courier, request);
-        return;
-    }
-    /* Routing would refuse the request now. That could end the call while it still asks other groups. */
-    request->reason = ROUTER_NEEDS_UPGRADE;
-    router_request_postpone(courier, request, courier->now_us);
+    router_request_route(courier, request);
 }
 
 /* Ends a request that came after its deadline. */

@@ -111,8 +111,7 @@ enum router_cluster_verdict router_cluster_choice_judge(struct router_cluster_ch
     struct router_birth served = choice->birth;
     if (choice->stopped)
         return ROUTER_CLUSTER_OTHER;
-    if (found->hash == 0 || found->hash == served.hash)
-        /* 0: a node of an early version, which does not tell the birth. */
+    if (found->hash == 0 || found->hash == served.hash) /* 0: the node does not know the birth. */
         return ROUTER_CLUSTER_SERVED;
     if (served.hash == 0) {
         choice->birth = *found;

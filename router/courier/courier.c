@@ -116,7 +116,7 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
     courier->bodies.size = 0;
     base_builder_clear(&courier->payloads);
     courier->turn_large = 0;
-    while (courier->request_count > 0 && (courier->choice.stopped || courier->users.holds_map))
+    while (courier->request_count > 0 && router_courier_refuses_all(courier))
         router_request_fail(courier, courier->deadlines[0]);
     while (courier->request_count > 0 && courier->deadlines[0]->deadline_us <= now_us)
         router_request_expire(courier, courier->deadlines[0]);

@@ -28,7 +28,6 @@
 #include "lib/base/counters.h"
 #include "lib/base/builder.h"
 #include "lib/base/deadline.h"
-#include "lib/base/levels.h"
 #include "router/courier/map.h"
 #include "router/courier/router_courier_counters.inc"
 #include "router/settings/list.h"
@@ -54,7 +53,7 @@ _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
 
 #define ROUTER_NEEDS_UPGRADE                                                                       \
-    CLUSTER_LEVEL_TEXT("this needs feature level ", DATABASES, ": run `torc-admin upgrade`")
+    "the cluster's feature level is too low for this version: run `torc-admin upgrade`"
 
 enum router_overload {
     ROUTER_OVERLOAD_UNSENT,
@@ -228,8 +227,8 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us);
 /* The time of the present turn. */
 uint64_t router_courier_now_us(const struct router_courier *courier);
 
-/* The value of `knows_access` in messages: a map or a node has named an access record. Until then messages
- * have the same bytes as those of older versions. */
+/* The value of `knows_access` in messages: a map or a node has named an access record. While users are
+ * stored, nodes refuse a router that does not say so, since it may have admitted anybody. */
 bool router_courier_knows_access(const struct router_courier *courier);
 
 /* ---- Operations ---- */
@@ -291,8 +290,7 @@ uint64_t router_courier_instant(struct router_courier *courier);
  * first key that it writes, which keeps its record, and has it committed by the groups of all its
  * keys. If it writes nothing, it reads all its keys at one instant.
  *
- * `done` may be called before this returns: with REFUSED when the cluster's feature level is too low
- * for the request, and with NOTHING_DONE when its deadline has passed.
+ * `done` may be called before this returns: with NOTHING_DONE when its deadline has passed.
  */
 void router_courier_add_request(struct router_courier *courier,
                                 const struct router_courier_request *added);
@@ -312,6 +310,9 @@ void router_courier_abandon(struct router_courier *courier);
  * map, or with NOTHING_DONE after the timeout of a request. Only while there is no map. */
 void router_courier_await_map(struct router_courier *courier, void *call);
 
+/* Whether the seeds know only maps below TORC_LEVEL_SERVED. The courier does not adopt those. It keeps asking, and
+ * meanwhile refuses each request in the next turn, with TORC_UNSUPPORTED. */
+bool router_courier_awaits_upgrade(const struct router_courier *courier);
 /* Why no request can be sent: there is no map, or two clusters have the same id. NULL: requests can
  * be sent. The text changes with messages of nodes, and is valid as long as the courier. */
 const char *router_courier_trouble(const struct router_courier *courier);

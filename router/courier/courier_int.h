@@ -157,7 +157,7 @@ struct router_replica {
     uint64_t credit;         /* `sequence` may rise up to this. */
     uint64_t write_credit;   /* The same for writes that add data. */
     uint64_t hello_at_us;    /* When the last HELLO was sent. */
-    /* When the newest HELLO was sent that the node has answered. 0: the node is too old to say. */
+    /* When the newest HELLO was sent that the node has answered. 0: it has answered none. */
     uint64_t echo_us;
     uint64_t copied_us; /* When it got copies of stale reads. 0: it has replied since. */
     bool hello_wanted;
@@ -408,6 +408,7 @@ struct router_courier {
     struct router_cluster_choice choice;
     struct router_seed_answers seed_answers;
     struct router_map *first_map; /* Becomes the map once enough seeds have answered. */
+    bool awaits_upgrade;          /* They have, but its level is too low. */
     struct router_map *map;
     struct router_group **groups; /* In the order of map->groups. */
     size_t group_count;
@@ -466,6 +467,12 @@ struct router_courier {
     struct wire_arena *forward_arena; /* NULL until the first FORWARD. */
     struct router_health health;
 };
+
+/* Whether each request ends at the beginning of the next turn, and not at its deadline. */
+static inline bool router_courier_refuses_all(const struct router_courier *courier)
+{
+    return courier->choice.stopped || courier->users.holds_map || courier->awaits_upgrade;
+}
 
 /* Counts bytes that are copied in this turn. If they are many, large requests wait for the next. */
 static inline void router_courier_large(struct router_courier *courier, size_t size)
@@ -652,9 +659,6 @@ struct router_group *router_request_owner(const struct router_courier *courier,
 /* Returns whether the request's keys belong to several groups. */
 bool router_request_spans_groups(const struct router_courier *courier,
                                  const struct router_request *request);
-/* Whether the cluster's feature level allows the request. There must be a map. */
-bool router_request_fits_level(const struct router_courier *courier,
-                               const struct router_request *request);
 /* Gives the first `count` recipients their outcomes. */
 void router_request_tell(struct router_courier *courier, struct router_request *request,
                          const struct router_outcome *outcome, const struct wire_answer *answer,

@@ -12,42 +12,36 @@ uint64_t router_vnode_token(const struct ring *ring, uint32_t vnode)
 
 static bool is_covered(const struct router_covered *covered, uint32_t vnode)
 {
-    return covered->named ? wire_cover_has(&covered->cover, vnode - covered->begin)
-                          : covered->ring->groups[vnode] == covered->group;
+    return wire_cover_has(&covered->cover, vnode - covered->begin);
 }
 
 /* Finds the range of vnodes. False: the answer makes no sense. */
 static bool range_find(struct router_covered *covered)
 {
     const struct ring *ring = covered->ring;
-    if (covered->next != 0 && covered->next <= covered->first)
+    if (covered->next != 0 && covered->next <= covered->cover.first)
         return false;
-    covered->begin = covered->at = ring_vnode(covered->first, ring->vnode_bits);
+    covered->begin = covered->at = ring_vnode(covered->cover.first, ring->vnode_bits);
     covered->end = covered->next == 0 ? ring->vnode_count
                                       : ring_vnode(covered->next - 1, ring->vnode_bits) + 1;
     /* A group that does not own the first vnode answers "moved" instead. */
-    return !covered->named || (covered->cover.count == covered->end - covered->begin &&
-                               wire_cover_has(&covered->cover, 0));
+    return covered->cover.count == covered->end - covered->begin &&
+           wire_cover_has(&covered->cover, 0);
 }
 
 /* Reads the bytes before the cover: keys, or numbers of keys. */
 static bool content_read(struct router_covered *covered, struct base_bytes content,
                          struct base_bytes *ret_rows)
 {
-    for (uint32_t vnode = covered->begin; vnode < covered->end; vnode++)
-        covered->vnodes += is_covered(covered, vnode);
     if (covered->type == WIRE_OP_SCAN) {
         *ret_rows = content;
         return true;
     }
-    if (covered->named) {
-        covered->counts = content.data;
-        return content.size == covered->vnodes * COUNT_SIZE;
-    }
-    if (content.size != sizeof(uint64_t))
-        return false;
-    covered->keys_left = base_get_le64(content.data);
-    return true;
+    size_t vnodes = 0;
+    for (uint32_t vnode = covered->begin; vnode < covered->end; vnode++)
+        vnodes += is_covered(covered, vnode);
+    covered->counts = content.data;
+    return content.size == vnodes * COUNT_SIZE;
 }
 
 enum torc_status router_covered_begin(struct router_covered *covered,
@@ -56,12 +50,9 @@ enum torc_status router_covered_begin(struct router_covered *covered,
     struct base_bytes content = result->bytes;
     if (result->kind != WIRE_RESULT_KEYS)
         return TORC_MALFORMED;
-    if (covered->named) {
-        enum torc_status status = wire_cover_read(&content, &covered->cover);
-        if (status != TORC_OK)
-            return status;
-        covered->first = covered->cover.first;
-    }
+    enum torc_status status = wire_cover_read(&content, &covered->cover);
+    if (status != TORC_OK)
+        return status;
     covered->next = result->number;
     bool fits = range_find(covered) && content_read(covered, content, ret_rows);
     return fits ? TORC_OK : TORC_MALFORMED;
@@ -76,18 +67,14 @@ bool router_covered_next(struct router_covered *covered)
     uint32_t vnode = covered->at++;
     covered->vnode = vnode;
     covered->from =
-        vnode == covered->begin ? covered->first : router_vnode_token(covered->ring, vnode);
+        vnode == covered->begin ? covered->cover.first : router_vnode_token(covered->ring, vnode);
     bool stopped =
         covered->next != 0 && ring_vnode(covered->next, covered->ring->vnode_bits) == vnode;
     covered->to = stopped ? covered->next : ROUTER_VNODE_END;
     if (covered->counts != NULL) {
         covered->keys = base_get_le32(covered->counts);
         covered->counts += COUNT_SIZE;
-        return true;
     }
-    /* The answer has one number for all vnodes. Each gets an equal share. */
-    covered->keys = covered->keys_left / covered->vnodes--;
-    covered->keys_left -= covered->keys;
     return true;
 }
 

@@ -1,7 +1,6 @@
 /*
  * router/courier/covered -- reads which vnodes an answer to SCAN, COUNT or CLEAR covers, one by
- * one. Below feature level 2 answers do not name the vnodes. There no vnode moves, so the answer
- * covers the vnodes that the group has in the ring.
+ * one. The operation must have WIRE_OP_COVER.
  */
 #ifndef TORC_ROUTER_COURIER_COVERED_H
 #define TORC_ROUTER_COURIER_COVERED_H
@@ -16,13 +15,10 @@
 /* In place of a token: the vnode is covered to its end. */
 #define ROUTER_VNODE_END UINT64_MAX
 
-/* Reads one answer. The caller sets the first five fields. */
+/* Reads one answer. The caller sets the first two fields. */
 struct router_covered {
     const struct ring *ring;
     enum wire_op_type type;
-    bool named;     /* The operation had WIRE_OP_COVER, so the answer names the vnodes. */
-    uint32_t group; /* Needed unless `named`: the group that answers. */
-    uint64_t first; /* Needed unless `named`: the first token of the operation. */
 
     /* Set by router_covered_next: */
     uint32_t vnode;
@@ -31,9 +27,8 @@ struct router_covered {
 
     struct wire_cover cover;
     const uint8_t *counts;
-    uint64_t next;              /* The first token that is not covered; 0: the end of the ring. */
-    uint32_t begin, at, end;    /* The range of vnodes, and the position in it. */
-    uint64_t keys_left, vnodes; /* Keys and vnodes that were not returned yet. */
+    uint64_t next;           /* The first token that is not covered; 0: the end of the ring. */
+    uint32_t begin, at, end; /* The range of vnodes, and the position in it. */
 };
 
 /* Borrows the result. *ret_rows gets the keys of an answer to SCAN. TORC_MALFORMED: the result

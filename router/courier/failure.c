@@ -22,7 +22,9 @@ const char *router_courier_trouble(const struct router_courier *courier)
 {
     if (courier->map != NULL && !courier->choice.stopped)
         return NULL;
-    const char *trouble = courier->choice.stopped ? NULL : users_trouble(courier);
+    const char *trouble = courier->choice.stopped   ? NULL
+                          : courier->awaits_upgrade ? ROUTER_NEEDS_UPGRADE
+                                                    : users_trouble(courier);
     return trouble != NULL ? trouble : router_cluster_choice_text(&courier->choice);
 }
 
@@ -43,8 +45,8 @@ static const char *held_reason(const struct router_courier *courier,
 
 static const char *fail_reason(struct router_courier *courier, const struct router_request *request)
 {
-    if (courier->choice.stopped)
-        return router_cluster_choice_text(&courier->choice);
+    if (courier->choice.stopped || courier->awaits_upgrade)
+        return router_courier_trouble(courier);
     switch (request->state) {
     case ROUTER_REQUEST_HELD:
         if (request->has_questions)
@@ -115,7 +117,7 @@ void router_request_fail(struct router_courier *courier, struct router_request *
     if (request->deadline_us <= courier->now_us)
         stall_note(courier, request);
     bool may_happen = may_have_run(request) && !TORC_MUTANT(NOTHING_DONE_EARLY);
-    bool refused = (courier->choice.stopped || courier->users.holds_map) && !may_happen;
+    bool refused = router_courier_refuses_all(courier) && !may_happen;
     struct router_group *missing = missing_participant(courier, request);
     struct router_group *at_fault = missing != NULL ? missing : request->group;
     struct router_outcome outcome = {
@@ -124,6 +126,7 @@ void router_request_fail(struct router_courier *courier, struct router_request *
                            : ROUTER_NOTHING_DONE,
         .status = !refused                  ? TORC_OK
                   : courier->choice.stopped ? TORC_FOREIGN
+                  : courier->awaits_upgrade ? TORC_UNSUPPORTED
                                             : TORC_LOADING,
         .reason = missing == NULL                       ? fail_reason(courier, request)
                   : missing->leader == ROUTER_NO_LEADER ? "no leader was found"
@@ -149,7 +152,7 @@ void router_request_fail(struct router_courier *courier, struct router_request *
 
 /* ---- Waiting for an outcome ---- */
 
-/* Older nodes cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
+/* Nodes of the previous release cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
  * commit, and the recipient of a part of a read is no caller. */
 bool router_request_needs_outcome(const struct router_courier *courier,
                                   const struct router_request *request)

@@ -4,6 +4,7 @@
 #include "router/courier/courier_int.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "router/courier/claims.h"
 #include "router/courier/outbox.h"
 #include "router/courier/state.h"
@@ -247,6 +248,8 @@ void router_hello_send(struct router_courier *courier, struct router_group *grou
 {
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
     hello.group = group->id;
+    hello.level_min = TORC_LEVEL_SERVED;
+    hello.level_max = TORC_LEVEL_MAX;
     hello.map_version = courier->map->version;
     hello.sequence = replica->sequence;
     hello.sent_us = courier->now_us;

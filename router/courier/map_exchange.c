@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "router/courier/notifications.h"
 #include "router/courier/roster.h"
 #include "router/courier/state.h"
@@ -24,6 +25,11 @@ _Static_assert((int)ROUTER_SEED_ANSWERS_WAIT_US > (int)MAP_RETRY_US, "each seed 
 const struct router_map *router_courier_map(const struct router_courier *courier)
 {
     return courier->map;
+}
+
+bool router_courier_awaits_upgrade(const struct router_courier *courier)
+{
+    return courier->awaits_upgrade;
 }
 
 void router_courier_map_version(struct router_courier *courier, uint32_t node, uint64_t version)
@@ -119,12 +125,16 @@ static void map_forget(struct router_courier *courier)
 }
 
 /* Begins to use the first map, once all seeds have answered or had time to. One of them may know an
- * older cluster with the same id. */
+ * older cluster with the same id, or a level to which this map's node has not been raised yet. */
 void router_courier_adopt_first_map(struct router_courier *courier)
 {
     struct router_map *map = courier->first_map;
-    if (map == NULL || !router_seed_answers_suffice(&courier->seed_answers, courier->now_us) ||
-        !router_users_admit_first_map(courier))
+    bool is_final =
+        map != NULL && router_seed_answers_suffice(&courier->seed_answers, courier->now_us);
+    bool is_old = is_final && map->feature_level < TORC_LEVEL_SERVED;
+    courier->users.serial += is_old != courier->awaits_upgrade; /* Logins wait for the users. */
+    courier->awaits_upgrade = is_old;
+    if (!is_final || is_old || !router_users_admit_first_map(courier))
         return;
     courier->first_map = NULL;
     map_adopt(courier, map);
@@ -149,6 +159,12 @@ static void map_take(struct router_courier *courier, const Torc__Wire__Map *mess
     if (status == TORC_STALE)
         return;
     if (status != TORC_OK) {
+        courier->counters.messages_rejected++;
+        return;
+    }
+    /* Only a recovery from a lost majority can lower the level. The cluster then serves nobody. */
+    if (courier->map != NULL && map->feature_level < TORC_LEVEL_SERVED) {
+        router_map_free(map);
         courier->counters.messages_rejected++;
         return;
     }
@@ -241,6 +257,8 @@ void router_map_exchange_turn(struct router_courier *courier)
             courier->map_at_us = now_us + MAP_RETRY_US;
         }
         router_courier_wake(courier, courier->map_at_us);
+        if (courier->awaits_upgrade && courier->request_count > 0)
+            router_courier_wake(courier, now_us);
         if (courier->first_map != NULL && now_us < courier->seed_answers.end_us)
             router_courier_wake(courier, courier->seed_answers.end_us);
         return;

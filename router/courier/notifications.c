@@ -1,11 +1,11 @@
 #include "router/courier/notifications.h"
 
-/* Older nodes would deny and log each message of a `client` key, and all nodes deny those of a `reader`. */
+/* Nodes would deny and log each message of a `reader` key. */
 void router_notifications_restrict(struct router_map *map, enum router_notifies notifies)
 {
     if (notifies == ROUTER_NOTIFIES_ALL)
         return;
-    if (notifies == ROUTER_NOTIFIES_WRITES && map->feature_level >= CLUSTER_LEVEL_FIELDS)
+    if (notifies == ROUTER_NOTIFIES_WRITES)
         map->keyspace_events &= ~(uint32_t)ROUTER_KEYSPACE_MISS;
     else
         map->keyspace_events = 0;

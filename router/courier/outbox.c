@@ -138,12 +138,6 @@ static void messages_set_pointers(struct router_courier *courier)
 
 /* ---- Requests ---- */
 
-/* Below this level, a node may be of a version that drops a bundle. */
-static bool sends_bundles(const struct router_courier *courier)
-{
-    return courier->map->feature_level >= CLUSTER_LEVEL_SPEED;
-}
-
 Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uint32_t group,
                                        uint64_t sequence)
 {
@@ -153,7 +147,7 @@ Torc__Wire__Request router_outbox_head(const struct router_courier *courier, uin
     head.knows_access = router_courier_knows_access(courier);
     if (courier->users.has_denied_calls || router_users_lack_lease(courier))
         head.unknown_access_version = courier->users.obeyed_version + 1;
-    head.takes_bundles = sends_bundles(courier);
+    head.takes_bundles = true;
     return head;
 }
 
@@ -246,7 +240,7 @@ void router_outbox_add(struct router_courier *courier, struct router_part part)
     outbox->node = leader->node;
     outbox->incarnation = leader->incarnation;
     /* No question waits behind a large request in its message. */
-    if (!sends_bundles(courier) || outbox->size > WIRE_BUNDLE_SIZE_MAX)
+    if (outbox->size > WIRE_BUNDLE_SIZE_MAX)
         router_outbox_flush(courier, leader->peer);
 }
 

@@ -1,7 +1,7 @@
 /*
  * router/courier/outbox -- makes the messages of a turn.
  *
- * From feature level 15 on, the requests for all groups that a node leads share a message (lib/wire/bundle.h). So
+ * The requests for all groups that a node leads share a message (lib/wire/bundle.h). So
  * requests wait in the outbox of their peer until the turn ends.
  */
 #ifndef TORC_ROUTER_COURIER_OUTBOX_H

@@ -3,6 +3,7 @@
  */
 #include "router/courier/courier_int.h"
 
+#include "lib/base/version.h"
 #include "router/courier/outbox.h"
 
 void router_paths_follow_map(struct router_courier *courier)
@@ -22,6 +23,8 @@ static void probe_send(void *context, const struct wire_probe *probe)
 {
     struct router_courier *courier = context;
     Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.level_min = TORC_LEVEL_SERVED;
+    hello.level_max = TORC_LEVEL_MAX;
     hello.sent_us = probe->round;
     hello.sends_reports = courier->config.sends_reports;
     router_outbox_send_probe(courier, probe, &hello);

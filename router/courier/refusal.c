@@ -150,8 +150,7 @@ static uint64_t move_pause_us(const struct router_courier *courier, struct route
 {
     uint64_t most_us = (uint64_t)courier->config.probe_ms * 1000;
     uint64_t pause_us = (uint64_t)MOVE_PAUSE_US << request->pauses;
-    if (courier->map->feature_level < CLUSTER_LEVEL_MOVES || pause_us >= most_us)
-        /* Nodes of this level do not name the new owner, so only a newer map helps. */
+    if (pause_us >= most_us)
         return most_us;
     request->pauses++;
     return pause_us;

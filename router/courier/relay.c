@@ -16,14 +16,11 @@ enum {
     BYTES_PER_US = 8,
     BUSY_US = 10 * 1000, /* A busy relay gets the batch again after this time. */
     LISTEN_RETRY_US = 50 * 1000,
-    /* The router listens on for so long, so that short subscriptions do not each wait. */
-    LINGER_US = 2000 * 1000,
 };
 
 struct relay_publisher { /* Another router. */
     struct wire_client_id id;
     uint64_t number; /* Its newest batch. */
-    uint64_t period; /* The period of listening in which that came. */
     uint64_t heard_us;
 };
 
@@ -31,10 +28,8 @@ struct router_relay *router_relay_new(struct router_courier *courier)
 {
     struct router_relay *relay = base_alloc_zero(courier->allocator, sizeof(*relay));
     relay->courier = courier;
-    relay->leave_at_us = BASE_NEVER;
-    relay->batch = base_builder_empty(courier->allocator);
-    for (size_t i = 0; i < RELAY_QUEUES; i++)
-        relay->queues[i] = base_builder_empty(courier->allocator);
+    relay->ready_at_us = BASE_NEVER;
+    relay->batch = relay->queue = base_builder_empty(courier->allocator);
     for (size_t i = 0; i < RELAYS_MAX; i++)
         relay->payloads[i] = base_builder_empty(courier->allocator);
     relay->own =
@@ -48,8 +43,7 @@ void router_relay_free(struct router_relay *relay)
 {
     const struct base_allocator *allocator = relay->batch.allocator;
     base_builder_fini(&relay->batch);
-    for (size_t i = 0; i < RELAY_QUEUES; i++)
-        base_builder_fini(&relay->queues[i]);
+    base_builder_fini(&relay->queue);
     for (size_t i = 0; i < RELAYS_MAX; i++)
         base_builder_fini(&relay->payloads[i]);
     wire_topics_fini(&relay->own);
@@ -101,8 +95,7 @@ static void links_update(struct router_relay *relay)
     relay->link_count = 0;
     for (size_t i = 0; version != 0 && i < map->node_count && i < RELAYS_FIRST; i++)
         link_add(relay, map->nodes[i].id, former, former_count);
-    relay->first_count = relay->link_count;
-    if (version != 0 && relay_has_topics(relay) && map->group_count > 0) {
+    if (version != 0 && map->group_count > 0) {
         for (uint32_t i = 0; i < map->groups[0].replica_count; i++)
             link_add(relay, map->groups[0].nodes[i], former, former_count);
     }
@@ -136,50 +129,26 @@ static void target_advance(struct router_relay *relay)
     relay->target = (relay->target + (step < relay->link_count ? step : 1)) % relay->link_count;
 }
 
-/* Routers before 0.22.0 listen only at the first nodes. */
-static void target_return(struct router_relay *relay)
-{
-    for (size_t i = 0; i < relay->first_count && relay->target >= relay->first_count; i++) {
-        if (relay->links[i].has_old_listeners && router_relay_serves(relay, &relay->links[i]))
-            relay->target = i;
-    }
-}
-
 /* ---- Publishing ---- */
-
-static size_t queued_size(const struct router_relay *relay)
-{
-    return relay->queues[RELAY_PLAIN].size + relay->queues[RELAY_SHARDED].size +
-           relay->queues[RELAY_FOR_CLIENTS].size;
-}
-
-bool router_relay_takes_sharded(const struct router_relay *relay)
-{
-    const struct router_map *map = relay->courier->map;
-    return map == NULL || map->feature_level >= CLUSTER_LEVEL_FIELDS;
-}
 
 bool router_relay_has_room(const struct router_relay *relay)
 {
-    return queued_size(relay) < QUEUE_SIZE_PAUSE;
+    return relay->queue.size < QUEUE_SIZE_PAUSE;
 }
 
 bool router_relay_is_drained(const struct router_relay *relay)
 {
-    return relay->batch.size == 0 && queued_size(relay) == 0;
+    return relay->batch.size == 0 && relay->queue.size == 0;
 }
 
 void router_relay_publish(struct router_relay *relay, const struct wire_published *message)
 {
     size_t size = wire_published_size(message);
-    enum relay_queue kind = message->is_for_clients ? RELAY_FOR_CLIENTS
-                            : message->is_sharded   ? RELAY_SHARDED
-                                                    : RELAY_PLAIN;
     relay->due_us = 0;
-    if (queued_size(relay) + size > QUEUE_SIZE_MAX)
+    if (relay->queue.size + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
-        wire_published_write(message, base_builder_grow(&relay->queues[kind], size));
+        wire_published_write(message, base_builder_grow(&relay->queue, size));
 }
 
 static void messages_drop(struct router_relay *relay, struct base_builder *messages)
@@ -191,14 +160,10 @@ static void messages_drop(struct router_relay *relay, struct base_builder *messa
     base_builder_clear(messages);
 }
 
-/* The kinds take turns. */
 static void batch_begin(struct router_relay *relay)
 {
     struct wire_published message;
-    do
-        relay->kind = (relay->kind + 1) % RELAY_QUEUES;
-    while (relay->queues[relay->kind].size == 0);
-    struct base_builder *queue = &relay->queues[relay->kind];
+    struct base_builder *queue = &relay->queue;
     struct base_bytes rest = base_builder_bytes(queue);
     size_t size = 0;
     while (wire_published_next(&rest, &message) &&
@@ -211,7 +176,6 @@ static void batch_begin(struct router_relay *relay)
     relay->deadline_us = deadline_of(relay->courier);
     relay->resend_at_us = 0;
     relay->unanswered = false;
-    target_return(relay);
 }
 
 static uint64_t send_batch(struct router_relay *relay)
@@ -219,13 +183,7 @@ static uint64_t send_batch(struct router_relay *relay)
     const struct router_courier *courier = relay->courier;
     if (relay->batch.size > 0 && courier->now_us >= relay->deadline_us) {
         messages_drop(relay, &relay->batch);
-        for (size_t i = 0; i < RELAY_QUEUES; i++)
-            messages_drop(relay, &relay->queues[i]);
-    }
-    if (!router_relay_takes_sharded(relay)) { /* They came before the first map. */
-        messages_drop(relay, &relay->queues[RELAY_SHARDED]);
-        if (relay->kind == RELAY_SHARDED)
-            messages_drop(relay, &relay->batch);
+        messages_drop(relay, &relay->queue);
     }
     if (router_relay_is_drained(relay))
         return BASE_NEVER;
@@ -248,31 +206,17 @@ static uint64_t send_batch(struct router_relay *relay)
 
 /* ---- Listening ---- */
 
-static bool listens(const struct router_relay *relay)
+void router_relay_await(struct router_relay *relay)
 {
-    return relay->leave_at_us != BASE_NEVER && !relay->has_left &&
-           (relay_shares(relay) || relay->courier->now_us < relay->leave_at_us);
-}
-
-void router_relay_listen(struct router_relay *relay)
-{
-    if (relay->has_left)
+    if (relay->ready_at_us != BASE_NEVER)
         return;
-    if (!listens(relay)) {
-        relay->period++;
-        relay->due_us = 0;
-        relay->ready_at_us = deadline_of(relay->courier);
-        for (size_t i = 0; i < RELAYS_MAX; i++) {
-            relay->links[i].confirmed = false;
-            relay->links[i].listen_at_us = 0;
-        }
-    }
-    relay->leave_at_us = relay->courier->now_us + LINGER_US;
+    relay->ready_at_us = deadline_of(relay->courier);
+    relay->due_us = 0;
 }
 
 bool router_relay_is_listening(const struct router_relay *relay)
 {
-    return relay->has_left || (listens(relay) && relay->courier->now_us >= relay->ready_at_us);
+    return relay->has_left || relay->courier->now_us >= relay->ready_at_us;
 }
 
 static void send_leaves(struct router_relay *relay)
@@ -281,14 +225,14 @@ static void send_leaves(struct router_relay *relay)
     body.step = TORC__WIRE__RELAY__STEP__LEAVE;
     for (size_t i = 0; i < relay->link_count; i++)
         link_send(relay, i, &body, base_bytes_of(NULL, 0));
-    relay->leave_at_us = BASE_NEVER;
+    relay->owes_leave = false;
 }
 
 /* Another node may connect to a restarted relay before the router does, and so become its proxy for a second or two.
- * In a rolling restart that node stops next. A relay sends batches on the last two routes of a router with topics. */
+ * In a rolling restart that node stops next. A relay sends batches on the last two routes of a router. */
 static bool needs_second_route(const struct router_relay *relay, const struct relay_link *link)
 {
-    return relay_shares(relay) && !router_relay_serves(relay, link) &&
+    return !router_relay_serves(relay, link) &&
            wire_paths_proxy(&relay->courier->paths, link->node) != 0;
 }
 
@@ -297,11 +241,8 @@ static void send_listen(struct router_relay *relay, size_t index)
     struct relay_link *link = &relay->links[index];
     Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
     body.step = TORC__WIRE__RELAY__STEP__LISTEN;
-    body.number = relay->period;
     body.position = link->told_position = link->position;
-    struct base_bytes payload =
-        relay_shares(relay) ? router_relay_counts_write(relay, link, &relay->payloads[index])
-                            : base_bytes_of(NULL, 0);
+    struct base_bytes payload = router_relay_counts_write(relay, link, &relay->payloads[index]);
     link_send(relay, index, &body, payload);
     if (needs_second_route(relay, link))
         router_outbox_send_directly(relay->courier, link->node, WIRE_TYPE_RELAY, &body.base)
@@ -315,11 +256,8 @@ static void send_listen(struct router_relay *relay, size_t index)
 static uint64_t send_listens(struct router_relay *relay)
 {
     const uint64_t now_us = relay->courier->now_us;
-    uint64_t at_us =
-        base_earlier(now_us + RELAY_RENEW_US,
-                     router_relay_is_listening(relay) ? BASE_NEVER : relay->ready_at_us);
-    if (relay_shares(relay))
-        at_us = base_earlier(at_us, router_relay_counts_turn(relay));
+    router_relay_await(relay);
+    uint64_t at_us = base_earlier(now_us + RELAY_RENEW_US, router_relay_counts_turn(relay));
     for (size_t i = 0; i < relay->link_count; i++) {
         const struct relay_link *link = &relay->links[i];
         if (now_us >= link->listen_at_us || link->position - link->told_position >= CONFIRM_SIZE)
@@ -331,16 +269,12 @@ static uint64_t send_listens(struct router_relay *relay)
 
 static uint64_t send_all(struct router_relay *relay)
 {
-    if (relay_shares(relay))
-        router_relay_listen(relay);
-    if (relay->leave_at_us == BASE_NEVER && router_relay_is_drained(relay))
-        return BASE_NEVER;
     links_update(relay);
-    uint64_t at_us = BASE_NEVER;
-    if (listens(relay))
-        at_us = send_listens(relay);
-    else if (relay->leave_at_us != BASE_NEVER)
+    uint64_t at_us = relay_shares(relay) ? send_listens(relay) : BASE_NEVER;
+    if (relay->owes_leave)
         send_leaves(relay);
+    if (!router_relay_is_listening(relay))
+        at_us = base_earlier(at_us, relay->ready_at_us);
     return base_earlier(at_us, send_batch(relay));
 }
 
@@ -418,10 +352,7 @@ static bool batch_accept(struct router_relay *relay, const Torc__Wire__Relay *bo
     struct relay_publisher *publisher = publisher_of(relay, id);
     if (body->number <= publisher->number)
         return false;
-    /* A relay that filters leaves out whole batches, and reports the losses itself. */
-    if (publisher->number > 0 && publisher->period == relay->period && !relay_shares(relay))
-        relay->counters.batches_missed += body->number - publisher->number - 1;
-    *publisher = (struct relay_publisher){id, body->number, relay->period, relay->courier->now_us};
+    *publisher = (struct relay_publisher){id, body->number, relay->courier->now_us};
     return true;
 }
 
@@ -440,8 +371,7 @@ static const Torc__Wire__Relay *body_read(struct router_courier *courier,
     const Torc__Wire__Relay *body = (const Torc__Wire__Relay *)message;
     switch (body->step) {
     case TORC__WIRE__RELAY__STEP__LISTENING:
-        return envelope->payload.size == 0 || wire_sync_read(envelope->payload, ret_sync) ? body
-                                                                                          : NULL;
+        return wire_sync_read(envelope->payload, ret_sync) ? body : NULL;
     case TORC__WIRE__RELAY__STEP__PUBLISHED:
     case TORC__WIRE__RELAY__STEP__BUSY:
         return body;
@@ -472,17 +402,14 @@ struct base_bytes router_relay_receive(struct router_relay *relay,
         return none;
     }
     bool delivers = body->step == TORC__WIRE__RELAY__STEP__DELIVER;
-    /* After a change of the path, the node keeps a listener without topics for a while, with a position of its own. */
-    bool is_on_path = envelope->proxy == wire_paths_proxy(&relay->courier->paths, envelope->node);
-    struct relay_link *link =
-        is_on_path || relay_shares(relay) ? relay_link_find(relay, envelope->node) : NULL;
+    struct relay_link *link = relay_shares(relay) ? relay_link_find(relay, envelope->node) : NULL;
     if (link != NULL) {
         link->position = body->position;
         link->batches += delivers;
-        if (!delivers && body->number == relay->period)
-            link_confirm(relay, link);
-        if (!delivers && envelope->payload.size > 0 && relay_shares(relay))
-            router_relay_counts_take(relay, link, &sync);
+    }
+    if (link != NULL && !delivers) {
+        link_confirm(relay, link);
+        router_relay_counts_take(relay, link, &sync);
     }
     return delivers && batch_accept(relay, body) ? envelope->payload : none;
 }

@@ -7,8 +7,6 @@
  * before, and turns to the next relay when an answer is late. Receivers drop a batch unless its
  * number is the highest of its publisher so far.
  *
- * Below feature level 22 only the first nodes relay, and only a router with subscribers listens, to all messages.
- *
  * The time, the map and the list of outgoing messages are those of the courier.
  */
 #ifndef TORC_ROUTER_COURIER_RELAY_H
@@ -37,8 +35,6 @@ struct router_relay_counters {
 struct router_relay *router_relay_new(struct router_courier *courier);
 void router_relay_free(struct router_relay *relay);
 
-/* False: the feature level is too low for the messages of SPUBLISH, so the relay drops them. */
-bool router_relay_takes_sharded(const struct router_relay *relay);
 /* Whether the queue is short. If not, publishers that can wait should do so. */
 bool router_relay_has_room(const struct router_relay *relay);
 /* Queues a copy of the message for the other routers. Drops it if the queue is far too long. */
@@ -46,14 +42,14 @@ void router_relay_publish(struct router_relay *relay, const struct wire_publishe
 /* Whether no published message waits for a relay. */
 bool router_relay_is_drained(const struct router_relay *relay);
 
-/* Asks for the messages of other routers. Call it in every turn in which they are wanted. */
-void router_relay_listen(struct router_relay *relay);
-/* Whether the relays have confirmed that, or have had enough time to. */
+/* Begins the wait for the relays' first answers, unless it has begun. The first map does that too. */
+void router_relay_await(struct router_relay *relay);
+/* Whether the relays have confirmed that the router listens, or have had enough time to. */
 bool router_relay_is_listening(const struct router_relay *relay);
 
 /* ---- The topics of all routers: relay_counts.c ---- */
 
-/* From feature level 22 on, the router then listens until it leaves. Returns its own topics, which the caller changes. */
+/* The router then listens until it leaves. Returns its own topics, which the caller changes. */
 struct wire_topics *router_relay_join(struct router_relay *relay);
 /* The router stops, so its subscribers no longer count. */
 void router_relay_leave(struct router_relay *relay);

@@ -13,6 +13,7 @@ struct wire_topics *router_relay_join(struct router_relay *relay)
 
 void router_relay_leave(struct router_relay *relay)
 {
+    relay->owes_leave |= relay_shares(relay);
     relay->has_left = true;
     relay->knows_others = false;
     relay->due_us = 0;
@@ -146,7 +147,6 @@ void router_relay_counts_take(struct router_relay *relay, struct relay_link *lin
     link->asked_us = BASE_NEVER;
     relay->answered_us = relay->courier->now_us;
     link->is_warming = sync->is_warming;
-    link->has_old_listeners = sync->has_old_listeners;
     link->spread = sync->spread;
     wire_sender_take(&link->sender, sync);
     if (link->node != relay->source || sync->pass == 0)

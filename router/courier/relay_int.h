@@ -4,21 +4,16 @@
 #ifndef TORC_ROUTER_COURIER_RELAY_INT_H
 #define TORC_ROUTER_COURIER_RELAY_INT_H
 
-#include "lib/base/levels.h"
 #include "lib/wire/topic_sync.h"
 #include "router/courier/courier_int.h"
 #include "router/courier/relay.h"
 
 enum {
-    RELAYS_FIRST = 3, /* So many nodes with the lowest ids are relays for all versions. */
+    RELAYS_FIRST = 3, /* So many nodes with the lowest ids are relays, wherever the shards move. */
     RELAYS_MAX = RELAYS_FIRST + CLUSTER_REPLICAS_MAX,
     RELAY_RENEW_US = WIRE_RELAY_RENEW_MS * 1000,
     RELAY_GRACE_US = WIRE_SYNC_SILENT_MS * 1000, /* Time for other relays, once one has answered. */
 };
-
-/* A batch has one kind, since older routers drop a batch that has a later one. With one queue, kinds that alternate
- * would get a batch for each message. */
-enum relay_queue { RELAY_PLAIN, RELAY_SHARDED, RELAY_FOR_CLIENTS, RELAY_QUEUES };
 
 struct relay_link { /* One relay. */
     uint32_t node;
@@ -26,43 +21,41 @@ struct relay_link { /* One relay. */
     uint64_t listen_at_us;
     uint64_t position, told_position; /* As in the message Relay. */
 
-    /* From feature level 22 on. */
     uint64_t asked_us; /* The first LISTEN since its last answer. BASE_NEVER: there is none. */
     bool has_answered;
     struct wire_topics_sender sender;
     uint64_t skipped;         /* The last version of the own topics that has not waited for it. */
-    uint64_t spread, batches; /* As in struct wire_sync, like the next two. */
-    bool is_warming, has_old_listeners;
+    uint64_t spread, batches; /* As in struct wire_sync, like the next one. */
+    bool is_warming;
 };
 
 struct router_relay {
     struct router_courier *courier;
     struct relay_link links[RELAYS_MAX];
-    size_t link_count, first_count; /* The first nodes of the map come first. */
-    uint64_t links_version;         /* The links follow the map of this version. */
+    size_t link_count;
+    uint64_t links_version; /* The links follow the map of this version. */
     struct router_relay_counters counters;
     /* Nothing is to be sent before this time, unless the versions of the own topics or of the map change. */
     uint64_t due_us, seen_version, seen_map_version;
 
     /* Publishing. */
-    struct base_builder batch;                /* Waits for its answer. Its bytes never change. */
-    struct base_builder queues[RELAY_QUEUES]; /* Later messages. */
-    enum relay_queue kind;                    /* The last batch came from this queue. */
-    uint64_t number;                          /* The number of the batch. */
+    struct base_builder batch; /* Waits for its answer. Its bytes never change. */
+    struct base_builder queue; /* Later messages. */
+    uint64_t number;           /* The number of the batch. */
     uint64_t deadline_us;
     uint64_t resend_at_us;
     bool unanswered; /* The last copy of the batch has had no answer. */
     size_t target;   /* The link that gets batches. */
 
     /* Listening. */
-    uint64_t period;      /* How often the router has begun to listen. */
-    uint64_t leave_at_us; /* When it stops listening. BASE_NEVER: it does not listen. */
-    uint64_t ready_at_us; /* From then on subscriptions do not wait for a first answer. */
+    /* From then on subscriptions do not wait for a first answer. BASE_NEVER: the wait has not begun. */
+    uint64_t ready_at_us;
     struct relay_publisher *publishers;
     size_t publisher_count, publisher_capacity;
 
     /* Topics. */
     bool has_joined, has_left;
+    bool owes_leave; /* The relays have not been told that the router has left. */
     struct wire_topics own;
     struct wire_topics_copy others;
     uint32_t source;        /* The node whose sums the router watches. 0: none. */
@@ -72,16 +65,10 @@ struct router_relay {
     struct base_builder payloads[RELAYS_MAX]; /* This turn's LISTENs borrow them. */
 };
 
-static inline bool relay_has_topics(const struct router_relay *relay)
-{
-    const struct router_map *map = relay->courier->map;
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_ONE_REDIS;
-}
-
-/* Whether the router tells the relays its topics. */
+/* Whether the router listens, and tells the relays its topics. */
 static inline bool relay_shares(const struct router_relay *relay)
 {
-    return relay->has_joined && !relay->has_left && relay_has_topics(relay);
+    return relay->has_joined && !relay->has_left && relay->courier->map != NULL;
 }
 
 /* NULL: the node is no relay. */

@@ -31,7 +31,6 @@ static size_t ask_voters(struct router_courier *courier, Torc__Wire__RouterRepor
 {
     Torc__Wire__RosterEntry self;
     Torc__Wire__RosterRequest roster;
-    /* Nodes of earlier versions skip the unknown fields, and answer as they answer a probe. */
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = UINT64_MAX; /* Leaves the map out of the answer. */
     request.report = report;

@@ -186,11 +186,17 @@ void router_roster_set_ready(struct router_roster *roster, bool is_ready)
     }
 }
 
+/* Rounds a rank up to certain low bits. Beside a rank without them, routers of 0.23 leave all keys to the oldest one. */
+static uint64_t rank_previous_release(uint64_t rank)
+{
+    return rank + ((0x5107 - rank) & 0xffff);
+}
+
 static void join(struct router_roster *roster)
 {
     uint64_t rank = roster->count > 0 ? roster->members[roster->count - 1].rank + 1 : 1;
     rank = rank > roster->unix_us ? rank : roster->unix_us;
-    roster->self.rank = rank + ((ROUTER_RANK_BY_SLOT - rank) & ROUTER_RANK_MASK);
+    roster->self.rank = rank_previous_release(rank);
     roster->wants_to_ask = true;
     for (size_t i = 0; i < roster->count; i++) {
         if (strcmp(roster->members[i].address, roster->self.address) == 0)
@@ -399,15 +405,6 @@ bool router_roster_is_confirmed(const struct router_roster *roster, uint64_t sin
             return false;
     }
     return router_roster_is_current(roster);
-}
-
-bool router_members_list_by_slot(struct router_members members)
-{
-    for (size_t i = 0; i < members.count; i++) {
-        if ((members.list[i].rank & ROUTER_RANK_MASK) != ROUTER_RANK_BY_SLOT)
-            return false;
-    }
-    return true;
 }
 
 bool router_roster_is_settled(const struct router_roster *roster)

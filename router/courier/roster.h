@@ -27,12 +27,6 @@ struct router_members {
     uint64_t version; /* Rises whenever the list may have changed. */
 };
 
-/* From 0.20.1 on, a router's rank ends in these bits. Voters of older releases pass on no other field. */
-enum { ROUTER_RANK_MASK = 0xffff, ROUTER_RANK_BY_SLOT = 0x5107 };
-
-/* Whether each member lists the keys of its own slots. Routers before 0.20.1 leave all keys to the oldest one. */
-bool router_members_list_by_slot(struct router_members members);
-
 /* The texts must be addresses (wire_router_address_read). The roster copies them. */
 struct router_roster *router_roster_new(const struct base_allocator *allocator, const char *address,
                                         const char *master_address);

@@ -1,8 +1,8 @@
 /*
  * router/courier/route -- takes a request to the group that owns its key, or ends it.
  *
- * Routing and ending call each other, so they share this file. Routing ends a request that no group can
- * run. The end of a request routes the next one on its key, or the next round of a read over several groups.
+ * Routing and ending call each other, so they share this file. Routing ends a wait for the map, and replaces a
+ * read over several groups. The end of a request routes the next one on its key, or the next round of such a read.
  */
 #include "router/courier/courier_int.h"
 
@@ -137,28 +137,6 @@ bool router_request_spans_groups(const struct router_courier *courier,
     return false;
 }
 
-bool router_request_fits_level(const struct router_courier *courier,
-                               const struct router_request *request)
-{
-    struct wire_request ops = router_request_encoded(request);
-    return wire_request_fits_level(&ops, courier->map->feature_level);
-}
-
-static void refuse_for_level(struct router_courier *courier, struct router_request *request)
-{
-    struct wire_request ops = router_request_encoded(request);
-    struct router_outcome outcome = {
-        .type = ROUTER_REFUSED, .status = TORC_UNSUPPORTED, .reason = ROUTER_NEEDS_UPGRADE};
-    if (!wire_request_fits_level(&ops, CLUSTER_LEVEL_DATABASES))
-        outcome.reason = "this needs a higher feature level: run `torc-admin upgrade`";
-    courier->counters.refused++;
-    /* This may be the end of a turn, after the owner has written its replies. */
-    router_courier_wake(courier, courier->now_us);
-    /* A request that was held is the first on its key by now, and must end as such. */
-    router_request_enter(courier, request, ROUTER_REQUEST_UNROUTED, request->group);
-    router_request_finish(courier, request, &outcome, NULL);
-}
-
 /* Replaces a request that reads keys of several groups by one request for each group. */
 static void split_read(struct router_courier *courier, struct router_request *request)
 {
@@ -197,10 +175,6 @@ void router_request_route(struct router_courier *courier, struct router_request 
     }
     if (!request->keyed) {
         finish_wait_for_map(courier, request);
-        return;
-    }
-    if (!router_request_fits_level(courier, request)) {
-        refuse_for_level(courier, request);
         return;
     }
     /* Nodes run a request over several groups as a transaction, but only if it writes. */

@@ -140,8 +140,7 @@ static bool has_room_to_lock(const struct router_courier *courier,
         continue;
     size_t size = WIRE_REQUEST_HEADER_SIZE + read->ops.size + WIRE_OP_HEADER_SIZE + op.key.size;
     return map != NULL && size <= map->limits.request_size_max &&
-           read->request.op_count <
-               (map->feature_level >= CLUSTER_LEVEL_DATABASES ? WIRE_OPS_MAX : WIRE_OPS_BASIC_MAX);
+           read->request.op_count < WIRE_OPS_MAX;
 }
 
 static void try_begin(struct router_courier *courier, struct router_split_read *read)

@@ -56,8 +56,7 @@ static void value_write(struct router_sweep *sweep, const struct router_map *map
         size_max = map->limits.value_size_max;
     sweep->value.allocator = sweep->allocator;
     sweep->value.size = 0;
-    if (sweep->prefix.size == 0 || map->feature_level < CLUSTER_LEVEL_COSTS ||
-        size_max < WIRE_SCAN_HEAD_SIZE)
+    if (sweep->prefix.size == 0 || size_max < WIRE_SCAN_HEAD_SIZE)
         return;
     wire_scan_head_write(base_builder_grow(&sweep->value, WIRE_SCAN_HEAD_SIZE), &scan);
     size_t size = sweep->is_whole ? 0 : sweep->prefix.size, room = size_max - WIRE_SCAN_HEAD_SIZE;
@@ -73,7 +72,6 @@ void router_sweep_begin(struct router_sweep *sweep, const struct base_allocator 
     sweep->type = type;
     sweep->count = count;
     sweep->share = share;
-    sweep->named = map->feature_level >= CLUSTER_LEVEL_MOVES;
     sweep->first = first;
     sweep->end = sweep->listed = sweep->passed = 0;
     sweep->horizon = UINT64_MAX;
@@ -150,19 +148,15 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
                       uint32_t group, struct wire_op *ret_op)
 {
     bool owns_first = map->ring->groups[sweep->vnode] == group;
-    *ret_op = (struct wire_op){.type = sweep->type,
-                               .flags = sweep->named ? WIRE_OP_COVER : 0,
-                               .b = owns_first ? sweep->count : sweep->share};
-    if (sweep->type == WIRE_OP_COUNT && map->feature_level >= CLUSTER_LEVEL_COSTS)
+    *ret_op = (struct wire_op){
+        .type = sweep->type, .flags = WIRE_OP_COVER, .b = owns_first ? sweep->count : sweep->share};
+    if (sweep->type == WIRE_OP_COUNT)
         ret_op->b = WIRE_COUNT_KEPT;
     if (sweep->value.size > 0)
         ret_op->value = base_builder_bytes(&sweep->value);
     else if (!sweep->all_databases)
-        ret_op->value =
-            base_bytes_of(sweep, sweep->has_type && map->feature_level >= CLUSTER_LEVEL_COLLECTIONS
-                                     ? 2
-                                     : sweep->database != 0);
-    else if (map->feature_level >= CLUSTER_LEVEL_DATABASES)
+        ret_op->value = base_bytes_of(sweep, sweep->has_type ? 2 : sweep->database != 0);
+    else
         ret_op->flags |= WIRE_OP_ALL_DATABASES;
     return find_open(sweep, map->ring, group, &ret_op->a) && ret_op->a <= sweep->horizon;
 }
@@ -213,16 +207,13 @@ static enum torc_status take_rows(struct router_sweep *sweep, const struct route
 }
 
 enum torc_status router_sweep_take(struct router_sweep *sweep, const struct router_map *map,
-                                   uint32_t group, const struct wire_result *result,
-                                   struct base_builder *rows, uint64_t *count)
+                                   const struct wire_result *result, struct base_builder *rows,
+                                   uint64_t *count)
 {
     const struct ring *ring = map->ring;
-    struct router_covered covered = {
-        .ring = ring, .type = sweep->type, .named = sweep->named, .group = group};
+    struct router_covered covered = {.ring = ring, .type = sweep->type};
     struct base_bytes found = {NULL, 0};
     size_t cursor = 0;
-    if (!sweep->named && !find_open(sweep, ring, group, &covered.first))
-        return TORC_OK; /* The group was not asked, or has no vnodes any more. */
     enum torc_status status = router_covered_begin(&covered, result, &found);
     if (sweep->value.size > 0 && !wire_scan_is_indexed(result->version))
         sweep->passed += wire_scan_passed(result->version);

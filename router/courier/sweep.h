@@ -36,7 +36,6 @@ struct router_sweep {
     enum wire_op_type type; /* SCAN, COUNT or CLEAR. */
     uint64_t count;         /* Keys that the owner of the first token is asked for. */
     uint64_t share;         /* Keys that each other group is asked for. */
-    bool named;             /* Nodes name the vnodes that they cover. */
     uint64_t first;         /* The token at which the pass begins. */
     uint64_t end;           /* The token before which it ends. 0: the end of the ring. */
     uint64_t horizon;       /* No group is asked for tokens above this one. */
@@ -72,8 +71,8 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
  * wire_key_next reads them), or adds their number to *count. TORC_MALFORMED: the answer does not
  * fit the operation. */
 enum torc_status router_sweep_take(struct router_sweep *sweep, const struct router_map *map,
-                                   uint32_t group, const struct wire_result *result,
-                                   struct base_builder *rows, uint64_t *count) TORC_MUST_CHECK;
+                                   const struct wire_result *result, struct base_builder *rows,
+                                   uint64_t *count) TORC_MUST_CHECK;
 /* Begins another step of a page that has only `found` of the `wanted` keys below `bound`, the first token that is not
  * covered. False: the page has enough keys, or has taken enough work. */
 bool router_sweep_go_on(struct router_sweep *sweep, uint64_t bound, uint64_t found,

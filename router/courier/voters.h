@@ -10,8 +10,7 @@
 /* Whether any read may go without a round. There must be a map. */
 static inline bool router_voters_may_confirm(const struct router_courier *courier)
 {
-    return courier->config.confirm_reads != ROUTER_CONFIRM_NEVER &&
-           courier->map->feature_level >= CLUSTER_LEVEL_SPEED && !courier->map->has_leases;
+    return courier->config.confirm_reads != ROUTER_CONFIRM_NEVER && !courier->map->has_leases;
 }
 
 /* Call it when all requests of the turn are in the outboxes, so that questions can join their messages. */

@@ -121,7 +121,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
                    ? router_configure_cluster_begin(router, connection, command)
                    : router_local_begin(router, connection, command);
     if ((command->plan != NULL || command->computation != NULL) &&
-        !router_command_is_atomic(router, command, resp->args) &&
+        !router_command_is_atomic(command, resp->args) &&
         !router_command_needs_router(command, resp->args, resp->arg_count, router_limits(router)))
         return router_key_begin(router, connection, command);
     if (router->is_leaving && router_command_has(command, COLLECTION_BLOCKS))

@@ -116,11 +116,10 @@ static void operation_begin(struct router *router, struct router_connection *con
 }
 
 /* Whether the command runs as a transaction. */
-static bool is_atomic(const struct router *router, const struct router_command *command,
-                      const struct router_plan *plan)
+static bool is_atomic(const struct router_command *command, const struct router_plan *plan)
 {
     return plan->op_count > 1 || command->computation != NULL || plan->if_all != WIRE_IF_ALWAYS ||
-           router_plan_needs_router(router, plan);
+           router_plan_needs_router(plan);
 }
 
 static enum router_begun fail_too_large(struct router *router, struct router_connection *connection,
@@ -143,7 +142,7 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
                           connection->resp.arg_count, router_limits(router), &plan,
                           &router->scratch))
         return router_fail(router, connection);
-    bool atomic = is_atomic(router, command, &plan) || router_transactions_notify(router, command);
+    bool atomic = is_atomic(command, &plan) || router_transactions_notify(router, command);
     bool is_pipelined = !atomic && router_order_batches(router, connection, command, &plan);
     atomic = atomic || is_pipelined ||
              (plan.writes && (router_order_joins(connection) ||

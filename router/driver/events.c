@@ -35,18 +35,19 @@ void router_events_init(struct router_events *events, const char *id)
 void router_events_fini(struct router_events *events)
 {
     base_conditions_fini(&events->no_map);
+    base_conditions_fini(&events->old_level);
     base_conditions_fini(&events->silent);
     base_conditions_fini(&events->unreachable);
     base_array_free(base_allocator_system(), events->logged, &events->logged_capacity,
                     sizeof(*events->logged));
 }
 
-static void log_no_map(struct router_events *events, const struct router_courier *courier,
-                       uint64_t now_ms)
+static void log_no_map(struct router_events *events, struct base_conditions *condition, bool holds,
+                       const struct router_courier *courier, uint64_t now_ms)
 {
     char quoted[QUOTED_SIZE];
-    base_conditions_note(&events->no_map, 0, router_courier_map(courier) == NULL, 0, now_ms);
-    for (struct base_news news; base_conditions_news(&events->no_map, now_ms, &news);) {
+    base_conditions_note(condition, 0, holds, 0, now_ms);
+    for (struct base_news news; base_conditions_news(condition, now_ms, &news);) {
         const char *why = router_courier_trouble(courier);
         if (news.has_ended)
             base_log(BASE_LOG_INFO, "map_found", "%s after_s=%u", events->process.name,
@@ -159,7 +160,11 @@ void router_events_look(struct router_events *events, const struct router_courie
 {
     if (!base_process_events_look(&events->process, now_ms))
         return;
-    log_no_map(events, courier, now_ms);
+    /* An old level is told at once, also if the log has just given another reason. */
+    bool is_old = router_courier_awaits_upgrade(courier);
+    log_no_map(events, &events->no_map, router_courier_map(courier) == NULL && !is_old, courier,
+               now_ms);
+    log_no_map(events, &events->old_level, is_old, courier, now_ms);
     log_silence(events, courier, silence_ms, context, now_ms);
     log_unreachable(events, courier, now_ms);
     log_timeouts(events, courier, now_ms);

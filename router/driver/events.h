@@ -15,7 +15,7 @@
 struct router_events { /* Only the first two fields are for the owner to use. */
     struct base_process_events process;
     size_t unreachable_count; /* Shards, as of the last look. The log tells of them 3 s later. */
-    struct base_conditions no_map, silent, unreachable;
+    struct base_conditions no_map, old_level, silent, unreachable;
     struct router_logged_timeouts *logged; /* Groups that have had some, ascending. */
     size_t logged_count, logged_capacity;
     uint64_t timeouts_at_ms; /* Timeouts are logged again then. */

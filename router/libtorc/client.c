@@ -109,7 +109,7 @@ static void walk_take(struct libtorc_client *client, struct libtorc_call *call, 
     bool more = wire_result_next(answer, &cursor, &result);
     TORC_ASSERT(more); /* The courier checks that there is a result for each operation. */
     enum torc_status status = router_sweep_take(&walk->sweep, router_courier_map(client->courier),
-                                                group, &result, &walk->rows, &walk->sum);
+                                                &result, &walk->rows, &walk->sum);
     if (status != TORC_OK)
         walk->status = status;
     else if (walk->type != WIRE_OP_SCAN)
@@ -239,19 +239,22 @@ static void unbegun_end(struct libtorc_client *client, struct libtorc_call *call
     walk_finish(client, call, text);
 }
 
-/* Begins the waiting calls if there is a map, and ends those whose deadline has passed. */
+/* Begins the waiting calls if there is a map, and ends those that cannot wait for one. */
 static void unbegun_turn(struct libtorc_client *client)
 {
     struct libtorc_list waiting = client->unbegun;
     bool has_map = router_courier_map(client->courier) != NULL;
     uint64_t now_us = router_courier_now_us(client->courier);
-    if (!has_map && !client->closing && now_us < client->unbegun_at_us)
+    bool awaits_upgrade = router_courier_awaits_upgrade(client->courier);
+    if (!has_map && !awaits_upgrade && !client->closing && now_us < client->unbegun_at_us)
         return;
     client->unbegun = (struct libtorc_list){NULL, NULL};
     client->unbegun_at_us = BASE_NEVER;
     for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
         if (client->closing || call->deadline_us <= now_us)
             unbegun_end(client, call, client->closing ? TORC_CLOSED : TORC_TIMEOUT);
+        else if (awaits_upgrade)
+            unbegun_end(client, call, TORC_UNSUPPORTED);
         else if (has_map)
             begin(client, call);
         else

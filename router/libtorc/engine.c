@@ -138,13 +138,6 @@ static void slot_end(struct libtorc_engine *engine, struct slot *slot, struct to
 static void engine_add(struct libtorc_engine *engine, struct libtorc_call *call)
 {
     const struct libtorc_commands *commands = call->commands;
-    const struct router_map *map = router_courier_map(router_courier(engine->router));
-    if (commands->database != 0 && map->feature_level < CLUSTER_LEVEL_DATABASES) {
-        call_end(engine, call,
-                 libtorc_reply_failed(TORC_DID_NOT_HAPPEN, TORC_UNSUPPORTED,
-                                      "ERR DB index is out of range: " ROUTER_NEEDS_UPGRADE));
-        return;
-    }
     const struct router_embedded_session session = {
         commands->database, call->writes, base_bytes_of(call->ops, commands->watches_size)};
     uint32_t slot = slot_take(engine);

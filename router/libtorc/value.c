@@ -148,10 +148,7 @@ static const struct {
     {"ERR too many ", TORC_TOO_LARGE},
     {"ERR value is too large", TORC_TOO_LARGE},
     {"ERR value would be larger", TORC_TOO_LARGE},
-    {"ERR idempotent producers, XNACK", TORC_UNSUPPORTED},
     {"ERR refused: SWAPDB needs", TORC_UNSUPPORTED},
-    {"ERR refused: this needs", TORC_UNSUPPORTED},
-    {"ERR the expiry of fields needs", TORC_UNSUPPORTED},
 };
 
 /* router/command/error.c begins an error with UNKNOWN whenever the command may have changed something. */

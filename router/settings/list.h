@@ -17,9 +17,8 @@
 
 #include "lib/base/settings_list.h"
 
-/* The versions of Redis that routers report from feature level 18 on, and before (docs/adr/0071-the-reported-version.md). */
-#define ROUTER_REDIS_VERSION       "8.6.0"
-#define ROUTER_REDIS_VERSION_EARLY "7.0.15"
+/* The version of Redis that routers report (docs/adr/0071-the-reported-version.md). */
+#define ROUTER_REDIS_VERSION "8.6.0"
 
 #define ROUTER_MASTER_NAME "mymaster"
 
@@ -84,8 +83,7 @@
     DRIVER(char *, redis_version, "redis_version", STRING, 0, 0, "",                               \
         "The version of Redis that HELLO, INFO and scripts name. Below 7.2.0, scores and the "     \
         "lag of a stream's group are as in Redis 7.0. It changes nothing else. Empty: "            \
-        ROUTER_REDIS_VERSION " from feature level 18 on, and " ROUTER_REDIS_VERSION_EARLY          \
-        " before.",                                                                                \
+        ROUTER_REDIS_VERSION ".",                                                                  \
         .check = check_version,                                                                    \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(int, xinfo_version, "xinfo_version", ENUM, 0, 0, "7.0",                                 \
@@ -164,8 +162,8 @@
     ROUTER(int, pipeline_order, "pipeline_order", ENUM, 0, 0, "auto",                              \
         "Which commands of one connection take effect in the order in which they were sent. "      \
         "strict: all, as in one Redis; on the cluster port, those of one slot. keys: only those "  \
-        "on a common key, which is faster. auto: strict from feature level 22 on, and keys "       \
-        "before. CLIENT ORDER chooses for one connection.",                                        \
+        "on a common key, which is faster. auto: the same as strict. CLIENT ORDER chooses for "    \
+        "one connection.",                                                                         \
         .names = pipeline_orders,                                                                  \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(size_t, client_output_pause, "client_output_pause", SIZE, 1024, 1 << 30, "1MiB",        \
@@ -219,7 +217,7 @@
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(bool, pop_receipts, "pop_receipts", BOOL, 0, 0, "false",                                \
         "Blocking pops deliver at least once: if a router dies before its client has taken an "    \
-        "element over, the element goes back to its key. It needs feature level 19.",              \
+        "element over, the element goes back to its key.",                                         \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", MILLISECONDS, 1, 3600000, "5000", \
         "A script is stopped after so many milliseconds, and then has done nothing. A long "       \

@@ -90,11 +90,9 @@ static void watch_done(struct router *router, struct router_call *call, uint32_t
     if (outcome->type == ROUTER_ANSWERED && router_ops_next(watches, &(size_t){part}, &check)) {
         bool absent = outcome->result->kind == WIRE_RESULT_NIL;
         check.a = outcome->result->version;
-        if (router_nodes_watch(router)) {
-            check.flags = WIRE_OP_WATCH;
-            check.condition = absent ? WIRE_IF_ABSENT : WIRE_IF_VERSION;
-            check.b = outcome->swaps;
-        }
+        check.flags = WIRE_OP_WATCH;
+        check.condition = absent ? WIRE_IF_ABSENT : WIRE_IF_VERSION;
+        check.b = outcome->swaps;
         wire_op_write(watches->data + part, watches->size - part, &check);
     }
     if (call->pending == 0)
@@ -131,9 +129,7 @@ enum router_begun router_watch_begin(struct router *router, struct router_connec
             &(struct wire_op){.type = WIRE_OP_CHECK, .condition = WIRE_IF_VERSION, .key = key});
         call->pending++;
         call->part_count++;
-        const struct wire_op stat = {.type = WIRE_OP_STAT,
-                                     .flags = router_nodes_watch(router) ? WIRE_OP_WATCH : 0,
-                                     .key = key};
+        const struct wire_op stat = {.type = WIRE_OP_STAT, .flags = WIRE_OP_WATCH, .key = key};
         router_courier_add(router->courier, connection->id, &stat, call, part);
     }
     if (--call->pending == 0)

@@ -466,8 +466,7 @@ static bool is_denied(const struct shard_request_batch *batch, const struct wire
 static bool comes_too_early(const struct shard_service *service, const struct wire_request *request)
 {
     return (shard_machine_loss(service->machine)->waits && !TORC_MUTANT(RECOVER_SERVES_EARLY)) ||
-           (!wire_request_ops_fit_level(request, service->config.map->feature_level) &&
-            !wire_request_writes(request));
+           (!fits_level(service, request) && !wire_request_writes(request));
 }
 
 /* Takes the writes and STALE reads of a message, answers what must be refused, and puts the other

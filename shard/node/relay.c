@@ -40,11 +40,8 @@ static void forget_silent_listeners(struct shard_relay *relay, uint64_t now_ms)
 }
 
 /* A router gets a new route with each connection or proxy. Its id keeps its subscribers from counting twice. */
-static bool is_sender(const struct shard_relay_listener *listener, uint64_t route,
-                      const Torc__Wire__Relay *body)
+static bool is_sender(const struct shard_relay_listener *listener, const Torc__Wire__Relay *body)
 {
-    if (!listener->has_topics)
-        return listener->route == route;
     return listener->id_high == body->publisher_high && listener->id_low == body->publisher_low;
 }
 
@@ -53,7 +50,7 @@ static struct shard_relay_listener *listener_of(struct shard_relay *relay, uint6
                                                 const Torc__Wire__Relay *listen)
 {
     for (size_t i = 0; i < relay->count; i++) {
-        if (is_sender(&relay->listeners[i], route, listen))
+        if (is_sender(&relay->listeners[i], listen))
             return &relay->listeners[i];
     }
     if (relay->count == SHARD_RELAY_LISTENERS_MAX)
@@ -61,14 +58,17 @@ static struct shard_relay_listener *listener_of(struct shard_relay *relay, uint6
     relay->listeners = base_array_reserve(relay->allocator, relay->listeners, &relay->capacity,
                                           relay->count + 1, sizeof(*relay->listeners));
     relay->listeners[relay->count] = (struct shard_relay_listener){
+        .route = route,
         .position = listen->position,
+        .id_high = listen->publisher_high,
+        .id_low = listen->publisher_low,
         .copy.topics =
             wire_topics_empty(relay->allocator, relay->sum.seed, false /* keeps_removed */)};
     return &relay->listeners[relay->count++];
 }
 
 /* The answer has the position too. So batches that a broken connection has lost stop counting as
- * unread with the next LISTEN. `sync` NULL: the router names no topics. */
+ * unread with the next LISTEN. */
 static void receive_listen(struct shard_relay *relay, uint64_t route,
                            const Torc__Wire__Relay *listen, const struct wire_sync *sync,
                            uint64_t now_ms)
@@ -76,33 +76,27 @@ static void receive_listen(struct shard_relay *relay, uint64_t route,
     struct shard_relay_listener *listener = listener_of(relay, route, listen);
     if (listener == NULL)
         return;
-    if (listener->has_topics && listener->route != route) {
+    if (listener->route != route) {
         listener->former_route = listener->route;
         listener->former_until_ms = listener->heard_ms + WIRE_RELAY_LEASE_MS;
     }
     listener->route = route;
-    listener->period = listen->number;
+    listener->number_previous_release = listen->number;
     listener->heard_ms = now_ms;
     uint64_t unread = listener->position - listen->position;
     if (unread < listener->unread || unread == 0) {
         listener->unread = unread;
         listener->progress_ms = now_ms;
     }
-    listener->has_topics = sync != NULL;
-    listener->id_high = listen->publisher_high;
-    listener->id_low = listen->publisher_low;
-    if (sync != NULL)
-        shard_relay_counts_take(relay, listener, sync, now_ms);
-    else
-        shard_relay_counts_forget(relay, listener);
+    shard_relay_counts_take(relay, listener, sync, now_ms);
     shard_relay_counts_tell(relay, listener, now_ms);
 }
 
-static void receive_leave(struct shard_relay *relay, uint64_t route, const Torc__Wire__Relay *leave,
+static void receive_leave(struct shard_relay *relay, const Torc__Wire__Relay *leave,
                           uint64_t now_ms)
 {
     for (size_t i = relay->count; i-- > 0;) {
-        if (!is_sender(&relay->listeners[i], route, leave))
+        if (!is_sender(&relay->listeners[i], leave))
             continue;
         shard_relay_counts_forget(relay, &relay->listeners[i]);
         relay->listeners[i] = relay->listeners[--relay->count];
@@ -119,8 +113,6 @@ static struct base_bytes batch_filter(struct shard_relay *relay,
 {
     struct wire_published message;
     struct base_bytes rest = batch;
-    if (!listener->has_topics && wire_published_next(&rest, &message) && message.is_for_clients)
-        return base_bytes_of(NULL, 0);
     if (listener->copy.whole == 0 || listener->copy.is_cut || listener->wants_all || *work == 0)
         return batch;
     relay->payload.size = 0;
@@ -134,9 +126,8 @@ static struct base_bytes batch_filter(struct shard_relay *relay,
     return base_builder_bytes(&relay->payload);
 }
 
-static void deliver_batch(struct shard_relay *relay, uint64_t route,
-                          const Torc__Wire__Relay *publish, struct base_bytes batch,
-                          uint64_t now_ms)
+static void deliver_batch(struct shard_relay *relay, const Torc__Wire__Relay *publish,
+                          struct base_bytes batch, uint64_t now_ms)
 {
     uint64_t all_unread = 0;
     size_t work = SHARD_RELAY_FILTER_WORK;
@@ -149,7 +140,7 @@ static void deliver_batch(struct shard_relay *relay, uint64_t route,
     deliver.number = publish->number;
     for (size_t i = 0; i < relay->count; i++) {
         struct shard_relay_listener *listener = &relay->listeners[i];
-        if (is_sender(listener, route, publish))
+        if (is_sender(listener, publish))
             continue;
         struct base_bytes wanted = batch_filter(relay, listener, batch, &work);
         uint64_t size = wanted.size + BATCH_OVERHEAD;
@@ -184,7 +175,7 @@ static void receive_publish(struct shard_relay *relay, uint64_t route,
 {
     bool busy = must_wait(relay, route, now_ms);
     if (!busy)
-        deliver_batch(relay, route, publish, batch, now_ms);
+        deliver_batch(relay, publish, batch, now_ms);
     Torc__Wire__Relay answer = TORC__WIRE__RELAY__INIT;
     answer.step = busy ? TORC__WIRE__RELAY__STEP__BUSY : TORC__WIRE__RELAY__STEP__PUBLISHED;
     answer.number = publish->number;
@@ -196,8 +187,7 @@ enum torc_status shard_relay_receive(struct shard_relay *relay, uint64_t route,
                                      uint64_t now_ms)
 {
     struct wire_sync sync;
-    bool listens = body->step == TORC__WIRE__RELAY__STEP__LISTEN &&
-                   (payload.size == 0 || wire_sync_read(payload, &sync));
+    bool listens = body->step == TORC__WIRE__RELAY__STEP__LISTEN && wire_sync_read(payload, &sync);
     bool leaves = body->step == TORC__WIRE__RELAY__STEP__LEAVE;
     bool publishes =
         body->step == TORC__WIRE__RELAY__STEP__PUBLISH && wire_relay_batch_is_valid(payload);
@@ -205,9 +195,9 @@ enum torc_status shard_relay_receive(struct shard_relay *relay, uint64_t route,
         return TORC_MALFORMED;
     forget_silent_listeners(relay, now_ms);
     if (listens)
-        receive_listen(relay, route, body, payload.size > 0 ? &sync : NULL, now_ms);
+        receive_listen(relay, route, body, &sync, now_ms);
     else if (leaves)
-        receive_leave(relay, route, body, now_ms);
+        receive_leave(relay, body, now_ms);
     else if (now_ms >= relay->serves_at_ms)
         receive_publish(relay, route, body, payload, now_ms);
     return TORC_OK;

@@ -88,23 +88,20 @@ static bool spread_advance(const struct shard_relay *relay, struct shard_relay_l
 }
 
 static void listening_send(struct shard_relay *relay, struct shard_relay_listener *listener,
-                           bool has_old_listeners, uint64_t now_ms)
+                           uint64_t now_ms)
 {
     Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
     body.step = TORC__WIRE__RELAY__STEP__LISTENING;
-    body.number = listener->period;
+    body.number = listener->number_previous_release;
     body.position = listener->position;
     struct wire_sync sync = wire_copy_report(&listener->copy);
     sync.spread = listener->spread;
     sync.batches = listener->batches;
     sync.is_warming = now_ms < relay->serves_at_ms;
-    sync.has_old_listeners = has_old_listeners;
-    relay->payload.size = 0;
-    if (listener->has_topics)
-        wire_sync_write(sync,
-                        (struct wire_sync_source){listener->watches ? &listener->sender : NULL,
-                                                  &relay->sum, &listener->copy.topics, now_ms},
-                        &relay->payload);
+    wire_sync_write(sync,
+                    (struct wire_sync_source){listener->watches ? &listener->sender : NULL,
+                                              &relay->sum, &listener->copy.topics, now_ms},
+                    &relay->payload);
     relay->send(relay->context, listener->route, &body, base_builder_bytes(&relay->payload));
 }
 
@@ -112,14 +109,11 @@ void shard_relay_counts_tell(struct shard_relay *relay, const struct shard_relay
                              uint64_t now_ms)
 {
     const struct slowest slowest = slowest_of(relay, now_ms);
-    bool has_old_listeners = false;
-    for (size_t i = 0; i < relay->count; i++)
-        has_old_listeners |= !relay->listeners[i].has_topics;
     for (size_t i = 0; i < relay->count; i++) {
         struct shard_relay_listener *listener = &relay->listeners[i];
         uint64_t reached = listener == slowest.listener ? slowest.next_version : slowest.version;
         if (spread_advance(relay, listener, reached) || listener == asker ||
             (listener->watches && wire_sender_has_news(&listener->sender, &relay->sum)))
-            listening_send(relay, listener, has_old_listeners, now_ms);
+            listening_send(relay, listener, now_ms);
     }
 }

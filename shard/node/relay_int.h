@@ -11,14 +11,13 @@ struct shard_relay_listener {
     /* The route of an earlier LISTEN gets the batches too until then, since the new one may lead through a
      * proxy that dies. The router drops the second copy. */
     uint64_t former_route, former_until_ms;
-    uint64_t period; /* The number in its last LISTEN. */
+    uint64_t number_previous_release; /* That of its last LISTEN. A router of 0.23 wants it back. */
     uint64_t heard_ms;
     uint64_t progress_ms; /* When it last confirmed bytes, or had none to confirm. */
     uint64_t position;    /* As in the message Relay. It may wrap around. */
     uint64_t unread;      /* The bytes before `position` that the router has not confirmed. */
     uint64_t batches;     /* As in struct wire_sync. */
 
-    bool has_topics; /* False: it is older than 0.22.0, or has a map below feature level 22. */
     uint64_t id_high, id_low;
     struct wire_topics_copy copy; /* The router's topics. */
     bool wants_all, watches;

@@ -1,14 +1,13 @@
 /*
- * router/command/all_keys/dbsize -- DBSIZE counts all keys, FLUSHALL and FLUSHDB delete them. From
- * feature level 23 on, shards keep counts, and a flush is one request (flush.h). Otherwise each operation handles
- * a limited number of keys, and groups are asked again until the end of the ring.
+ * router/command/all_keys/dbsize -- DBSIZE counts all keys, FLUSHALL and FLUSHDB delete them. Shards keep counts,
+ * and a flush is one request (flush.h).
  */
 #include "lib/base/word.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 
-enum { DELETED_AT_ONCE = 1000 }; /* Keys that one operation deletes. */
+enum { LISTED_AT_ONCE = 1000 }; /* A flush in a transaction lists the keys, and deletes each. */
 
 static bool count_begin(struct router *router, const struct base_bytes *args, size_t arg_count,
                         struct router_walk *walk)
@@ -51,7 +50,7 @@ static bool flush_begin(struct router *router, const struct base_bytes *args, si
                         struct router_walk *walk)
 {
     walk->op = WIRE_OP_CLEAR;
-    walk->count = DELETED_AT_ONCE;
+    walk->count = LISTED_AT_ONCE;
     if (arg_count == 1 ||
         (arg_count == 2 && (base_word_is(args[1], "ASYNC") || base_word_is(args[1], "SYNC"))))
         return true;
@@ -66,8 +65,7 @@ void router_flush_reply(struct router *router, struct router_call *call, struct 
     router_reply_simple(out, "OK");
 }
 
-const struct router_walk_type router_flushdb = {
-    .begin = flush_begin, .step_end = router_walk_to_end, .reply = router_flush_reply};
+const struct router_walk_type router_flushdb = {.begin = flush_begin, .reply = router_flush_reply};
 
 static bool flush_all_begin(struct router *router, const struct base_bytes *args, size_t arg_count,
                             struct router_walk *walk)
@@ -76,5 +74,5 @@ static bool flush_all_begin(struct router *router, const struct base_bytes *args
     return flush_begin(router, args, arg_count, walk);
 }
 
-const struct router_walk_type router_flushall = {
-    .begin = flush_all_begin, .step_end = router_walk_to_end, .reply = router_flush_reply};
+const struct router_walk_type router_flushall = {.begin = flush_all_begin,
+                                                 .reply = router_flush_reply};

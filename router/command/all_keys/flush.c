@@ -86,14 +86,11 @@ static void groups_probe(struct router *router, struct router_call *call)
     }
 }
 
-bool router_flush_send(struct router *router, struct router_call *call)
+void router_flush_send(struct router *router, struct router_call *call)
 {
     struct router_walk *walk = call->work;
-    if (router_courier_map(router->courier)->feature_level < CLUSTER_LEVEL_COSTS)
-        return false;
     walk->flush_until_us = router_deadline_us(router);
     groups_probe(router, call);
-    return true;
 }
 
 bool router_flush_goes_on(struct router *router, struct router_call *call,

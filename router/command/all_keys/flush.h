@@ -7,8 +7,8 @@
 
 #include "router/command/all_keys/walk.h"
 
-/* Call it in place of the first step of a walk that deletes. False: the cluster's feature level is too low. */
-bool router_flush_send(struct router *router, struct router_call *call);
+/* Call it in place of the first step of a walk that deletes. */
+void router_flush_send(struct router *router, struct router_call *call);
 /* Takes each outcome of the call. False: the flush has ended, and has failed if call->tally has a worst outcome. */
 bool router_flush_goes_on(struct router *router, struct router_call *call,
                           const struct router_outcome *outcome);

@@ -23,17 +23,14 @@ static bool fail(struct router *router, const char *text)
     return false;
 }
 
-/* Nodes pick the keys of a type. Below feature level 11 they cannot, but then all keys are strings. */
-static void type_read(const struct router *router, struct base_bytes word, struct router_walk *walk)
+/* Nodes pick the keys of a type. */
+static void type_read(struct base_bytes word, struct router_walk *walk)
 {
-    const struct router_map *map = router_courier_map(router->courier);
     uint8_t type = BASE_TYPE_STRING;
     while (type <= BASE_TYPE_STREAM && !base_word_is(word, base_type_name((enum base_type)type)))
         type++;
     walk->sweep.has_type = true;
     walk->sweep.value_type = type;
-    walk->no_type =
-        type != BASE_TYPE_STRING && map != NULL && map->feature_level < CLUSTER_LEVEL_COLLECTIONS;
 }
 
 /* If the share has changed since the scan began, the rest of the scan lists all keys. The client may not ask the
@@ -67,7 +64,7 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
         } else if (base_word_is(args[i], "MATCH")) {
             router_walk_match(walk, args[i + 1]);
         } else if (base_word_is(args[i], "TYPE")) {
-            type_read(router, args[i + 1], walk);
+            type_read(args[i + 1], walk);
         } else {
             return fail(router, "ERR syntax error");
         }

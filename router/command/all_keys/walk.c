@@ -128,7 +128,7 @@ void router_walk_match(struct router_walk *walk, struct base_bytes pattern)
 
 bool router_walk_matches(const struct router_walk *walk, struct base_bytes key)
 {
-    if (walk->no_type || (walk->has_share && !router_share_has(&walk->share, key)))
+    if (walk->has_share && !router_share_has(&walk->share, key))
         return false;
     return !walk->matching || base_glob_match(base_builder_bytes(&walk->pattern), key);
 }
@@ -149,8 +149,7 @@ static void answer_take(struct router *router, struct router_call *call, uint32_
         walk->type->take(router, call, group, result);
         return;
     }
-    if (router_sweep_take(&walk->sweep, map, group, result, &walk->rows, &walk->key_count) !=
-        TORC_OK) {
+    if (router_sweep_take(&walk->sweep, map, result, &walk->rows, &walk->key_count) != TORC_OK) {
         /* An answer that does not fit ends the command like a refusal. */
         const struct router_outcome outcome = {.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
         call->tally.answered--;
@@ -206,16 +205,12 @@ static void walk_ask(struct router *router, struct router_call *call)
     struct router_walk *walk = call->work;
     walk->begun = true;
     walk->began_us = router->now_us;
-    if (walk->type->ask != NULL) {
+    if (walk->type->ask != NULL)
         walk->type->ask(router, call);
-    } else if (walk->sweep.database != 0 &&
-               router_courier_map(router->courier)->feature_level < CLUSTER_LEVEL_DATABASES) {
-        router_call_tally(
-            call, &(struct router_outcome){.type = ROUTER_REFUSED, .reason = ROUTER_NEEDS_UPGRADE});
-        walk_end(router, call, false /* answered */);
-    } else if (walk->op != WIRE_OP_CLEAR || !router_flush_send(router, call)) {
+    else if (walk->op == WIRE_OP_CLEAR)
+        router_flush_send(router, call);
+    else
         router_walk_step(router, call, walk->origin);
-    }
 }
 
 static void walk_done(struct router *router, struct router_call *call, uint32_t group,

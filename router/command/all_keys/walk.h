@@ -46,7 +46,7 @@ struct router_walk {
     struct router_sweep sweep;
     bool bounded;             /* The step did not come to the end of the ring. */
     uint64_t bound;           /* If so, it is complete below this token. */
-    uint64_t key_count;       /* COUNT, CLEAR: the number of keys so far. */
+    uint64_t key_count;       /* COUNT: the number of keys so far. */
     uint64_t flush_until_us;  /* Not 0: one request flushes (flush.h), with this deadline. */
     bool is_flush_sent;       /* That request is sent: every shard has answered a read. */
     struct base_builder rows; /* SCAN: the keys in the answers of this step. */
@@ -55,7 +55,6 @@ struct router_walk {
     struct router_share share;
 
     /* For SCAN, KEYS and RANDOMKEY: */
-    bool no_type;  /* The client asks for a type that no key can have. */
     bool matching; /* The client asks only for keys that match `pattern`. */
     struct base_builder pattern;
     struct base_builder prefix; /* The literal beginning of the pattern. */
@@ -68,7 +67,6 @@ struct router_walk {
     bool wrapped;   /* RANDOMKEY has passed the end of the ring. It ends at `origin`. */
 
     uint32_t info_sections; /* INFO: the sections that the client asks for. */
-    bool lists_databases;   /* INFO: the nodes are asked which databases have keys. */
 };
 
 struct router_walk_type {

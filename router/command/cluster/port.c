@@ -233,8 +233,7 @@ static enum router_begun begin_exact(struct router *router, struct router_connec
 {
     const struct router_layout *layout = router_layout_of(router->layout, router->roster);
     struct router_routing *routing = &connection->routing;
-    if (layout->joined_us <= routing->known_us || layout->joined_us <= routing->warned_us ||
-        !router_members_list_by_slot(router_roster_members(router->roster)))
+    if (layout->joined_us <= routing->known_us || layout->joined_us <= routing->warned_us)
         return begin_share(router, connection, command, &layout->share);
     routing->warned_us = router_redirect_spread_us(router);
     return fail_for_old_list(router, connection);

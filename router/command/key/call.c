@@ -70,21 +70,9 @@ bool router_command_needs_router(const struct router_command *command,
                                                                : WIRE_CALL_WEIGHT_MAX);
 }
 
-bool router_call_needs_level(const struct router *router, const struct wire_op *op)
+bool router_command_is_atomic(const struct router_command *command, const struct base_bytes *args)
 {
-    const struct router_map *map = router_courier_map(router->courier);
-    return wire_op_info(op->type)->kind == WIRE_KIND_PAGES &&
-           (map == NULL || map->feature_level < CLUSTER_LEVEL_FIELDS);
-}
-
-bool router_command_is_atomic(const struct router *router, const struct router_command *command,
-                              const struct base_bytes *args)
-{
-    if (command->needs_atomic == NULL)
-        return command->atomic != NULL;
-    const struct router_map *map = router_courier_map(router->courier);
-    return (map == NULL || map->feature_level >= CLUSTER_LEVEL_COLLECTIONS) &&
-           command->needs_atomic(args);
+    return command->needs_atomic != NULL ? command->needs_atomic(args) : command->atomic != NULL;
 }
 
 /* ---- Replies ---- */

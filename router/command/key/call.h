@@ -21,13 +21,8 @@ bool router_command_needs_router(const struct router_command *command,
                                  const struct base_bytes *args, size_t arg_count,
                                  const struct wire_limits *limits);
 
-/* For an operation with the bit of WIRE_OP_FIELDS: whether it is a CALL that some nodes may not know yet. */
-bool router_call_needs_level(const struct router *router, const struct wire_op *op);
-
-/* Whether the row's `atomic` function carries the command out. Below feature level 11 all values are
- * strings, so a row that has a plan too uses the plan. */
-bool router_command_is_atomic(const struct router *router, const struct router_command *command,
-                              const struct base_bytes *args);
+/* Whether the row's `atomic` function carries the command out. */
+bool router_command_is_atomic(const struct router_command *command, const struct base_bytes *args);
 
 /* Appends a reply (lib/collection/reply.h) in the client's protocol. `is_early`: router_replies_are_early. */
 void router_collection_reply(struct base_bytes reply, unsigned protocol, bool is_early,

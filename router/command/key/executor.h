@@ -17,18 +17,14 @@
 
 #include "router/command/key/call.h"
 #include "router/command/key/comparison.h"
-#include "router/command/key/pfadd.h"
 #include "router/command/key/plan.h"
 
 /* ---- From the plan to operations ---- */
 
 /* Whether the router must run the plan's operation itself, in a transaction. */
-static inline bool router_plan_needs_router(const struct router *router,
-                                            const struct router_plan *plan)
+static inline bool router_plan_needs_router(const struct router_plan *plan)
 {
-    return plan->comparison != ROUTER_NO_COMPARISON ||
-           (plan->op.type == WIRE_OP_HLL_ADD && !router_pfadd_runs_on_shards(router)) ||
-           ((plan->op.flags & WIRE_OP_FIELDS) != 0 && router_call_needs_level(router, &plan->op));
+    return plan->comparison != ROUTER_NO_COMPARISON;
 }
 
 /* Borrows the plan and its words. */

@@ -1,14 +1,10 @@
-#include "router/command/key/pfadd.h"
-
+/*
+ * router/command/key/pfadd -- PFADD. The router hashes the elements, and the key's shard raises the registers.
+ */
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
+#include "router/command/key/plan.h"
 #include "lib/value/hll.h"
-
-bool router_pfadd_runs_on_shards(const struct router *router)
-{
-    const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->feature_level >= wire_op_info(WIRE_OP_HLL_ADD)->level;
-}
 
 /* The updates are in planning->error, as the value of a RESTORE is. So all errors come before them. */
 bool router_plan_pfadd(struct router_planning *planning)

@@ -4,7 +4,6 @@
  */
 #include <stdlib.h>
 
-#include "lib/base/levels.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/cache/tracking.h"
@@ -215,7 +214,6 @@ static const char *flaw_of(const struct router_local *local, const struct router
                            size_t prefix_count)
 {
     const struct router_tracker *now = &local->connection->tracker;
-    const struct router_map *map = router_courier_map(local->router->courier);
     if (!wanted->is_broadcast && prefix_count > 0)
         return "ERR PREFIX option requires BCAST mode to be enabled";
     if (now->is_on && now->is_broadcast != wanted->is_broadcast)
@@ -228,12 +226,9 @@ static const char *flaw_of(const struct router_local *local, const struct router
     if ((wanted->opts_in && now->opts_out) || (wanted->opts_out && now->opts_in))
         return "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, "
                "and then re-enabling it with a different mode.";
-    if (map == NULL)
+    if (router_courier_map(local->router->courier) == NULL)
         return "LOADING the router has not reached the cluster yet";
-    return map->feature_level < CLUSTER_LEVEL_CACHES
-               ? CLUSTER_LEVEL_TEXT("ERR CLIENT TRACKING needs feature level ", CACHES,
-                                    ": run `torc-admin upgrade`")
-               : NULL;
+    return NULL;
 }
 
 static void tracking_begin(struct router_local *local, struct router_tracker wanted,

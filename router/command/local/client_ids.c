@@ -1,6 +1,5 @@
 #include "router/command/local/client_ids.h"
 
-#include "lib/base/levels.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/cache/forwarding.h"
@@ -164,7 +163,6 @@ const char *router_client_ids_objection(const struct router *router,
                                         const struct base_bytes *args, size_t arg_count)
 {
     const struct router_question *question = router_question_of(connection);
-    const struct router_map *map = router_courier_map(router->courier);
     if (question != NULL)
         return question->awaited == 0 ? NULL
                                       : "ERR the router of that client has not answered in time: "
@@ -175,12 +173,8 @@ const char *router_client_ids_objection(const struct router *router,
         if (id != 0 && router_remote_owners(router, id) > 0)
             return "ERR that client id belongs to another router: send the command outside of "
                    "MULTI, and with at most 1000 ids";
-        if (!is_unknown(router, id))
-            continue;
-        if (map == NULL || map->feature_level >= CLUSTER_LEVEL_ONE_REDIS)
+        if (is_unknown(router, id))
             return "ERR that client id is not of this router, which cannot reach the other routers";
-        return CLUSTER_LEVEL_TEXT("ERR the id of another router's client needs feature level ",
-                                  ONE_REDIS, ": run `torc-admin upgrade`");
     }
     return NULL;
 }

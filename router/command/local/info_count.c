@@ -68,7 +68,7 @@ static void ask_next(struct router *router, struct router_call *call, uint8_t da
                               &op))
         return;
     op.value = base_bytes_of(&database, database != 0);
-    if (database == 0 && walk->lists_databases)
+    if (database == 0)
         op.flags |= WIRE_OP_LIST_DATABASES;
     router_walk_ask(router, call, (uint32_t)database << DATABASE_SHIFT | group, &op);
 }
@@ -97,14 +97,13 @@ static void ask_expired(struct router *router, struct router_call *call)
 /* The result names its group, since the vnode may have moved to another one meanwhile. */
 static void take_expired(struct router *router, const struct wire_result *result)
 {
-    if (result->kind != WIRE_RESULT_KEYS || result->bytes.size < WIRE_TOLD_SIZE)
+    if (result->kind != WIRE_RESULT_KEYS || result->bytes.size < WIRE_TOLD_LONG_SIZE)
         return;
     const uint8_t *told = result->bytes.data;
     struct router_expired rise = router_activity_take_expired(
         &router->command_state->activity, router->courier, base_get_le32(told + WIRE_TOLD_GROUP_AT),
-        (struct router_expired){
-            base_get_le64(told + WIRE_TOLD_EXPIRED_AT),
-            result->bytes.size >= WIRE_TOLD_LONG_SIZE ? base_get_le64(told + WIRE_TOLD_SIZE) : 0});
+        (struct router_expired){base_get_le64(told + WIRE_TOLD_EXPIRED_AT),
+                                base_get_le64(told + WIRE_TOLD_SIZE)});
     router->stats.expired += rise.keys;
     router->stats.expired_fields += rise.fields;
 }
@@ -112,25 +111,19 @@ static void take_expired(struct router *router, const struct wire_result *result
 static void ask(struct router *router, struct router_call *call)
 {
     struct router_command_state *state = router->command_state;
-    struct router_walk *walk = call->work;
-    walk->lists_databases =
-        router_courier_map(router->courier)->feature_level >= CLUSTER_LEVEL_DATABASES;
     state->counting = true;
     state->counted_us = router->now_us;
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
-        if (i == 0 || (walk->lists_databases && state->key_counts[i] != NULL))
+        if (i == 0 || state->key_counts[i] != NULL)
             ask_groups(router, call, (uint8_t)i);
     }
-    /* Below this level a node may be too old to tell. */
-    if (router_courier_map(router->courier)->feature_level >= CLUSTER_LEVEL_CONFIG)
-        ask_expired(router, call);
+    ask_expired(router, call);
 }
 
 static void take(struct router *router, struct router_call *call, uint32_t part,
                  const struct wire_result *result)
 {
     struct router_key_count **counts = router->command_state->key_counts;
-    const struct router_walk *walk = call->work;
     uint8_t database = (uint8_t)(part >> DATABASE_SHIFT);
     uint32_t group = part & ((1 << DATABASE_SHIFT) - 1);
     struct wire_result rest = *result;
@@ -138,7 +131,7 @@ static void take(struct router *router, struct router_call *call, uint32_t part,
         take_expired(router, result);
         return;
     }
-    if (database == 0 && walk->lists_databases && rest.bytes.size >= WIRE_DATABASE_SET_SIZE) {
+    if (database == 0 && rest.bytes.size >= WIRE_DATABASE_SET_SIZE) {
         for (size_t i = 1; i < BASE_DATABASES_MAX; i++) {
             if (counts[i] == NULL && (rest.bytes.data[i / 8] >> i % 8 & 1) != 0)
                 ask_groups(router, call, (uint8_t)i);

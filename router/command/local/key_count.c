@@ -21,8 +21,6 @@ struct progress {
     uint32_t vnode;              /* The vnode of that token. */
     struct router_key_sum begun; /* The keys that earlier steps have counted in that vnode. */
     bool small;                  /* The last pass counted all keys of the group. */
-    uint64_t asked;              /* The first token of the step that is under way. */
-    bool named;                  /* The answer to that step names its vnodes. */
     struct pass pass;
 };
 
@@ -128,14 +126,11 @@ bool router_key_count_ask(struct router_key_count *count, const struct router_ma
     }
     if (vnode == ring->vnode_count)
         return false;
-    progress->asked = vnode == begin ? progress->token : router_vnode_token(ring, vnode);
+    uint64_t first = vnode == begin ? progress->token : router_vnode_token(ring, vnode);
     if (progress->pass.steps == 0)
         progress->pass = (struct pass){.from_start = progress->token == 0, .keys_left = step};
-    progress->named = map->feature_level >= CLUSTER_LEVEL_MOVES;
-    *ret_op = (struct wire_op){.type = WIRE_OP_COUNT,
-                               .flags = progress->named ? WIRE_OP_COVER : 0,
-                               .a = progress->asked,
-                               .b = progress->pass.keys_left};
+    *ret_op = (struct wire_op){
+        .type = WIRE_OP_COUNT, .flags = WIRE_OP_COVER, .a = first, .b = progress->pass.keys_left};
     return true;
 }
 
@@ -174,11 +169,7 @@ bool router_key_count_take(struct router_key_count *count, const struct router_m
     struct base_bytes rows;
     if (progress == NULL || ring->vnode_count != count->vnode_count)
         return false;
-    struct router_covered covered = {.ring = ring,
-                                     .type = WIRE_OP_COUNT,
-                                     .named = progress->named,
-                                     .group = group,
-                                     .first = progress->asked};
+    struct router_covered covered = {.ring = ring, .type = WIRE_OP_COUNT};
     if (router_covered_begin(&covered, result, &rows) != TORC_OK)
         return false;
     const uint64_t next = result->number, counted = keys_total(covered);

@@ -23,11 +23,7 @@
 static inline const char *router_redis_version(const struct router *router)
 {
     const char *chosen = router->config.redis_version;
-    if (chosen != NULL && chosen[0] != '\0')
-        return chosen;
-    const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS ? ROUTER_REDIS_VERSION
-                                                                     : ROUTER_REDIS_VERSION_EARLY;
+    return chosen != NULL && chosen[0] != '\0' ? chosen : ROUTER_REDIS_VERSION;
 }
 
 /* Whether scores, coordinates and the lag of a stream's group are those of Redis 7.0. */

@@ -1,7 +1,6 @@
 #include "router/command/local/pubsub.h"
 
 #include "lib/base/glob.h"
-#include "lib/base/levels.h"
 #include "router/cache/forwarding.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
@@ -191,20 +190,17 @@ struct wire_published router_pubsub_message(const struct router_command *command
         .channel = args[1], .text = args[2], .is_sharded = command->local == router_local_spublish};
 }
 
-const char *router_pubsub_refusal(const struct router *router, const struct wire_published *message)
+const char *router_pubsub_refusal(const struct wire_published *message)
 {
     if (message->channel.size + message->text.size > WIRE_PUBLISHED_SIZE_MAX)
         return "ERR channel and message are longer than 9 MiB together";
-    if (message->is_sharded && !router_relay_takes_sharded(router->relay))
-        return CLUSTER_LEVEL_TEXT("ERR SPUBLISH needs feature level ", FIELDS,
-                                  ": run `torc-admin upgrade`");
     return NULL;
 }
 
 void router_local_publish(struct router_local *local)
 {
     const struct wire_published message = router_pubsub_message(local->command, local->args);
-    const char *refusal = router_pubsub_refusal(local->router, &message);
+    const char *refusal = router_pubsub_refusal(&message);
     if (refusal != NULL) {
         router_local_fail(local, refusal);
         return;
@@ -316,14 +312,15 @@ uint64_t router_pubsub_send(struct router *router)
     if (router->subscribers_wait || router->subscriptions.entries.count > 0) {
         if (router_is_standby(router) && subscribers_close(router))
             return router->now_us;
-        router_relay_listen(router->relay);
+        router_relay_await(router->relay);
     }
     router_remote_claim_ids(router);
     uint64_t at_us = base_earlier(router_forwarding_turn(router), router_client_ids_turn(router));
     at_us = base_earlier(at_us, router_relay_send(router->relay));
     if (router->held.count > 0)
         at_us = base_earlier(at_us, held_release(router));
-    if ((router->subscribers_wait && router_relay_is_listening(router->relay)) ||
+    if ((router->subscribers_wait && (router_relay_is_listening(router->relay) ||
+                                      router_courier_awaits_upgrade(router->courier))) ||
         (router->publishers_wait && router_relay_has_room(router->relay) &&
          !router_relay_awaits_others(router->relay))) {
         waiting_resume(router);

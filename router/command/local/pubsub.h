@@ -20,8 +20,7 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
 struct wire_published router_pubsub_message(const struct router_command *command,
                                             const struct base_bytes *args);
 /* The error with which that command would fail now, or NULL. */
-const char *router_pubsub_refusal(const struct router *router,
-                                  const struct wire_published *message);
+const char *router_pubsub_refusal(const struct wire_published *message);
 /* The reply that it would have now: the subscriptions that match. */
 size_t router_pubsub_receivers(const struct router *router,
                                const struct router_connection *publisher,

@@ -61,16 +61,10 @@ void router_local_reset(struct router_local *local)
     router_reply_simple(local->out, "RESET");
 }
 
-/* If the cluster has no databases yet, the connection changes its database all the same. So its next
- * commands are refused too, and a FLUSHDB does not empty database 0. */
 void router_local_select(struct router_local *local)
 {
-    const struct router_map *map = router_courier_map(local->router->courier);
     const char *error =
         router_database_read(local->router, local->args[1], &local->connection->database);
-    if (error == NULL && local->connection->database != 0 && map != NULL &&
-        map->feature_level < CLUSTER_LEVEL_DATABASES)
-        error = "ERR DB index is out of range: " ROUTER_NEEDS_UPGRADE;
     if (error != NULL)
         router_local_fail(local, error);
     else

@@ -175,11 +175,6 @@ static void attempt(struct router *router, struct router_change *change)
         fail_for_time(router);
     } else if (!is_allowed(router, change->call)) {
         fail(router, "error", "NOPERM this user has lost the permission to run this command", "");
-    } else if (change->sets_events && map->feature_level < CLUSTER_LEVEL_CACHES) {
-        fail(router, "error",
-             CLUSTER_LEVEL_TEXT("ERR keyspace notifications need feature level ", CACHES,
-                                ": run `torc-admin upgrade`"),
-             "");
     } else if (change->sets_events) {
         sent.keyspace_events = &change->events;
         change->is_sent = true;
@@ -193,11 +188,6 @@ static void attempt(struct router *router, struct router_change *change)
                map->feature_level < acl_text_level_for_previous_release(sent.set->rules)) {
         fail(router, "error", "ERR ",
              base_level_refusal(map->feature_level, CLUSTER_LEVEL_SAFE, "rules on databases").text);
-    } else if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
-        fail(router, "error",
-             CLUSTER_LEVEL_TEXT("ERR users need feature level ", ACCESS,
-                                ": run `torc-admin upgrade`"),
-             "");
     } else {
         if (change->deletes)
             deletion_prepare(router, change, &sent);

@@ -256,16 +256,14 @@ static enum router_entry wait_until(struct router *router, struct router_connect
     return ROUTER_WAITS_OUTSIDE;
 }
 
-/* The version in HELLO and INFO follows from the map, and clients choose their features by it. So these two wait for the
- * first round of questions to the seeds. Later they must answer, since they tell an operator why the router has no map. */
-static enum router_entry enter_without_map(struct router *router,
-                                           struct router_connection *connection,
-                                           const struct router_command *command)
+/* An old cluster may have users, and the wait may be long, so nobody gets further than to its own connection. MULTI,
+ * WATCH and SELECT must take effect: the level may be raised before the next command of a pipeline. */
+static enum router_entry enter_before_upgrade(struct router *router,
+                                              const struct router_command *command)
 {
-    uint64_t until_us = router->started_us + (uint64_t)router->config.courier.probe_max_ms * 1000;
-    bool names_version = strcmp(command->name, "hello") == 0 || strcmp(command->name, "info") == 0;
-    return names_version && router->now_us < until_us ? wait_until(router, connection, until_us)
-                                                      : ROUTER_ENTERS;
+    return (command->flags & ROUTER_FLAG_NOT_QUEUED) != 0 || strcmp(command->name, "select") == 0
+               ? ROUTER_ENTERS
+               : turn_away(router, "LOADING " ROUTER_NEEDS_UPGRADE);
 }
 
 /* The time counts from the arrival, or each command of a pipeline would wait for a whole timeout. */
@@ -274,8 +272,10 @@ static enum router_entry enter_unknown(struct router *router, struct router_conn
 {
     uint64_t until_us =
         connection->heard_us + (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    if (router_courier_awaits_upgrade(router->courier))
+        return enter_before_upgrade(router, words->command);
     if (!router_guard_needs_users(words) && !router_courier_holds_map(router->courier))
-        return enter_without_map(router, connection, words->command);
+        return ROUTER_ENTERS;
     return router->now_us < until_us ? wait_until(router, connection, until_us)
                                      : turn_away(router, ROUTER_USERS_UNKNOWN);
 }

@@ -103,12 +103,6 @@ void router_catalog_free(struct router_catalog *catalog)
     base_free(catalog->allocator, catalog, sizeof(*catalog));
 }
 
-bool router_catalog_exists(const struct router *router)
-{
-    const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_CACHES;
-}
-
 /* ---- Rows ---- */
 
 struct router_row *router_code_row(struct router_batch *batch, struct base_bytes name,
@@ -264,7 +258,7 @@ static uint64_t check_send_if_due(struct router *router)
     static const struct router_call_type type = {.done = check_done};
     struct router_catalog *catalog = catalog_of(router);
     if (router->now_us >= catalog->used_until_us || catalog->check.pending > 0 ||
-        !router_catalog_exists(router))
+        router_courier_map(router->courier) == NULL)
         return BASE_NEVER;
     bool fetches = router->now_us < catalog->functions_used_until_us &&
                    (catalog->is_outdated || router->now_us >= catalog->reload_at_us);
@@ -301,11 +295,12 @@ bool router_catalog_admits(struct router *router, struct router_transaction *tra
     uint64_t asked_us = transaction->code_asked_us;
     uint64_t deadline_us = asked_us + (uint64_t)router->config.courier.request_timeout_ms * 1000;
     unsigned *needs = &transaction->code_needs;
-    if (router_courier_map(router->courier) == NULL && (*needs & ROUTER_NEEDS_LEVEL) != 0) {
+    bool has_map = router_courier_map(router->courier) != NULL;
+    if (!has_map && (*needs & ROUTER_NEEDS_MAP) != 0) {
         catalog->awaits_map = true;
-        return waits_until(router, deadline_us);
+        return router_courier_awaits_upgrade(router->courier) || waits_until(router, deadline_us);
     }
-    *needs &= router_catalog_exists(router) ? ~(unsigned)ROUTER_NEEDS_LEVEL : 0U;
+    *needs &= has_map ? ~(unsigned)ROUTER_NEEDS_MAP : 0U;
     if (router->now_us >= catalog->used_until_us && catalog->check.pending == 0)
         catalog->unanswered_us = BASE_NEVER; /* The shard may have come back meanwhile. */
     if (*needs != 0)
@@ -329,6 +324,9 @@ struct router_outcome router_catalog_failure(const struct router *router)
     const struct router_catalog *catalog = catalog_of(router);
     const char *trouble = router_courier_trouble(router->courier);
     uint8_t key[ROUTER_CODE_KEY_SIZE];
+    if (router_courier_awaits_upgrade(router->courier))
+        return (struct router_outcome){
+            .type = ROUTER_REFUSED, .status = TORC_UNSUPPORTED, .reason = trouble};
     if (trouble != NULL)
         return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = trouble};
     if (catalog->failure.type == ROUTER_REFUSED)
@@ -508,7 +506,8 @@ void router_catalog_release(struct router *router)
                                  batch);
     }
     if (router->now_us >= catalog->ask_at_us ||
-        (catalog->awaits_map && router_courier_map(router->courier) != NULL)) {
+        (catalog->awaits_map && (router_courier_map(router->courier) != NULL ||
+                                 router_courier_awaits_upgrade(router->courier)))) {
         catalog->ask_at_us = BASE_NEVER;
         catalog->awaits_map = false;
         all->changed = true;

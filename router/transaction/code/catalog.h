@@ -29,9 +29,6 @@ enum {
 struct router_catalog *router_catalog_new(const struct base_allocator *allocator);
 void router_catalog_free(struct router_catalog *catalog);
 
-/* Whether the feature level lets the cluster store code. */
-bool router_catalog_exists(const struct router *router);
-
 /* ---- Rows ---- */
 
 /* Returns a row of code of the batch. If it has to be read first, batch->space.wanted is set. */

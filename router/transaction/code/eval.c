@@ -101,7 +101,7 @@ static enum router_script_access access_of(const struct router_script *script,
                                                               : ROUTER_SCRIPT_WRITES;
 }
 
-/* Routers of older versions pass 17 digits, and the scripts of all routers must name the same members. */
+/* Routers of the previous release pass 17 digits, and the scripts of all routers must name the same members. */
 static bool passes_short_numbers(const struct router *router)
 {
     const struct router_map *map = router_courier_map(router->courier);
@@ -233,7 +233,7 @@ static enum router_progress call(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
     if (eval->lacks_map && eval->step.has_number) { /* It runs again with the map. */
-        batch->current->code_needs |= ROUTER_NEEDS_LEVEL;
+        batch->current->code_needs |= ROUTER_NEEDS_MAP;
         return router_batch_leave(batch, ROUTER_RETRY_SLOW);
     }
     batch->router->scratch.size = 0;

@@ -1,7 +1,6 @@
 #include "router/transaction/code/functions.h"
 
 #include "lib/base/glob.h"
-#include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "router/rdb/library.h"
 #include "router/command/handlers.h"
@@ -73,11 +72,9 @@ static struct router_row *functions_row(struct router_batch *batch, enum router_
     return router_code_row(batch, base_bytes_text(BASE_KEY_FUNCTIONS), depth);
 }
 
-/* Returns the stored libraries, which are none at a low feature level. NULL: the batch wants the row. */
+/* Returns the stored libraries. NULL: the batch wants the row. */
 static struct router_libraries *libraries_get(struct router_batch *batch)
 {
-    if (!router_catalog_exists(batch->router))
-        return router_catalog_draft(batch->router, base_bytes_of(NULL, 0));
     struct router_row *row = functions_row(batch, ROUTER_DEPTH_VALUE);
     if (batch->space.wanted != NULL)
         return NULL;
@@ -132,17 +129,6 @@ static void remove_same(struct router_libraries *libraries, const struct router_
     }
 }
 
-/* Returns what libraries_get does, or NULL after it has replied an error. */
-static struct router_libraries *libraries_get_to_add(const struct router_execution *execution)
-{
-    execution->batch->router->scratch.size = 0;
-    if (router_catalog_exists(execution->batch->router))
-        return libraries_get(execution->batch);
-    router_reply_error(execution->out, CLUSTER_LEVEL_TEXT("ERR functions need feature level ",
-                                                          CACHES, ": run `torc-admin upgrade`"));
-    return NULL;
-}
-
 /* False: the error was appended, and the set means nothing. */
 static bool add(struct router_libraries *libraries, struct router_script *script,
                 struct base_builder *error)
@@ -179,7 +165,8 @@ void router_function_load(const struct router_execution *execution)
             return;
         }
     }
-    struct router_libraries *libraries = libraries_get_to_add(execution);
+    batch->router->scratch.size = 0;
+    struct router_libraries *libraries = libraries_get(batch);
     if (libraries == NULL)
         return;
     router_scripts_set_version(batch->router->command_state->scripts,
@@ -247,7 +234,8 @@ void router_function_restore(const struct router_execution *execution)
                                            "FLUSH, APPEND or REPLACE.");
         return;
     }
-    struct router_libraries *libraries = libraries_get_to_add(execution);
+    batch->router->scratch.size = 0;
+    struct router_libraries *libraries = libraries_get(batch);
     if (libraries == NULL)
         return;
     struct router_libraries given = router_libraries_empty(batch->router->allocator);
@@ -301,17 +289,15 @@ void router_function_flush(const struct router_execution *execution)
         router_reply_error(execution->out, "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
         return;
     }
-    if (router_catalog_exists(batch->router)) {
-        struct router_row *row = functions_row(batch, ROUTER_DEPTH_STAT);
-        if (batch->space.wanted != NULL)
-            return;
-        row->observed |= !row->written;
-        batch->changes_code |= row->now.live;
-        if (row->now.live)
-            router_workspace_erase(row);
-        else
-            router_catalog_await(batch, row);
-    }
+    struct router_row *row = functions_row(batch, ROUTER_DEPTH_STAT);
+    if (batch->space.wanted != NULL)
+        return;
+    row->observed |= !row->written;
+    batch->changes_code |= row->now.live;
+    if (row->now.live)
+        router_workspace_erase(row);
+    else
+        router_catalog_await(batch, row);
     router_reply_simple(execution->out, "OK");
 }
 

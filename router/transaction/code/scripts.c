@@ -46,7 +46,7 @@ struct router_script *router_script_by_text(struct router_batch *batch, struct b
                                             struct base_builder *error)
 {
     struct router_script *script = compile(batch, text, error);
-    if (script != NULL && router_catalog_exists(batch->router))
+    if (script != NULL && router_courier_map(batch->router->courier) != NULL)
         router_catalog_store(batch, script, text);
     return script;
 }
@@ -61,11 +61,11 @@ static struct router_script *cached(const struct router_batch *batch, struct bas
     return NULL;
 }
 
-/* Wants the row and the generation. NULL: the cluster stores no scripts, or the word is no SHA-1. */
+/* Wants the row and the generation. NULL: the word is no SHA-1. */
 static struct router_row *script_row(struct router_batch *batch, struct base_bytes sha)
 {
     uint8_t name[ROUTER_SCRIPT_SHA_SIZE];
-    if (sha.size != sizeof(name) || !router_catalog_exists(batch->router))
+    if (sha.size != sizeof(name))
         return NULL;
     for (size_t i = 0; i < sizeof(name); i++) {
         name[i] = sha.data[i] >= 'A' && sha.data[i] <= 'F' ? sha.data[i] | 0x20 : sha.data[i];
@@ -105,7 +105,7 @@ struct router_script *router_script_by_sha(struct router_batch *batch, struct ba
     struct router_script *script = cached(batch, sha);
     if (script == NULL)
         script = fetched(batch, sha);
-    if (script != NULL && router_catalog_exists(batch->router))
+    if (script != NULL)
         router_catalog_renew(batch->router, script);
     return script;
 }
@@ -147,8 +147,7 @@ void router_script_exists(const struct router_execution *execution)
     const struct router_statement *statement = execution->statement;
     struct router_batch *batch = execution->batch;
     size_t begin = execution->out->size;
-    if (router_catalog_exists(batch->router))
-        (void)generation_row(batch);
+    (void)generation_row(batch);
     router_reply_array(execution->out, statement->arg_count - 2);
     for (size_t i = 2; i < statement->arg_count && !router_batch_overflows(batch); i++)
         router_reply_integer(execution->out, exists(batch, statement->args[i]));
@@ -164,8 +163,7 @@ void router_script_show(const struct router_execution *execution)
 {
     struct router_batch *batch = execution->batch;
     struct base_bytes sha = execution->statement->args[2];
-    if (router_catalog_exists(batch->router))
-        (void)generation_row(batch);
+    (void)generation_row(batch);
     struct router_script *script = cached(batch, sha);
     if (script == NULL)
         script = fetched(batch, sha);
@@ -261,15 +259,14 @@ void router_script_load(const struct router_execution *execution)
     struct router_batch *batch = execution->batch;
     struct base_bytes text = execution->statement->args[2];
     struct base_builder *error = &batch->router->scratch;
-    bool stores = router_catalog_exists(batch->router);
-    if (stores && ROUTER_GENERATION_SIZE + text.size > batch->limits.value_size_max) {
+    if (ROUTER_GENERATION_SIZE + text.size > batch->limits.value_size_max) {
         router_reply_error(execution->out,
                            "ERR the script is larger than the limit value_size_max");
         return;
     }
     error->size = 0;
     struct router_script *script = compile(batch, text, error);
-    if (script != NULL && stores)
+    if (script != NULL)
         store(batch, script, text);
     if (script == NULL)
         router_reply_error_bytes(execution->out, base_builder_bytes(error));
@@ -314,8 +311,7 @@ void router_script_flush(const struct router_execution *execution)
         router_reply_error(execution->out, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         return;
     }
-    if (router_catalog_exists(batch->router))
-        stored_flush(batch);
+    stored_flush(batch);
     if (batch->space.wanted != NULL)
         return;
     router_scripts_flush(cache_of(batch));

@@ -4,18 +4,6 @@
 #include "lib/base/mutant.h"
 #include "router/resp/reply.h"
 
-/* A short operation at a high offset writes a large value. Past so many such bytes the router runs
- * the transaction itself, where the limits count what is really written. From feature level 7 on,
- * nodes count that. */
-enum { OFFSETS_MAX = 32 << 20 };
-
-static bool offsets_overflow(const struct router_batch *batch)
-{
-    const struct router_map *map = router_courier_map(batch->router->courier);
-    return batch->offsets > OFFSETS_MAX &&
-           (map == NULL || map->feature_level < CLUSTER_LEVEL_GUARDS);
-}
-
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
                                struct base_builder *ops)
@@ -27,13 +15,9 @@ static size_t statement_append(struct router_batch *batch, const struct router_s
         return 0;
     struct router_steps steps = {batch->router, &plan, statement->args, statement->database, 0};
     for (struct router_step step; router_steps_next(&steps, &step);) {
-        const struct wire_op *op = &step.op;
         if (step.known != NULL)
             continue;
-        batch->offsets += op->type == WIRE_OP_SET_RANGE ? op->a
-                          : op->type == WIRE_OP_SET_BIT ? op->a / 8
-                                                        : 0;
-        router_ops_append(ops, op);
+        router_ops_append(ops, &step.op);
         count++;
     }
     return count;
@@ -49,8 +33,8 @@ static size_t watch_count(const struct router_transaction *transaction)
     return count;
 }
 
-/* A failed CHECK would stop all transactions. And below feature level 14, a request that writes cannot be
- * repeated if its answer lacks room for a value. At any level, the shard keeps that answer in memory for seconds. */
+/* A failed CHECK would stop all transactions. And the shard keeps the answer to a request that writes in memory for
+ * seconds, so it must not have the values of many transactions. */
 bool router_direct_runs(unsigned traits, size_t count)
 {
     const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;
@@ -70,8 +54,7 @@ void router_direct_send(struct router_batch *batch)
         /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
         for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
             count += statement_append(batch, &at->statements.list[i], ops);
-            batch->overflows =
-                offsets_overflow(batch) || ops->size > batch->router->config.transaction_size_max;
+            batch->overflows = ops->size > batch->router->config.transaction_size_max;
         }
     }
     if (count > 0)

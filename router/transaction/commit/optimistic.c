@@ -64,9 +64,6 @@ static void want_all(struct router_batch *batch, const struct base_builder *ops)
 
 static uint32_t whole_size_max(const struct router *router)
 {
-    const struct router_map *map = router_courier_map(router->courier);
-    if (map == NULL || map->feature_level < CLUSTER_LEVEL_COSTS)
-        return 0;
     return router->config.whole_size_max != 0 ? router->config.whole_size_max : WHOLE_SIZE_MAX;
 }
 
@@ -103,10 +100,9 @@ void router_optimistic_begin(struct router_batch *batch)
 bool router_optimistic_reserve_next(struct router_batch *batch)
 {
     const struct router_courier *courier = batch->router->courier;
-    const struct router_map *map = router_courier_map(courier);
     uint32_t next = UINT32_MAX;
     size_t count = 0;
-    if (map == NULL || map->feature_level < CLUSTER_LEVEL_DATABASES)
+    if (router_courier_map(courier) == NULL)
         return false;
     for (struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
         uint32_t group = router_courier_key_group(courier, row->key);
@@ -145,26 +141,20 @@ static void ranges_read_append(struct router_batch *batch, const struct router_r
         router_ranges_clear_asked(ranges);
 }
 
-/* From feature level 11 on a FETCH takes the place of a GET, since the key may be a collection. */
+/* A value is read by a FETCH and not by a GET, since the key may be a collection. */
 static void read_append(struct router_batch *batch, struct router_row *row)
 {
-    const struct router_map *map = router_courier_map(batch->router->courier);
     struct base_builder value = base_builder_empty(batch->router->allocator);
-    struct wire_op op = {.type = row->wanted >= ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
-                         .key = row->key};
-    if (op.type == WIRE_OP_GET &&
-        (row->wanted == ROUTER_DEPTH_PAGES ||
-         (map != NULL && map->feature_level >= CLUSTER_LEVEL_COLLECTIONS))) {
+    struct wire_op op = {.type = WIRE_OP_STAT, .flags = WIRE_OP_LONG, .key = row->key};
+    if (row->wanted >= ROUTER_DEPTH_VALUE) {
         if (row->pages != NULL)
             router_pages_ask(row->pages, &value);
         op.type = WIRE_OP_FETCH;
-        op.flags = map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS ? WIRE_OP_FIELDS : 0;
+        op.flags |= WIRE_OP_FIELDS;
         op.a = row->wanted == ROUTER_DEPTH_PAGES ? row->version : 0;
         op.b = row->spares_string ? batch->space.whole_size_max : 0;
         op.value = base_builder_bytes(&value);
     }
-    if (map != NULL && map->feature_level >= CLUSTER_LEVEL_COSTS)
-        op.flags |= WIRE_OP_LONG;
     router_ops_append(ops_of(batch), &op);
     base_builder_fini(&value);
 }
@@ -415,10 +405,6 @@ void router_optimistic_read_answered(struct router_batch *batch, uint32_t index,
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
     if (has_result && result.kind != WIRE_RESULT_ERROR)
         batch->conflicts |= !row_fill(batch, batch->space.rows[index], result, answer->clock);
-    else if (has_result &&
-             (result.error == WIRE_ERROR_WRONG_TYPE || result.error == WIRE_ERROR_DAMAGED ||
-              result.error == WIRE_ERROR_LONG_STRING))
-        batch->conflicts = true; /* It was asked before the router knew the feature level. */
     else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
         router_batch_fail(batch, value_too_large);
     else

@@ -16,9 +16,7 @@ enum { ROW_SIZE_MAX = 1 << 20 }; /* An index or a part also fits value_size_max.
 
 bool router_receipts_are_on(const struct router *router)
 {
-    const struct router_map *map =
-        router->config.pop_receipts ? router_courier_map(router->courier) : NULL;
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_HISTORY;
+    return router->config.pop_receipts && router_courier_map(router->courier) != NULL;
 }
 
 /* The other blocking commands leave their elements stored. */

@@ -11,7 +11,7 @@
 #include "router/transaction/state/batch.h"
 #include "router/transaction/state/receipt.h"
 
-/* Whether the setting and the feature level ask for receipts. */
+/* Whether the setting asks for receipts, and there is a map. */
 bool router_receipts_are_on(const struct router *router);
 
 /* Gives a blocking command a receipt if it needs one now, and takes it away if not. */

@@ -4,7 +4,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
-#include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "lib/base/number.h"
 #include "lib/collection/commands/call.h"
@@ -210,12 +209,6 @@ void router_opening_drop(struct router_opening *opening)
     opening->first = opening->last = opening->too_long = NULL;
 }
 
-static bool nodes_have_fields_level(const struct router_batch *batch)
-{
-    const struct router_map *map = router_courier_map(batch->router->courier);
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_FIELDS;
-}
-
 /* Returns the error of a command that has had all its pages. NULL: there is none. */
 static const char *changes_check(struct router_opening *opening, enum router_keeping keeping)
 {
@@ -232,15 +225,6 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
             error = ROUTER_COLLECTION_DAMAGED;
         else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
             error = "ERR key is too large: it is longer than the limit key_size_max";
-        else if (at->change != COLLECTION_UNCHANGED && collection_is_timed(&at->collection) &&
-                 !nodes_have_fields_level(opening->batch))
-            error = CLUSTER_LEVEL_TEXT("ERR the expiry of fields needs feature level ", FIELDS,
-                                       ": run `torc-admin upgrade`");
-        else if (at->change != COLLECTION_UNCHANGED && at->collection.head.is_extended &&
-                 !nodes_have_fields_level(opening->batch))
-            error = CLUSTER_LEVEL_TEXT(
-                "ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level ", FIELDS,
-                ": run `torc-admin upgrade`");
     }
     return error;
 }

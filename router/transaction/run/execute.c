@@ -286,7 +286,7 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
             router_predictor_want(batch, statement);
     } else if (statement->command->collection != COLLECTION_NO_COMMAND ||
                (statement->command->plan != NULL &&
-                router_command_is_atomic(batch->router, statement->command, statement->args))) {
+                router_command_is_atomic(statement->command, statement->args))) {
         router_collections_want(batch, statement);
     } else if (router_plan_function_of(statement->command) != NULL &&
                router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
@@ -327,7 +327,7 @@ static enum router_progress command_run(const struct router_execution *execution
         return router_listing_run(execution);
     if (statement->command->collection != COLLECTION_NO_COMMAND)
         return router_slices_begin(execution, router_collections_run);
-    if (router_command_is_atomic(batch->router, statement->command, statement->args))
+    if (router_command_is_atomic(statement->command, statement->args))
         return router_slices_begin(execution, statement->command->atomic);
     if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
         router_reply_error_bytes(execution->out, base_builder_bytes(&batch->router->scratch));
@@ -367,12 +367,12 @@ static void script_track(struct router_batch *batch, const struct router_stateme
 }
 
 /* Whether the command reads keys without plan_run, which counts hits and misses itself. */
-static bool reads_rows(const struct router *router, const struct router_statement *statement)
+static bool reads_rows(const struct router_statement *statement)
 {
     const struct router_command *command = statement->command;
     return (command->flags & ROUTER_FLAG_READONLY) != 0 &&
            (command->collection != COLLECTION_NO_COMMAND || command->computation != NULL ||
-            router_command_is_atomic(router, command, statement->args));
+            router_command_is_atomic(command, statement->args));
 }
 
 static void lookups_count(struct router_batch *batch, const struct router_statement *statement)
@@ -402,7 +402,7 @@ enum router_progress router_execute(const struct router_execution *execution)
     if (progress != ROUTER_DONE)
         return progress;
     batch->command_count++;
-    if (reads_rows(batch->router, execution->statement))
+    if (reads_rows(execution->statement))
         lookups_count(batch, execution->statement);
     if (batch->space.noted != NULL && router_command_takes(execution->statement->command))
         batch->current->has_taken = true;
@@ -422,7 +422,7 @@ void router_execute_later(const struct router_execution *execution)
     struct router_batch *batch = execution->batch;
     const struct wire_published message =
         router_pubsub_message(statement->command, statement->args);
-    if (router_pubsub_refusal(batch->router, &message) != NULL) { /* It only fails. */
+    if (router_pubsub_refusal(&message) != NULL) { /* It only fails. */
         router_statement_run_local(batch->router, batch->current->call->connection, statement,
                                    execution->out);
         return;

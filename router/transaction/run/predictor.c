@@ -402,8 +402,7 @@ static bool may_guess(struct router_batch *batch)
     const struct router_map *map = router_courier_map(batch->router->courier);
     uint32_t runs = batch->first->guessed_runs;
     if (batch->space.wanted == NULL || batch->overflows || batch->walk != NULL || map == NULL ||
-        map->feature_level < CLUSTER_LEVEL_COLLECTIONS || runs >= RUNS_MAX ||
-        (batch->count > 1 && batch->first->guesses_only_alone))
+        runs >= RUNS_MAX || (batch->count > 1 && batch->first->guesses_only_alone))
         return false;
     /* The key exists, so it must not be guessed to be absent. */
     for (const struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {

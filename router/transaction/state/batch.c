@@ -63,15 +63,10 @@ void router_batch_count_size(struct router_batch *batch, size_t size)
     batch->counted_size = size;
 }
 
-static bool nodes_stage(const struct router *router)
-{
-    const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_STAGES;
-}
-
 bool router_batch_may_be_long(const struct router_batch *batch)
 {
-    return batch->router->config.long_timeout_ms != 0 && nodes_stage(batch->router);
+    return batch->router->config.long_timeout_ms != 0 &&
+           router_courier_map(batch->router->courier) != NULL;
 }
 
 bool router_batch_go_long(struct router_batch *batch)
@@ -154,14 +149,14 @@ void router_batch_note_write(struct router_batch *batch, bool adds)
 
 uint8_t router_batch_adding_flags(const struct router_batch *batch)
 {
-    return !batch->fills && nodes_stage(batch->router) ? WIRE_OP_DRAINS : 0;
+    return batch->fills ? 0 : WIRE_OP_DRAINS;
 }
 
 /* A walk leaves no versions to check, so the commit checks that no databases were swapped since. */
 size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
                                 struct base_builder *ops)
 {
-    if (!batch->has_walked || batch->patterns != NULL || !router_nodes_watch(batch->router))
+    if (!batch->has_walked || batch->patterns != NULL)
         return 0;
     router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
                                              .flags = WIRE_OP_WATCH,
@@ -185,9 +180,7 @@ bool router_batch_lacks_time(struct router_batch *batch, const struct base_build
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
 {
     struct base_builder *ops = &router_transactions_of(batch->router)->ops;
-    const struct router_map *map = router_courier_map(batch->router->courier);
-    bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
-                   map->feature_level >= CLUSTER_LEVEL_DATABASES &&
+    bool bounded = batch->phase == ROUTER_PHASE_DIRECT &&
                    !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
     uint64_t fresh_us = router_deadline_us(batch->router);
     const struct router_courier_request request = {

@@ -109,7 +109,6 @@ struct router_batch {
         lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
     bool is_displaced;            /* Its script has lost its place, so it must run again. */
     enum router_retry leaves_for; /* The reason behind ROUTER_LEAVES. */
-    uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
 
     struct router_workspace space;
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
@@ -233,7 +232,7 @@ bool router_batch_go_alone(struct router_batch *batch);
  * runs, and commits in parts (staging.h). Returns false if the batch cannot be long. */
 bool router_batch_go_long(struct router_batch *batch);
 void router_batch_go_long_if_large(struct router_batch *batch);
-/* Whether the settings and the feature level allow that, once a transaction is alone. */
+/* Whether there is a map and the settings allow that, once a transaction is alone. */
 bool router_batch_may_be_long(const struct router_batch *batch);
 
 static inline bool router_batch_is_long(const struct router_batch *batch)

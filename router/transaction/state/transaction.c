@@ -128,14 +128,14 @@ static unsigned traits_of(struct router *router, const struct router_statement *
     if (router_command_is_local(statement->command))
         return 0;
     if (statement->command->plan == NULL || router_events_wanted(router, statement->command) ||
-        router_command_is_atomic(router, statement->command, statement->args) ||
+        router_command_is_atomic(statement->command, statement->args) ||
         router_command_needs_router(statement->command, statement->args, statement->arg_count,
                                     router_limits(router)))
         return ROUTER_COMPUTES |
                ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
     if (!router_statement_plan(router, statement, router_limits(router), &plan))
         return 0;
-    if (router_plan_needs_router(router, &plan))
+    if (router_plan_needs_router(&plan))
         return ROUTER_WRITES | ROUTER_COMPUTES;
     if (plan.if_all != WIRE_IF_ALWAYS) /* A failed CHECK would stop the other commands too. */
         return ROUTER_WRITES | (in_exec ? ROUTER_COMPUTES : ROUTER_IS_CONDITIONAL);
@@ -147,10 +147,10 @@ static unsigned code_needs_of(const struct router_command *command)
 {
     static const unsigned needs[] = {
         [ROUTER_SCRIPT_BY_TEXT] = ROUTER_NEEDS_GENERATION,
-        [ROUTER_SCRIPT_BY_SHA] = ROUTER_NEEDS_LEVEL | ROUTER_NEEDS_GENERATION,
-        [ROUTER_SCRIPT_BY_FUNCTION] = ROUTER_NEEDS_LEVEL | ROUTER_NEEDS_FUNCTIONS,
+        [ROUTER_SCRIPT_BY_SHA] = ROUTER_NEEDS_MAP | ROUTER_NEEDS_GENERATION,
+        [ROUTER_SCRIPT_BY_FUNCTION] = ROUTER_NEEDS_MAP | ROUTER_NEEDS_FUNCTIONS,
     };
-    return command->code != NULL ? ROUTER_NEEDS_LEVEL : needs[command->script];
+    return command->code != NULL ? ROUTER_NEEDS_MAP : needs[command->script];
 }
 
 /* All commands on stored code claim one row, so that those of one router meet no conflicts. */
@@ -220,11 +220,9 @@ static void takes_note(struct router_transaction *transaction)
 /* Small values take little more of a request's record than the results of writes do. So a pipeline that mixes them with
  * writes runs on the shards, where it needs no round of reads and meets no conflict. If the values turn out to be too
  * large, a shard refuses the whole request. */
-static bool has_small_values(const struct router *router,
-                             const struct router_transaction *transaction)
+static bool has_small_values(const struct router_transaction *transaction)
 {
-    const struct router_map *map = router_courier_map(router->courier);
-    return transaction->is_pipelined && map != NULL && map->feature_level >= CLUSTER_LEVEL_STEADY &&
+    return transaction->is_pipelined &&
            transaction->call->connection->batched_reply_size <= SMALL_VALUE_SIZE_MAX;
 }
 
@@ -269,7 +267,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
                                                    statement->args[router_key_word(keys, k)]));
     }
     takes_note(transaction);
-    if (has_small_values(router, transaction))
+    if (has_small_values(transaction))
         transaction->traits &= ~(unsigned)ROUTER_RETURNS_VALUES;
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);

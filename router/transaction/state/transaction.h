@@ -40,7 +40,7 @@ enum router_traits {
 
 /* A router must know these before a transaction with scripts or functions begins. */
 enum router_code_needs {
-    ROUTER_NEEDS_LEVEL = 1,
+    ROUTER_NEEDS_MAP = 1,
     ROUTER_NEEDS_GENERATION = 2,
     ROUTER_NEEDS_FUNCTIONS = 4,
 };
@@ -212,13 +212,6 @@ static inline bool router_ops_next(const struct base_builder *ops, size_t *curso
 static inline bool router_transaction_is_guarded(const struct router_transaction *transaction)
 {
     return transaction->watches.size > 0 && transaction->watches.data[0] == WIRE_OP_PUT;
-}
-
-/* Whether nodes know WIRE_OP_WATCH. */
-static inline bool router_nodes_watch(const struct router *router)
-{
-    const struct router_map *map = router_courier_map(router->courier);
-    return map != NULL && map->feature_level >= CLUSTER_LEVEL_GUARDS;
 }
 
 /* Makes a waiting transaction of connection->queued, as the work of a new call of this type. For an

@@ -37,6 +37,19 @@ static void ranges_drop(struct router_row *row)
     row->extra->ranges = NULL;
 }
 
+/* The row has got its whole value at once. So it takes no more of transaction_size_max than if that had been asked for. */
+static void ranges_forget(struct router_row *row)
+{
+    const struct router_row_extra *extra = row->extra;
+    ranges_drop(row);
+    if (extra == NULL || extra->watch.size > 0 || extra->has_gap ||
+        memcmp(&extra->fields, &(struct router_fields){0}, sizeof(extra->fields)) != 0)
+        return;
+    base_free(row->space->allocator, row->extra, sizeof(*extra));
+    row->space->size -= sizeof(*extra);
+    row->extra = NULL;
+}
+
 void router_workspace_free_values(struct router_workspace *space)
 {
     for (size_t i = 0; i < space->count; i++) {
@@ -316,7 +329,7 @@ void router_workspace_write_range(struct router_workspace *space, struct router_
 /* Call it when a write of a whole row adds so many zeros. */
 static void gap_note(struct router_row *row, size_t size)
 {
-    if (size > row->space->whole_size_max && row->space->whole_size_max != 0)
+    if (size > row->space->whole_size_max)
         router_row_edit_extra(row)->has_gap = true;
 }
 
@@ -325,8 +338,6 @@ static void gap_note(struct router_row *row, size_t size)
 void router_workspace_want(struct router_workspace *space, struct router_row *row,
                            enum router_depth depth)
 {
-    if (depth == ROUTER_DEPTH_RANGES && space->whole_size_max == 0)
-        depth = ROUTER_DEPTH_VALUE;
     row->spares_string &= depth < ROUTER_DEPTH_VALUE;
     if (depth <= row->wanted)
         return;
@@ -344,7 +355,7 @@ void router_workspace_want_head(struct router_workspace *space, struct router_ro
     if (row->wanted >= ROUTER_DEPTH_VALUE || router_row_is_replaced(row) ||
         router_row_is_partial(row))
         return;
-    bool spares_string = space->whole_size_max != 0 && router_row_extra(row)->ranges == NULL;
+    bool spares_string = router_row_extra(row)->ranges == NULL;
     router_workspace_want(space, row, ROUTER_DEPTH_VALUE);
     row->spares_string = spares_string;
 }
@@ -378,10 +389,9 @@ void router_workspace_want_range(struct router_workspace *space, struct router_r
     enum router_depth depth = ROUTER_DEPTH_VALUE;
     if (row->wanted >= ROUTER_DEPTH_VALUE || router_row_is_replaced(row))
         return;
-    if (space->whole_size_max != 0 && row->read == ROUTER_DEPTH_NONE)
+    if (row->read == ROUTER_DEPTH_NONE)
         depth = first_range_ask(row, positions);
-    else if (space->whole_size_max != 0 && row->now.summary == 0 &&
-             row->now.value.size > space->whole_size_max)
+    else if (row->now.summary == 0 && row->now.value.size > space->whole_size_max)
         depth = later_range_ask(row, positions, written_size);
     const struct router_ranges *ranges = router_row_extra(row)->ranges;
     router_workspace_want(space, row,
@@ -511,6 +521,8 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
     value_set(space, row, result->bytes);
     if (was_partial)
         ranges_merge(space, row);
+    else
+        ranges_forget(row);
     return true;
 }
 
@@ -537,8 +549,6 @@ bool router_workspace_is_as_watched(const struct router_workspace *space, struct
 /* Returns true if `a` cannot hold unless `b` does. The row must be as both want it. */
 static bool implies(struct wire_op a, struct wire_op b)
 {
-    if (a.flags != b.flags) /* The one without the flag is from before an upgrade. */
-        return a.flags == WIRE_OP_WATCH;
     return a.b != b.b ? a.b < b.b : a.a <= b.a;
 }
 

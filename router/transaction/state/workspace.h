@@ -91,7 +91,7 @@ struct router_workspace {
     size_t copied;         /* Bytes that operations have touched. The caller may reset it. */
     struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
     struct value_run run;
-    /* Commands on ranges fetch a string whole only up to this size. 0: always, since nodes know no other way. */
+    /* Commands on ranges fetch a string whole only up to this size. */
     uint32_t whole_size_max;
     bool keeps_expired; /* As in `run`, for keys and fields. */
 };

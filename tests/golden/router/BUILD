@@ -19,6 +19,7 @@ cc_binary(
         "//lib/wire:proto",
         "//ring",
         "//router",
+        "//router/connection",
         "//router/courier",
         "//tests/lib:counting",
         "//tests/lib:forget_leader",

@@ -3,7 +3,8 @@
  * of the router. golden_test.sh compares the two. Each line is a turn. If it begins with "+", the
  * next line belongs to the same turn. Lines that begin with two spaces are the expected actions.
  *
- *   router [NAME=VALUE...]       makes a router with these limits and timeouts; seeds=N: 1 to 3
+ *   router [NAME=VALUE...]       makes a router with these limits and timeouts; seeds=N: 1 to 3; order=keys: pipelines keep
+ *                                only the order on each key, so their commands go as single operations
  *   map VERSION nodes=1,2 groups=1:1,2;2:1,2 owners=1,2 [level=N] [cluster=N] [birth=N made=MS]
  *         [from=NODE]            its first node, or `from`, sends this map; the router's cluster is 7
  *   open C | end C | close C | slow C | written C
@@ -26,6 +27,7 @@
  *     covers FIRST VNODE,.. keys NEXT TOKEN:KEY.. | covers FIRST VNODE,.. counts NEXT N,..
  *     error N | not_leader N | busy | moved N | no_answer | too_late | refused N | check_failed
  *
+ *   `keys` and `count` cover the vnodes that the asked group has in the map. All counted keys are in the first.
  *   TOKEN, NEXT and FIRST are a number, or VNODE/N+M: the vnode's first token + N * 2^32 + M
  */
 #include <inttypes.h>
@@ -36,6 +38,9 @@
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
+#include "lib/base/version.h"
+#include "router/connection/connection.h"
+#include "router/courier/relay.h"
 #include "router/router.h"
 #include "ring/token.h"
 #include "tests/lib/counting.h"
@@ -43,12 +48,13 @@
 #include "tests/lib/presets/router.h"
 #include "tests/lib/simple_map.h"
 #include "lib/wire/body.h"
+#include "lib/wire/bundle.h"
 #include "lib/wire/cover.h"
 
 /* The wall clock when the monotonic clock is 0. */
 static const uint64_t unix_us = UINT64_C(1000000000000000);
 
-enum { CLIENTS_MAX = 64, LINE_SIZE_MAX = 4096, NODES_MAX = 10, OWNERS_MAX = 8 };
+enum { CLIENTS_MAX = 64, LINE_SIZE_MAX = 4096, NODES_MAX = 10, OWNERS_MAX = 8, WALKS_MAX = 256 };
 
 enum { CLUSTER = 7 };
 
@@ -61,8 +67,10 @@ struct player {
         uint32_t slot;
     } clients[CLIENTS_MAX];
     uint64_t numbers[NODES_MAX];
-    uint8_t cluster;     /* The cluster of the nodes. */
-    unsigned vnode_bits; /* Number of vnodes in the newest map, as a power of two. */
+    uint8_t cluster;             /* The cluster of the nodes. */
+    unsigned vnode_bits;         /* Number of vnodes in the newest map, as a power of two. */
+    uint32_t owners[OWNERS_MAX]; /* Of these vnodes. */
+    uint64_t firsts[WALKS_MAX];  /* The first token of each walk, by the number of its request. */
     unsigned line;
 };
 
@@ -141,14 +149,16 @@ static void print_walk(const struct wire_op *op, unsigned vnode_bits)
 {
     uint32_t vnode = ring_vnode(op->a, vnode_bits);
     uint64_t behind = vnode == 0 ? op->a : op->a - ((uint64_t)vnode << (64 - vnode_bits));
-    printf("%s from %u/%" PRIu64, op->flags == WIRE_OP_COVER ? " COVER" : "", vnode, behind >> 32);
+    printf("%s from %u/%" PRIu64, (op->flags & WIRE_OP_COVER) != 0 ? " COVER" : "", vnode,
+           behind >> 32);
     if ((uint32_t)behind != 0)
         printf("+%u", (uint32_t)behind);
     printf(" b=%" PRIu64, op->b);
 }
 
-static void print_requests(struct base_bytes rest, unsigned vnode_bits)
+static void print_requests(struct player *player, struct base_bytes rest)
 {
+    const unsigned vnode_bits = player->vnode_bits;
     static const struct wire_limits limits = {4096, 8 << 20, 64 << 20};
     while (rest.size > 0) {
         struct wire_request request;
@@ -158,6 +168,7 @@ static void print_requests(struct base_bytes rest, unsigned vnode_bits)
         printf("    #%" PRIu64 " until %" PRIu64, request.number,
                base_hlc_to_ms(request.last_time));
         for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
+            player->firsts[request.number % WALKS_MAX] = op.a;
             printf(" %s", wire_op_info(op.type)->name);
             if (op.key.size > 0 && base_key_read(op.key).kind == BASE_KEY_TABLE) {
                 printf(" vnode %u", ring_vnode(base_key_token(op.key), vnode_bits));
@@ -178,29 +189,51 @@ static void print_requests(struct base_bytes rest, unsigned vnode_bits)
     }
 }
 
-static void print_message(struct wire_arena *arena, const struct router_message *message,
-                          unsigned vnode_bits)
+static void print_receiver(const struct router_message *message)
 {
-    struct wire_envelope envelope = {.type = message->type, .body = message->body};
-    const ProtobufCMessage *body;
-    enum torc_status status = wire_body_read(arena, &envelope, &body);
-    TORC_ASSERT(status == TORC_OK);
     printf("  -> n%u", message->node);
     if (message->incarnation != 0)
         printf(".%u", message->incarnation);
+}
+
+/* The requests for several groups share a message if one node leads them. */
+static void print_parts(struct player *player, const struct router_message *message,
+                        const struct wire_envelope *envelope, const ProtobufCMessage *body)
+{
+    struct wire_bundle bundle;
+    struct base_bytes payload;
+    enum torc_status status = wire_bundle_read(envelope, body, &bundle);
+    TORC_ASSERT(status == TORC_OK);
+    for (const Torc__Wire__Request *part;
+         (part = wire_bundle_next_request(&bundle, &payload)) != NULL;) {
+        print_receiver(message);
+        printf(" request g%u count=%u sequence=%" PRIu64 "%s\n", part->group, part->request_count,
+               part->sequence, bundle.count > 1 ? " in a bundle" : "");
+        print_requests(player, payload);
+    }
+}
+
+static void print_message(struct player *player, struct wire_arena *arena,
+                          const struct router_message *message)
+{
+    struct wire_envelope envelope = {
+        .type = message->type, .body = message->body, .payload = message->payload};
+    const ProtobufCMessage *body;
+    enum torc_status status = wire_body_read(arena, &envelope, &body);
+    TORC_ASSERT(status == TORC_OK);
+    if (wire_type_has_requests(message->type)) {
+        print_parts(player, message, &envelope, body);
+        return;
+    }
+    print_receiver(message);
     if (message->type == WIRE_TYPE_HELLO) {
         const Torc__Wire__Hello *hello = (const Torc__Wire__Hello *)body;
         printf(" hello g%u sequence=%" PRIu64 "\n", hello->group, hello->sequence);
     } else if (message->type == WIRE_TYPE_MAP_REQUEST) {
         const Torc__Wire__MapRequest *request = (const Torc__Wire__MapRequest *)body;
         printf(" map_request known=%" PRIu64 "\n", request->known_version);
-    } else if (message->type != WIRE_TYPE_REQUEST) {
-        printf(" %s\n", wire_type_name(message->type));
     } else {
-        const Torc__Wire__Request *request = (const Torc__Wire__Request *)body;
-        printf(" request g%u count=%u sequence=%" PRIu64 "\n", request->group,
-               request->request_count, request->sequence);
-        print_requests(message->payload, vnode_bits);
+        printf(" %s\n", wire_type_name(message->type));
     }
 }
 
@@ -248,7 +281,7 @@ static void end_turn(struct player *player)
         if (ready.warning != NULL)
             printf("  log %s\n", ready.warning);
         for (size_t i = 0; i < ready.message_count; i++)
-            print_message(arena, &ready.messages[i], player->vnode_bits);
+            print_message(player, arena, &ready.messages[i]);
         TORC_ASSERT(ready.action_count <= CLIENTS_MAX);
         for (size_t i = 0; i < ready.action_count; i++)
             actions[i] = ready.actions[i];
@@ -345,7 +378,7 @@ static void read_map(const char *line, struct cluster_map *ret_map)
     at = option(line, "groups");
     simple_map_init(ret_map, (uint32_t)node_count, count_groups(at), vnode_bits);
     ret_map->version = strtoull(line + strlen("map "), NULL, 10);
-    ret_map->feature_level = (uint32_t)number_option(line, "level", 1);
+    ret_map->feature_level = (uint32_t)number_option(line, "level", TORC_LEVEL_MAX);
     ret_map->cluster.bytes[0] = (uint8_t)number_option(line, "cluster", CLUSTER);
     ret_map->limits =
         (struct wire_limits){.key_size_max = 16, .value_size_max = 1000, .request_size_max = 4096};
@@ -373,6 +406,7 @@ static void play_map(struct player *player, const char *line)
     reply.made_ms = number_option(line, "made", 0);
     uint32_t sender = (uint32_t)number_option(line, "from", map.nodes[0].id);
     player->vnode_bits = map.vnode_bits;
+    memcpy(player->owners, map.owners, sizeof(*map.owners) << map.vnode_bits);
     player->cluster = map.cluster.bytes[0];
     deliver(player, sender, 1, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
     player->cluster = CLUSTER;
@@ -482,17 +516,8 @@ static bool read_result(const char *text, unsigned vnode_bits, struct wire_resul
         base_put_le64(bytes, strtoull(text + 5, &end, 10));
         result->number = strtoull(end, NULL, 10);
         result->bytes = base_bytes_of(bytes, 8);
-    } else if (strncmp(text, "keys ", 5) == 0) {
-        result->kind = WIRE_RESULT_KEYS;
-        result->number = read_token(text + 5, vnode_bits, &end);
-        result->bytes = base_bytes_of(bytes, write_keys(end, vnode_bits, bytes));
     } else if (strncmp(text, "covers ", 7) == 0) {
         read_covers(text + 7, vnode_bits, result, bytes);
-    } else if (strncmp(text, "count ", 6) == 0) {
-        result->kind = WIRE_RESULT_KEYS;
-        result->number = read_token(text + 6, vnode_bits, &end);
-        base_put_le64(bytes, strtoull(end, NULL, 10));
-        result->bytes = base_bytes_of(bytes, 8);
     } else if (strncmp(text, "rows ", 5) == 0) {
         result->kind = WIRE_RESULT_KEYS;
         result->number = strtoull(text + 5, &end, 10);
@@ -534,6 +559,30 @@ static enum wire_answer_status read_status(const struct player *player, const ch
 }
 
 /* Writes the answer "NUMBER RESULT [/ RESULT...]". */
+/* Spells out the cover of an answer `keys` or `count`, in `out`. Returns any other answer as it is. */
+static char *with_cover(const struct player *player, uint64_t number, char *text,
+                        char out[LINE_SIZE_MAX])
+{
+    const unsigned bits = player->vnode_bits;
+    bool counts = strncmp(text, "count ", 6) == 0;
+    if (!counts && strncmp(text, "keys ", 5) != 0)
+        return text;
+    uint64_t first = player->firsts[number % WALKS_MAX],
+             next = read_token(text + 5 + counts, bits, &(char *){NULL});
+    uint32_t begin = ring_vnode(first, bits),
+             end = next == 0 ? 1U << bits : ring_vnode(next - 1, bits) + 1;
+    int size = sprintf(out, "covers %" PRIu64 " %u", first, begin), others = 0;
+    for (uint32_t vnode = begin + 1; vnode < end; vnode++) {
+        others += player->owners[vnode] == player->owners[begin];
+        if (player->owners[vnode] == player->owners[begin])
+            size += sprintf(out + size, ",%u", vnode);
+    }
+    size += sprintf(out + size, " %s%s", counts ? "counts" : "keys ", text + 5);
+    while (counts && others-- > 0)
+        size += sprintf(out + size, ",0");
+    return out;
+}
+
 static size_t write_answer(const struct player *player, const char *text, uint64_t clock,
                            uint8_t *out, size_t capacity)
 {
@@ -541,7 +590,8 @@ static size_t write_answer(const struct player *player, const char *text, uint64
     uint8_t bytes[512];
     struct wire_result result;
     uint64_t number = strtoull(text, &rest, 10), detail = 0;
-    rest += *rest == ' ';
+    char covered[LINE_SIZE_MAX];
+    rest = with_cover(player, number, rest + (*rest == ' '), covered);
     enum wire_answer_status status = WIRE_DONE;
     if (!read_result(rest, player->vnode_bits, &result, bytes))
         status = read_status(player, rest, &detail);
@@ -644,6 +694,8 @@ static void play_router(struct player *player, const char *line)
     config.process_id = 42;
     config.slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000);
     config.slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3);
+    config.pipeline_order =
+        strstr(line, " order=keys") != NULL ? ROUTER_ORDER_KEYS : config.pipeline_order;
     /* The scripts show the router without these features. */
     config.courier.fetches_users = false;
     config.courier.confirm_reads = ROUTER_CONFIRM_NEVER;
@@ -655,6 +707,7 @@ static void play_router(struct player *player, const char *line)
     router_free(player->router);
     memset(player->clients, 0, sizeof(player->clients));
     player->router = router_new(player->allocator, &config, player->now_us);
+    router_relay_leave(player->router->relay); /* It would listen for other routers all the time. */
 }
 
 static size_t read_client(const struct player *player, const char *text)

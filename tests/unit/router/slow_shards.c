@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/wire/bundle.h"
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/wire/bundle.h"
@@ -171,14 +172,20 @@ static void requests_take(uint32_t router, const Torc__Wire__Request *part, stru
 static void message_take(uint32_t router, const struct router_message *message)
 {
     const ProtobufCMessage *body;
-    enum torc_status status =
-        wire_body_read(arena, &(struct wire_envelope){message->type, .body = message->body}, &body);
+    const struct wire_envelope envelope = {message->type, .body = message->body,
+                                           .payload = message->payload};
+    enum torc_status status = wire_body_read(arena, &envelope, &body);
     TORC_ASSERT(status == TORC_OK);
     if (message->type == WIRE_TYPE_HELLO) {
         uint32_t shard = ((const Torc__Wire__Hello *)body)->group;
         has_hello[router][shard] = !slow_shards[shard].is_down;
-    } else if (message->type == WIRE_TYPE_REQUEST) {
-        requests_take(router, (const Torc__Wire__Request *)body, message->payload);
+    } else if (wire_type_has_requests(message->type)) {
+        struct wire_bundle bundle;
+        struct base_bytes payload;
+        cr_assert_eq(wire_bundle_read(&envelope, body, &bundle), TORC_OK);
+        for (const Torc__Wire__Request *part;
+             (part = wire_bundle_next_request(&bundle, &payload)) != NULL;)
+            requests_take(router, part, payload);
     }
 }
 
@@ -304,7 +311,6 @@ void slow_begin(struct slow_shard both)
     config.courier.request_timeout_ms = SLOW_TIMEOUT_MS;
     config.courier.resend_ms = 500;
     simple_map_init(&map, 1 /* node */, 2 /* shards */, 8 /* vnode bits */);
-    map.feature_level = CLUSTER_LEVEL_COLLECTIONS;
     map.limits.value_size_max = 1 << 20;
     map.limits.request_size_max = 2 << 20;
     reply.map = simple_map_message(&map);

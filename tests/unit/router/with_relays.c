@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "lib/base/levels.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 
@@ -188,7 +187,7 @@ void with_relays_restart_node(size_t node)
     with_relays.nodes[node].serves_at_ms = with_relays.now_ms + SHARD_RELAY_WARM_UP_MS;
 }
 
-static void router_start(size_t index, uint32_t level)
+static void router_start(size_t index)
 {
     struct router_config config = small_config();
     struct cluster_map map;
@@ -199,7 +198,6 @@ static void router_start(size_t index, uint32_t level)
     config.clients_size_max = 1 << 30;
     with_relays.routers[index] = router_new(allocator, &config, with_relays.now_ms * 1000);
     simple_map_init(&map, WITH_RELAYS_NODES, 1 /* shard */, 4 /* vnode bits */);
-    map.feature_level = level;
     map.groups[0].replica_count = map.groups[1].replica_count = 3;
     memmove(map.groups[1].replicas, map.groups[1].replicas + 3, 3 * sizeof(*map.groups->replicas));
     reply.map = simple_map_message(&map);
@@ -208,7 +206,7 @@ static void router_start(size_t index, uint32_t level)
     cluster_map_fini(&map);
 }
 
-void with_relays_begin(uint32_t last_level)
+void with_relays_begin(void)
 {
     allocator = counting_init(&counting);
     mail = taken = base_builder_empty(allocator);
@@ -216,7 +214,7 @@ void with_relays_begin(uint32_t last_level)
     for (size_t i = 0; i < WITH_RELAYS_NODES; i++)
         node_start(i);
     for (size_t i = 0; i < WITH_RELAYS_ROUTERS; i++)
-        router_start(i, i == 2 ? last_level : CLUSTER_LEVEL_ONE_REDIS);
+        router_start(i);
     for (size_t i = 0; i < WITH_RELAYS_CLIENTS; i++) {
         replies[i] = base_builder_empty(allocator);
         cr_assert_eq(small_open(with_relays.routers[i % WITH_RELAYS_ROUTERS]),

@@ -1,5 +1,5 @@
 /*
- * tests/unit/router/with_relays -- three routers at feature level 22, whose six nodes only relay. The only shard is
+ * tests/unit/router/with_relays -- three routers, whose six nodes only relay. The only shard is
  * on the nodes 3 to 5, counted from 0. A message takes a millisecond. Client N is connected to router N % 3.
  */
 #ifndef TORC_TESTS_UNIT_ROUTER_WITH_RELAYS_H
@@ -25,8 +25,8 @@ struct with_relays {
 
 extern struct with_relays with_relays;
 
-/* Router 2 gets a map of this feature level. The routers have not run a turn yet. */
-void with_relays_begin(uint32_t last_level);
+/* The routers have not run a turn yet. */
+void with_relays_begin(void);
 void with_relays_end(void);
 void with_relays_restart_node(size_t node);
 

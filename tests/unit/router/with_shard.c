@@ -5,6 +5,7 @@
 
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
+#include "lib/base/version.h"
 #include "lib/collection/words.h"
 #include "router/command/command_int.h"
 #include "router/command/keyspace.h"
@@ -117,7 +118,7 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
     shard_outcomes_clear(fixture->outcomes);
     if (wire_request_writes(request)) {
         with_shard.writes += counts;
-        if (with_shard.before_write != NULL)
+        if (with_shard.before_write != NULL && counts)
             with_shard.before_write(request);
         fixture_request_encoded(fixture, request->encoded);
         fixture_apply(fixture);
@@ -338,65 +339,50 @@ static void begin_with(uint32_t level, const struct wire_limits *limits)
     router_start(&config);
 }
 
-static void begin(uint32_t level)
-{
-    begin_with(level, NULL /* limits */);
-}
-
 void with_shard_begin(void)
 {
-    begin(CLUSTER_LEVEL_COLLECTIONS);
-}
-
-void with_shard_begin_at(uint32_t level)
-{
-    begin(level);
+    begin_with(TORC_LEVEL_MAX, NULL /* limits */);
 }
 
 void with_shard_begin_long(void)
 {
-    begin(CLUSTER_LEVEL_STAGES);
+    with_shard_begin();
+    with_shard.hides_code = true;
 }
 
-void with_shard_begin_code(void)
+void with_shard_begin_short(void)
 {
-    begin(CLUSTER_LEVEL_CACHES);
+    with_shard_begin_long();
+    with_shard.router->config.long_key_count = with_shard.router->config.part_size = 0;
 }
 
-void with_shard_begin_config(void)
+void with_shard_begin_previous_release(void)
 {
-    begin(CLUSTER_LEVEL_CONFIG);
+    begin_with(TORC_LEVEL_SERVED, NULL /* limits */);
 }
 
 void with_shard_begin_events(const char *classes)
 {
     cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
-    begin(CLUSTER_LEVEL_CACHES);
-}
-
-void with_shard_begin_fields(const char *classes)
-{
-    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
-    begin(CLUSTER_LEVEL_FIELDS);
+    with_shard_begin();
 }
 
 void with_shard_begin_receipts(const char *classes)
 {
-    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
-    begin(CLUSTER_LEVEL_HISTORY);
+    with_shard_begin_events(classes);
     with_shard.router->config.pop_receipts = true;
 }
 
 void with_shard_begin_ranges(uint32_t whole_size_max)
 {
-    begin(CLUSTER_LEVEL_COSTS);
+    with_shard_begin();
     with_shard.hides_code = true;
     with_shard.router->config.whole_size_max = whole_size_max;
 }
 
 void with_shard_begin_long_strings(void)
 {
-    begin_with(CLUSTER_LEVEL_COSTS, &(struct wire_limits){4096, WIRE_VALUE_SIZE_DEFAULT, 9 << 20});
+    begin_with(TORC_LEVEL_MAX, &(struct wire_limits){4096, WIRE_VALUE_SIZE_DEFAULT, 9 << 20});
     with_shard.hides_code = true;
 }
 

@@ -17,7 +17,8 @@ enum {
 struct with_shard {
     struct fixture fixture;
     struct router *router;
-    bool hides_code; /* Requests about stored scripts count neither as reads, writes nor bytes. */
+    bool
+        hides_code; /* Neither the counts below nor before_write get requests about stored scripts. */
     bool loses_wakes, loses_reports;
     bool lacks_time;          /* The shard's replies say so. */
     int64_t wall_ahead_ms;    /* The router's wall clock is wrong by so much. */
@@ -36,27 +37,20 @@ struct with_shard {
 
 extern struct with_shard with_shard;
 
+/* A transaction with four keys is long, and a part has two keys. */
 void with_shard_begin(void);
-/* The same at feature level 12. A transaction with four keys is long, and a part has two keys. */
+/* The same, but with hides_code. */
 void with_shard_begin_long(void);
-
-/* The same at feature level 13, which stores scripts and functions. */
-void with_shard_begin_code(void);
-/* The same at feature level 17, from which INFO asks for the number of expired keys. */
-void with_shard_begin_config(void);
+/* The same, and only as many keys as in the product make a transaction long. */
+void with_shard_begin_short(void);
+/* As with_shard_begin, at the feature level of the previous release. */
+void with_shard_begin_previous_release(void);
 /* The same with these letters for notify-keyspace-events. */
 void with_shard_begin_events(const char *classes);
-/* The same at feature level 18, from which fields expire. */
-void with_shard_begin_fields(const char *classes);
-
-/* The same at feature level 19, with the setting pop_receipts. */
+/* The same with the setting pop_receipts. */
 void with_shard_begin_receipts(const char *classes);
 
-/* The same at any feature level. */
-void with_shard_begin_at(uint32_t level);
-
-/* The same at feature level 23, from which a router fetches ranges of strings that are larger than this. It
- * sets hides_code. */
+/* The router fetches ranges of strings that are larger than this. It sets hides_code. */
 void with_shard_begin_ranges(uint32_t whole_size_max);
 
 /* The same with the limits of a real cluster, so that strings can become long. */

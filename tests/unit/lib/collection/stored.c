@@ -184,6 +184,7 @@ const char *stored_run(struct stored *stored, const char *text)
                                  .open = key_open,
                                  .context = stored,
                                  .seed = ++stored->seed,
+                                 .follows_redis_8 = stored->follows_redis_8,
                                  .pace = stored->config.pace,
                                  .reply = &stored->reply,
                                  .reply_size_max = stored->reply_size_max};

@@ -29,8 +29,9 @@ struct stored {
     struct counting counting;
     struct collection_config config;
     struct stored_key keys[STORED_KEYS];
-    bool is_cold;    /* A page is missing in the first round of a command that asks for it. */
-    bool is_damaged; /* Garbage stays, since it may name any page. */
+    bool is_cold;         /* A page is missing in the first round of a command that asks for it. */
+    bool follows_redis_8; /* As in struct collection_run. */
+    bool is_damaged;      /* Garbage stays, since it may name any page. */
     uint64_t seed;
     size_t reply_size_max;
 

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/key.h"
+#include "lib/base/version.h"
 #include "lib/base/prng.h"
 #include "lib/base/type.h"
 #include "lib/wire/cover.h"
@@ -457,28 +458,16 @@ static uint32_t level_of(struct wire_op op)
     return level;
 }
 
-/* A request needs the level of its newest operation, flag or kind of key. */
+/* A request needs the level of its newest operation. */
 Test(op, requests_need_their_feature_level)
 {
-    uint8_t key[BASE_KEY_HEAD_SIZE + 1];
-    cr_assert_eq(level_of(op_of(WIRE_OP_PUT)), 1);
-    cr_assert_eq(level_of(op_of(WIRE_OP_SCAN)), 1);
-    cr_assert_eq(level_of(op_of(WIRE_OP_RESERVE)), 5);
-    cr_assert_eq(level_of(op_of(WIRE_OP_SWAP)), 5);
-    struct wire_op op = op_of(WIRE_OP_STAT);
-    op.key = base_key_write(key, 3 /* database */, base_bytes_text("k"));
-    cr_assert_eq(level_of(op), 5);
-    op.flags = WIRE_OP_WATCH;
-    cr_assert_eq(level_of(op), 7);
-    op = op_of(WIRE_OP_SCAN);
-    op.value = base_bytes_text("\3");
-    cr_assert_eq(level_of(op), 5);
-    op = op_of(WIRE_OP_SCAN);
-    op.flags = WIRE_OP_ALL_DATABASES;
-    cr_assert_eq(level_of(op), 5);
-    op = op_of(WIRE_OP_PUT);
-    op.flags = WIRE_OP_DRAINS;
-    cr_assert_eq(level_of(op), 12);
+    cr_assert_leq(level_of(op_of(WIRE_OP_PUT)), TORC_LEVEL_SERVED);
+    uint8_t key[BASE_KEY_PATTERN_SIZE_MAX];
+    const struct wire_op lock = {
+        .type = WIRE_OP_LOCK_PATTERN,
+        .key = base_key_pattern_write(key, 0 /* token */,
+                                      (struct base_pattern){0, base_bytes_text("*")})};
+    cr_assert_eq(level_of(lock), CLUSTER_LEVEL_SAFE);
 }
 
 /* Clients cannot send what only a leader may, and the leader's requests are nobody's. */
@@ -828,7 +817,6 @@ Test(op, a_scan_may_have_an_end_and_a_prefix)
                      size <= 2 || (size >= WIRE_SCAN_HEAD_SIZE && size < sizeof(value)));
     }
     op.value.size = WIRE_SCAN_HEAD_SIZE;
-    cr_assert_eq(level_of(op), CLUSTER_LEVEL_COSTS);
     for (uint64_t end = 1; end <= 11; end++) {
         wire_scan_head_write(value, &(struct wire_scan){.end = end});
         cr_assert_eq(read_one(op) == TORC_OK, end == 10);

@@ -7,7 +7,7 @@
 
 static void begin(void)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(1, "CLIENT READCACHE 100|GET none|", "+OK|$-1|");
     with_shard_expect(2, "CLIENT READCACHE 100|", "+OK|");
     with_shard_write(op_put("k", "1"));

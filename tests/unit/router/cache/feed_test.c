@@ -7,7 +7,7 @@
 
 static void begin(void)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(1, "HELLO 3|", "%7...");
     with_shard_expect(1, "CLIENT TRACKING ON|GET k|", "+OK|_|");
 }

@@ -3,7 +3,6 @@
 
 #include <criterion/criterion.h>
 
-#include "lib/base/levels.h"
 #include "tests/unit/router/with_relays.h"
 
 #define INVALIDATION "*3|$7|message|$20|__redis__:invalidate|"
@@ -12,7 +11,7 @@
 
 static void begin(void)
 {
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS);
+    with_relays_begin();
     with_relays_expect(1, "SUBSCRIBE a", "*3|$9|subscribe|$1|a|:1|");
     with_relays_expect(0, "CLIENT TRACKING ON REDIRECT 20000000000009",
                        "-ERR The client ID you want redirect to does not exist|");

@@ -8,7 +8,7 @@
 
 static void begin(void)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(1, "HELLO 3|", "%7...");
 }
 

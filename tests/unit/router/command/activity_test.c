@@ -26,7 +26,7 @@ static void expect_lookups(const char *lines, unsigned hits, unsigned misses)
 
 Test(activity, hits_and_misses_are_keys_that_reads_find_or_not)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     expect_lookups("SET a 1|HSET h f v|INCR n|DEL n|", 0, 0);
     expect_lookups("GET a|GET x|GET y|", 1, 2);
     expect_lookups("MGET a x y|", 1, 2);
@@ -74,7 +74,7 @@ Test(activity, the_rate_follows_the_commands)
 
 Test(activity, the_shard_tells_how_many_keys_have_expired)
 {
-    with_shard_begin_config();
+    with_shard_begin();
     with_shard_expect(0, "SET a 1 PX 5|SET b 1 PX 5|SET c 1|", "+OK|+OK|+OK|");
     with_shard_wait(10);
     with_shard_expect(0, "SET a 2|SET c 2|", "+OK|+OK|");

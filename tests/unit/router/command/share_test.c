@@ -146,14 +146,6 @@ Test(router_share, a_new_connection_with_an_old_list_gets_all_keys_or_an_error)
     cr_assert_eq(keys_in(ask_anew("s", "KEYS *")), ALL);
 }
 
-Test(router_share, an_old_list_gets_no_empty_reply_beside_an_older_release)
-{
-    fill("-s");
-    listed_ask(0, "CLUSTER SLOTS");
-    cr_assert_not_null(strstr(ask_anew("os", "DBSIZE"), "-CLUSTERDOWN"));
-    cr_assert_eq(keys_in(ask_slowly("SCAN 0 COUNT 1000")), ALL);
-}
-
 Test(router_share, a_cursor_keeps_its_slots_on_another_connection)
 {
     fill("as");
@@ -179,12 +171,4 @@ Test(router_share, a_share_needs_a_list_that_is_newer_than_the_command)
     routed_run(2500);
     cr_assert_not_null(strstr(routed_ask(0, "KEYS *"), "-TRYAGAIN"));
     cr_assert_eq(keys_in(routed_ask(0, "SCAN 0 COUNT 1000")), ALL);
-}
-
-Test(router_share, beside_an_older_release_the_oldest_router_has_all_keys)
-{
-    fill("aso");
-    cr_assert(scan(0) == 0 && keys_in(listed_ask(0, "KEYS *")) == 0);
-    listed_set("-so");
-    cr_assert(scan(0) == ALL && keys_in(listed_ask(0, "KEYS *")) == ALL);
 }

@@ -36,31 +36,15 @@ Test(router_slots, ranges_cover_all_slots_and_all_routers)
             cr_assert(range.first == next && range.owner < counts[i]);
             sizes[range.owner] += range.last - range.first + 1;
         }
-        cr_assert(next == ROUTER_SLOT_COUNT && slots.owners[0] == 0);
+        cr_assert(next == ROUTER_SLOT_COUNT);
         for (size_t owner = 0; owner < counts[i]; owner++)
             cr_assert_geq(sizes[owner], counts[i] <= 10 ? ROUTER_SLOT_COUNT / counts[i] / 2 : 1);
     }
 }
 
-/* When the oldest router leaves, the others keep their slots, but for the first range and a few blocks. */
-Test(router_slots, few_slots_move_between_routers_that_stay)
-{
-    const size_t counts[] = {3, 10, 100, 500};
-    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
-        struct router_slots before = share(0, counts[i]), after = share(1, counts[i] - 1);
-        size_t moved = 0;
-        for (size_t block = 0; block < ROUTER_BLOCK_COUNT; block++)
-            moved += before.owners[block] != 0 && before.owners[block] != after.owners[block] + 1;
-        cr_assert_leq(moved, counts[i] <= 100 ? 10 : ROUTER_BLOCK_COUNT / 10, "%zu of %zu", moved,
-                      counts[i]);
-    }
-}
-
 /* Otherwise two routers with different lists could send a client to each other, or both leave out a key. */
-Test(router_slots, without_older_releases_no_slot_moves_between_routers_that_stay)
+Test(router_slots, no_slot_moves_between_routers_that_stay)
 {
-    for (size_t i = 0; i < 20; i++)
-        list[i].rank = ROUTER_RANK_BY_SLOT;
     for (size_t first = 0; first < 19; first++) {
         struct router_slots before = share(first, 20 - first), after = share(first + 1, 19 - first);
         for (size_t block = 0; block < ROUTER_BLOCK_COUNT; block++)

@@ -2,12 +2,11 @@
 
 #include <criterion/criterion.h>
 
-#include "lib/base/levels.h"
 #include "tests/unit/router/with_relays.h"
 
 static void begin(void)
 {
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS);
+    with_relays_begin();
     with_relays_run(100);
 }
 

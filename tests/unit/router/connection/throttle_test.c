@@ -22,6 +22,16 @@ static struct slow_load *add_light(const char *command)
         (struct slow_load){command, .shard = 1, .clients = 1, .depth = 1, .pause_ms = 100});
 }
 
+/* The pipelines then go as single operations. In the strict order a connection has only one batch under way. */
+static void order_by_keys(void)
+{
+    for (size_t i = 0; i < SLOW_ROUTERS; i++) {
+        struct router_config config = *router_config_of(slow_routers[i]);
+        config.pipeline_order = ROUTER_ORDER_KEYS;
+        router_reconfigure(slow_routers[i], &config);
+    }
+}
+
 static void expect_rate(const struct slow_load *load, uint32_t seconds, uint32_t per_s)
 {
     slow_run(seconds * 1000);
@@ -82,6 +92,7 @@ Test(throttle, light_clients_pass_a_burst_of_scripts)
 static void collapse(void)
 {
     slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1, .has_gate = true});
+    order_by_keys();
     add("set K V", 500, 32);
     slow_run(1000);
     slow_shards[1].kb_per_s = 20;
@@ -173,6 +184,7 @@ Test(throttle, a_slow_shard_does_not_hold_back_the_clients_of_another)
 Test(throttle, distance_is_no_overload)
 {
     slow_begin((struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200});
+    order_by_keys();
     const struct slow_load *load = add("set K V", 1, 500);
     slow_run(5000);
     slow_run(7000);
@@ -183,6 +195,7 @@ Test(throttle, distance_is_no_overload)
 Test(throttle, the_rate_returns_after_the_distance_has_grown)
 {
     slow_begin(slow);
+    order_by_keys();
     const struct slow_load *load = add("set K V", 1, 500);
     slow_run(1000);
     slow_shards[1] = (struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200};
@@ -226,6 +239,7 @@ Test(throttle, routers_share_a_shard)
 Test(throttle, routers_share_a_fast_shard)
 {
     slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1});
+    order_by_keys();
     const struct slow_load *first = add("set K V", 20, 200);
     slow_run(1000);
     const struct slow_load *second = slow_add(

@@ -22,9 +22,7 @@ static void send_read(void)
 
 static void start(void)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_SPEED,
-                                       .shard_count = 1,
-                                       .confirm = ROUTER_CONFIRM_ALWAYS});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1, .confirm = ROUTER_CONFIRM_ALWAYS});
     answer = base_builder_empty(base_allocator_system());
     claim = rig_claim(SHARD);
     send_read();

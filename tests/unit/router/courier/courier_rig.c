@@ -40,7 +40,6 @@ static void map_give(struct rig *rig, struct rig_setup setup)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, RIG_NODES, setup.shard_count, VNODE_BITS);
-    map.feature_level = setup.level;
     map.read_mode = setup.has_leases ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map.lease_ms = setup.has_leases ? 200 : 0;
     map.limits.value_size_max = VALUE_SIZE_MAX;

@@ -13,7 +13,7 @@
 enum { RIG_NODES = 3, RIG_CREDIT = 1000 };
 
 struct rig_setup {
-    uint32_t level, shard_count, linger_us;
+    uint32_t shard_count, linger_us;
     enum router_confirm confirm;
     bool has_leases;
     bool leaders_are_learners; /* The map does not know yet that they vote. */

@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/version.h"
+#include "lib/wire/bundle.h"
 #include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "tests/lib/simple_map.h"
@@ -122,7 +124,7 @@ static uint64_t clock_now(const struct world *world)
 
 static uint64_t map_version(const struct world *world)
 {
-    return world->group_2_owns ? 2 : 1;
+    return world->group_2_owns || world->was_upgraded ? 2 : 1;
 }
 
 /* The map has a ring of one vnode or two. Key "a" always belongs to group 1. */
@@ -143,7 +145,7 @@ static void answer_map(struct world *world, uint32_t node)
                                       .value_size_max = world->large ? 10000 : 100,
                                       .request_size_max = world->large ? 20000 : 200};
     map.version = map_version(world);
-    map.feature_level = world->moving ? CLUSTER_LEVEL_MOVES : 1;
+    map.feature_level = world->needs_upgrade ? TORC_LEVEL_SERVED - 1 : TORC_LEVEL_MAX;
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     answer(world, node, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
@@ -344,7 +346,12 @@ static void take(struct world *world, const struct message *message)
         welcome.leader_node = world->leader;
         answer(world, message->node, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
     } else {
-        take_request(world, message->node, (const Torc__Wire__Request *)body, envelope.payload);
+        struct wire_bundle bundle;
+        struct base_bytes payload;
+        cr_assert_eq(wire_bundle_read(&envelope, body, &bundle), TORC_OK);
+        for (const Torc__Wire__Request *part;
+             (part = wire_bundle_next_request(&bundle, &payload)) != NULL;)
+            take_request(world, message->node, part, payload);
     }
 }
 

@@ -36,6 +36,8 @@ struct world {
     bool calm;              /* The network loses and repeats nothing. */
     uint64_t unanswered[2]; /* Numbers of requests that get no answer. */
     bool large;             /* The cluster allows large values. */
+    bool needs_upgrade;     /* The map has a level at which nobody is served. */
+    bool was_upgraded;      /* So the map has a higher version. */
     bool group_2_owns;      /* Group 2 owns one of two vnodes. */
     bool has_group_2;       /* There is a group 2, which owns nothing yet. */
     bool moving;            /* There are two groups, and vnodes move between them. */

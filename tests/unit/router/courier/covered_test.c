@@ -47,7 +47,7 @@ Test(covered, an_answer_names_its_vnodes)
     uint8_t bytes[128];
     uint64_t next = router_vnode_token(ring, 5) + 100;
     struct wire_result result = answer(ring, bytes, 2, 4, 0xb /* 2, 3 and 5 */, next);
-    struct router_covered covered = {.ring = ring, .type = WIRE_OP_COUNT, .named = true};
+    struct router_covered covered = {.ring = ring, .type = WIRE_OP_COUNT};
     struct base_bytes rows;
     cr_assert_eq(router_covered_begin(&covered, &result, &rows), TORC_OK);
     cr_assert(router_covered_next(&covered) && covered.vnode == 2 && covered.keys == 20);
@@ -61,37 +61,13 @@ Test(covered, an_answer_names_its_vnodes)
     counting_fini(&counting);
 }
 
-/* Answers of older nodes have one number of keys for all vnodes that the group has in the ring. It
- * is divided among them. */
-Test(covered, answers_of_older_nodes_follow_the_ring)
-{
-    struct counting counting;
-    struct ring *ring = ring_make(counting_init(&counting));
-    uint8_t bytes[8];
-    base_put_le64(bytes, 11);
-    struct wire_result result = {.kind = WIRE_RESULT_KEYS, .bytes = base_bytes_of(bytes, 8)};
-    struct router_covered covered = {
-        .ring = ring, .type = WIRE_OP_COUNT, .group = 2, .first = router_vnode_token(ring, 3)};
-    struct base_bytes rows;
-    uint64_t keys = 0;
-    cr_assert_eq(router_covered_begin(&covered, &result, &rows), TORC_OK);
-    for (uint32_t vnode = 3; vnode < VNODES; vnode += 2) {
-        cr_assert(router_covered_next(&covered) && covered.vnode == vnode);
-        cr_assert(covered.keys == 3 || covered.keys == 4);
-        keys += covered.keys;
-    }
-    cr_assert(!router_covered_next(&covered) && keys == 11);
-    ring_free(ring);
-    counting_fini(&counting);
-}
-
 Test(covered, malformed_answers_are_refused)
 {
     struct counting counting;
     struct ring *ring = ring_make(counting_init(&counting));
     uint8_t bytes[128];
     struct base_bytes rows;
-    const struct router_covered begun = {.ring = ring, .type = WIRE_OP_COUNT, .named = true};
+    const struct router_covered begun = {.ring = ring, .type = WIRE_OP_COUNT};
     struct wire_result results[] = {
         answer(ring, bytes, 2, 4, 1, router_vnode_token(ring, 4)), /* Too many vnodes. */
         answer(ring, bytes, 2, 4, 1, 0),                           /* Too few vnodes. */
@@ -112,9 +88,6 @@ Test(covered, malformed_answers_are_refused)
     result.bytes = base_bytes_of(bytes + 1, result.bytes.size - 1);
     cr_assert_eq(router_covered_begin(&covered, &result, &rows), TORC_MALFORMED,
                  "a number is incomplete");
-    covered = begun;
-    covered.named = false;
-    cr_assert_eq(router_covered_begin(&covered, &result, &rows), TORC_MALFORMED, "it has no u64");
     covered = begun;
     result.kind = WIRE_RESULT_OK;
     cr_assert_eq(router_covered_begin(&covered, &result, &rows), TORC_MALFORMED);

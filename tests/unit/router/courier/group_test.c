@@ -22,7 +22,7 @@ static uint64_t sent_last_time(void)
 Test(courier_group, copies_keep_their_last_time_when_the_clock_jumps)
 {
     struct base_builder answer = base_builder_empty(base_allocator_system());
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_MOVES, .shard_count = 1});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1});
     rig_answer(&answer, WIRE_BUSY, rig_add(&rig, 1, (struct wire_op){.type = WIRE_OP_ADD, .a = 1}));
     uint64_t first = sent_last_time(), second = 0;
     Torc__Wire__Reply reply = rig_reply(1);
@@ -41,9 +41,7 @@ Test(courier_group, copies_keep_their_last_time_when_the_clock_jumps)
 /* Without the placement group, the map never learns of a promotion. */
 Test(courier_group, a_leader_that_the_map_calls_a_learner_gets_the_requests)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_MEMBERS,
-                                       .shard_count = 1,
-                                       .leaders_are_learners = true});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1, .leaders_are_learners = true});
     (void)rig_get(&rig, 1);
     cr_assert_neq(sent_last_time(), 0);
     rig_end(&rig);

@@ -14,7 +14,7 @@ static Torc__Wire__RouterReport report;
 
 static void start(uint32_t shard_count)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_SPEED, .shard_count = shard_count});
+    rig_start(&rig, (struct rig_setup){.shard_count = shard_count});
     router_health_check(rig.courier);
 }
 

@@ -10,9 +10,7 @@ static struct rig rig;
 
 static void start(void)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_DATABASES,
-                                       .shard_count = 1,
-                                       .allows_failures = true});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1, .allows_failures = true});
 }
 
 static void end(void)

@@ -26,8 +26,7 @@ static uint32_t incarnation_after_welcome(uint64_t echo_us)
 /* A copy of the node's directory has used later incarnations than the directory that returns. */
 Test(leader, an_earlier_incarnation_counts_if_it_answers_a_later_hello)
 {
-    rig_start(&rig, (struct rig_setup){
-                        .level = CLUSTER_LEVEL_SPEED, .shard_count = 1, .allows_failures = true});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1, .allows_failures = true});
     rig.incarnations[1] = 8;
     cr_assert_eq(incarnation_after_welcome(0), 8);
     rig.incarnations[1] = 6;

@@ -24,9 +24,7 @@ static size_t get(uint64_t after_us, uint32_t count)
 
 static void start(uint32_t linger_us, uint32_t under_way)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_SPEED,
-                                       .shard_count = SHARDS,
-                                       .linger_us = linger_us});
+    rig_start(&rig, (struct rig_setup){.shard_count = SHARDS, .linger_us = linger_us});
     cr_assert_eq(get(0, under_way), RIG_NODES);
 }
 

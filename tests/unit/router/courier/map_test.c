@@ -26,26 +26,23 @@ static enum torc_status read(const struct cluster_map *sample, const struct rout
 /* The tables leave out the placement group. */
 Test(router_map, has_the_nodes_groups_and_owners_of_the_cluster)
 {
-    for (uint32_t level = 1; level <= 3; level++) {
-        struct counting counting;
-        struct cluster_map sample;
-        struct router_map *map;
-        sample_init(&sample);
-        sample.feature_level = level;
-        cr_assert_eq(read(&sample, NULL, counting_init(&counting), &map), TORC_OK);
-        cr_assert_eq(map->version, 3);
-        cr_assert_eq(map->feature_level, level);
-        cr_assert_eq(map->limits.request_size_max, 1000);
-        cr_assert_eq(map->group_count, 2);
-        cr_assert_eq(map->groups[0].id, 1);
-        cr_assert_eq(map->groups[1].voter_count, 2);
-        cr_assert_str_eq(router_map_node_find(map, 2)->address, "tcp://127.0.0.1:2");
-        cr_assert_null(router_map_node_find(map, 3));
-        cr_assert_eq(ring_lookup(map->ring, UINT64_C(1) << 62), 2);
-        router_map_free(map);
-        cluster_map_fini(&sample);
-        counting_fini(&counting);
-    }
+    struct counting counting;
+    struct cluster_map sample;
+    struct router_map *map;
+    sample_init(&sample);
+    cr_assert_eq(read(&sample, NULL, counting_init(&counting), &map), TORC_OK);
+    cr_assert_eq(map->version, 3);
+    cr_assert_eq(map->feature_level, sample.feature_level);
+    cr_assert_eq(map->limits.request_size_max, 1000);
+    cr_assert_eq(map->group_count, 2);
+    cr_assert_eq(map->groups[0].id, 1);
+    cr_assert_eq(map->groups[1].voter_count, 2);
+    cr_assert_str_eq(router_map_node_find(map, 2)->address, "tcp://127.0.0.1:2");
+    cr_assert_null(router_map_node_find(map, 3));
+    cr_assert_eq(ring_lookup(map->ring, UINT64_C(1) << 62), 2);
+    router_map_free(map);
+    cluster_map_fini(&sample);
+    counting_fini(&counting);
 }
 
 /* A client may be older than the cluster: a way to read or to agree that it does not know is the nodes'

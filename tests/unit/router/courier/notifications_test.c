@@ -4,10 +4,9 @@
 
 enum { BOTH = ROUTER_KEYSPACE_BY_KEY | ROUTER_KEYSPACE_BY_EVENT };
 
-static uint32_t restricted(uint32_t level, enum router_notifies notifies)
+static uint32_t restricted(enum router_notifies notifies)
 {
-    struct router_map map = {.feature_level = level,
-                             .keyspace_events = BOTH | ROUTER_KEYSPACE_MISS};
+    struct router_map map = {.keyspace_events = BOTH | ROUTER_KEYSPACE_MISS};
     router_notifications_restrict(&map, notifies);
     return map.keyspace_events;
 }
@@ -15,11 +14,9 @@ static uint32_t restricted(uint32_t level, enum router_notifies notifies)
 /* A library publishes nothing that nodes would deny to its key. A router publishes all. */
 Test(router_notifications, only_routers_publish_everything)
 {
-    cr_assert_eq(restricted(CLUSTER_LEVEL_FIELDS - 1, ROUTER_NOTIFIES_ALL),
-                 BOTH | ROUTER_KEYSPACE_MISS);
-    cr_assert_eq(restricted(CLUSTER_LEVEL_FIELDS, ROUTER_NOTIFIES_WRITES), BOTH);
-    cr_assert_eq(restricted(CLUSTER_LEVEL_FIELDS - 1, ROUTER_NOTIFIES_WRITES), 0);
-    cr_assert_eq(restricted(CLUSTER_LEVEL_FIELDS, ROUTER_NOTIFIES_NOTHING), 0);
+    cr_assert_eq(restricted(ROUTER_NOTIFIES_ALL), BOTH | ROUTER_KEYSPACE_MISS);
+    cr_assert_eq(restricted(ROUTER_NOTIFIES_WRITES), BOTH);
+    cr_assert_eq(restricted(ROUTER_NOTIFIES_NOTHING), 0);
 }
 
 static void batch_add(void *batch, const struct wire_published *message)

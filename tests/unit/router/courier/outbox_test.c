@@ -6,9 +6,9 @@ enum { SHARDS = 24 };
 
 static struct rig rig;
 
-static void start(uint32_t level, uint32_t shard_count)
+static void start(uint32_t shard_count)
 {
-    rig_start(&rig, (struct rig_setup){.level = level, .shard_count = shard_count});
+    rig_start(&rig, (struct rig_setup){.shard_count = shard_count});
 }
 
 static void end(void)
@@ -34,7 +34,7 @@ static void put(uint32_t shard, size_t size)
 Test(outbox, a_node_gets_one_message_for_all_its_shards)
 {
     static const struct wire_limits limits = {100, 100, 1000};
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     uint64_t sent_before = router_courier_counters(rig.courier)->messages_sent;
     get_from_all(SHARDS);
     cr_assert_eq(rig_send(&rig), RIG_NODES);
@@ -54,25 +54,11 @@ Test(outbox, a_node_gets_one_message_for_all_its_shards)
     }
 }
 
-/* An older node would drop a bundle, and does not know the flag. */
-Test(outbox, a_lower_level_has_a_message_for_each_shard)
-{
-    struct base_bytes payload;
-    start(CLUSTER_LEVEL_SPEED - 1, SHARDS);
-    get_from_all(SHARDS);
-    cr_assert_eq(rig_send(&rig), SHARDS);
-    for (size_t i = 0; i < SHARDS; i++) {
-        struct wire_bundle bundle = rig_parts(&rig, i);
-        cr_assert_eq(rig.sent[i].type, WIRE_TYPE_REQUEST);
-        cr_assert_not(wire_bundle_next_request(&bundle, &payload)->takes_bundles);
-    }
-}
-
 /* The answers to writes of several turns may be ready together. */
 Test(outbox, a_lone_request_asks_for_bundles_too)
 {
     struct base_bytes payload;
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     put(1, 10);
     cr_assert(rig_send(&rig) == 1 && rig.sent[0].type == WIRE_TYPE_REQUEST);
     struct wire_bundle bundle = rig_parts(&rig, 0);
@@ -81,7 +67,7 @@ Test(outbox, a_lone_request_asks_for_bundles_too)
 
 Test(outbox, small_requests_do_not_wait_for_a_large_one_behind_them)
 {
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     put(1, 10);
     put(4, 10);
     put(7, WIRE_BUNDLE_SIZE_MAX);
@@ -98,7 +84,7 @@ Test(outbox, small_requests_do_not_wait_for_a_large_one_behind_them)
 Test(outbox, a_bundle_has_no_more_parts_than_a_node_takes)
 {
     enum { MANY = RIG_NODES * (WIRE_BUNDLE_PARTS_MAX + 1) };
-    start(CLUSTER_LEVEL_SPEED, MANY);
+    start(MANY);
     get_from_all(MANY);
     cr_assert_eq(rig_send(&rig), 2 * RIG_NODES);
     cr_assert_eq(rig_parts(&rig, 0).count, WIRE_BUNDLE_PARTS_MAX);
@@ -107,7 +93,7 @@ Test(outbox, a_bundle_has_no_more_parts_than_a_node_takes)
 /* The node would drop the whole message for the sake of the shard that has not heard of the restart. */
 Test(outbox, a_message_is_for_one_start_of_a_node)
 {
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     rig.incarnations[1] = 2;
     rig_welcome(&rig, 4);
     rig_get(&rig, 1);
@@ -118,7 +104,7 @@ Test(outbox, a_message_is_for_one_start_of_a_node)
 
 Test(outbox, a_hello_does_not_overtake_requests)
 {
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     rig_get(&rig, 1);
     cr_assert_eq(rig_send(&rig), 1);
     rig_turn(&rig, 200000); /* The leader is silent, so the courier asks all replicas. */
@@ -133,7 +119,7 @@ Test(outbox, each_part_of_a_reply_reaches_its_shard)
     Torc__Wire__Reply first = rig_reply(1), gone = rig_reply(SHARDS + 1), last = rig_reply(4);
     Torc__Wire__Reply *parts[] = {&first, &gone, &last};
     Torc__Wire__Replies replies = TORC__WIRE__REPLIES__INIT;
-    start(CLUSTER_LEVEL_SPEED, SHARDS);
+    start(SHARDS);
     rig_answer(&payload, WIRE_DONE, rig_get(&rig, 1));
     first.payload_size = (uint32_t)payload.size;
     rig_answer(&payload, WIRE_DONE, rig_get(&rig, 4));

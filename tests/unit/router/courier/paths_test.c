@@ -10,18 +10,13 @@
 static struct rig rig;
 static const struct base_bytes none;
 
-static void start_at(uint32_t level)
+static void set_up(void)
 {
     Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
-    rig_start(&rig, (struct rig_setup){.level = level, .shard_count = 1});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1});
     welcome.group = welcome.leader_node = 1;
     welcome.forwards = true;
     rig_receive(&rig, 2, WIRE_TYPE_WELCOME, &welcome.base, none);
-}
-
-static void set_up(void)
-{
-    start_at(CLUSTER_LEVEL_SPEED);
 }
 
 static void tear_down(void)
@@ -175,7 +170,7 @@ static void listening_through_proxy(struct router_relay *relay, bool is_warming)
 Test(courier_paths_relay, a_restarted_relay_learns_the_direct_route_too, .fini = tear_down)
 {
     Torc__Wire__Welcome echo = TORC__WIRE__WELCOME__INIT;
-    start_at(CLUSTER_LEVEL_ONE_REDIS);
+    set_up();
     struct router_relay *relay = router_relay_new(rig.courier);
     (void)router_relay_join(relay);
     cr_assert_eq(listen_paths(relay), DIRECTLY);

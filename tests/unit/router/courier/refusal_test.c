@@ -46,9 +46,7 @@ static void refusals_check(bool has_lost_copy)
 {
     for (size_t i = 0; i < sizeof(refusals) / sizeof(*refusals); i++) {
         struct end end = has_lost_copy ? refusals[i].after_lost_copy : refusals[i].only_copy;
-        rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_MOVES,
-                                           .shard_count = 1,
-                                           .allows_failures = true});
+        rig_start(&rig, (struct rig_setup){.shard_count = 1, .allows_failures = true});
         (void)rig_add(&rig, 1, (struct wire_op){.type = WIRE_OP_ADD, .a = 1});
         if (has_lost_copy)
             send_and_refuse(WIRE_NO_ANSWER, 0);

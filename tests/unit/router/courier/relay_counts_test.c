@@ -1,7 +1,6 @@
 /* Subscribers of three routers. Client N is connected to router N % 3. */
 #include <criterion/criterion.h>
 
-#include "lib/base/levels.h"
 #include "router/connection/connection.h"
 #include "tests/unit/router/with_relays.h"
 
@@ -12,7 +11,7 @@ enum { QUICK_MS = 10, TURN_MS = 1 };
 
 static void begin(void)
 {
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS);
+    with_relays_begin();
     with_relays_run(100);
 }
 
@@ -70,7 +69,7 @@ Test(relay_counts, a_counted_subscriber_gets_the_message, .init = begin)
 /* A router that has just started does not reply 0 before it knows. */
 Test(relay_counts, the_first_count_waits)
 {
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS);
+    with_relays_begin();
     with_relays.is_cut_off[2] = true;
     with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a", 1));
     with_relays.is_cut_off[2] = false;
@@ -158,24 +157,6 @@ Test(relay_counts, counts_outlast_a_restart_of_all_relays, .init = begin)
     count_all_the_time(3000);
     with_relays_expect(1, "SUBSCRIBE a", SUBSCRIBED("a", 1));
     with_relays_expect(2, "PUBLISH a x", ":2|");
-}
-
-/* Router 2 acts as an older one does. It listens only at the first nodes, so publishers return to those. */
-Test(relay_counts, older_routers_get_all_messages)
-{
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS - 1);
-    with_relays_expect(2, "SUBSCRIBE a", SUBSCRIBED("a", 1));
-    with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a", 1));
-    with_relays_expect(5, "PUBLISH a x", ":1|");
-    cr_assert_str_eq(with_relays_take(2), MESSAGE("a"));
-    cr_assert_str_eq(with_relays_await(0), MESSAGE("a"));
-    with_relays.is_dead[0] = with_relays.is_dead[1] = with_relays.is_dead[2] = true;
-    with_relays_expect(1, "PUBLISH a x", ":1|");
-    cr_assert_str_eq(with_relays_await(0), MESSAGE("a"));
-    with_relays.is_dead[1] = false;
-    with_relays_run(1000);
-    with_relays_expect(1, "PUBLISH a x", ":1|");
-    cr_assert_str_eq(with_relays_await(2), MESSAGE("a"));
 }
 
 /* A client that never stops subscribing still gets its replies. */

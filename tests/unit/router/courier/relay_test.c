@@ -24,9 +24,8 @@ static struct router_courier *couriers[2];
 static struct router_relay *relays[2];
 static struct shard_relay nodes[NODES];
 static struct base_prng prng;
-static bool dead[NODES], listens, faults, first_is_busy;
-static uint64_t now_ms, packet_count, published, received, newest[2];
-static uint32_t level; /* 0: that of simple_map. */
+static bool dead[NODES], faults, first_is_busy;
+static uint64_t now_ms, packet_count, published, received, newest;
 
 static void post(struct packet *packet, struct base_bytes payload)
 {
@@ -84,11 +83,9 @@ static void arrive(const struct packet *packet)
     struct wire_published message;
     envelope.payload = payload;
     struct base_bytes batch = router_relay_receive(relays[packet->router], &envelope);
-    for (unsigned kinds = 0; wire_published_next(&batch, &message); received++) {
-        kinds |= 1U << message.is_sharded;
-        cr_assert_neq(kinds, 3, "an older router would lose the ordinary messages of this batch");
-        cr_assert_gt(base_get_le64(message.text.data), newest[message.is_sharded]);
-        newest[message.is_sharded] = base_get_le64(message.text.data);
+    for (; wire_published_next(&batch, &message); received++) {
+        cr_assert_gt(base_get_le64(message.text.data), newest);
+        newest = base_get_le64(message.text.data);
     }
 }
 
@@ -123,8 +120,6 @@ static void run(uint64_t time_ms)
                 arrive(&packets[i]);
             packets[i].at_ms = 0;
         }
-        if (listens)
-            router_relay_listen(relays[LISTENER]);
         router_sends(PUBLISHER);
         router_sends(LISTENER);
     }
@@ -148,8 +143,6 @@ static void begin(void)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, NODES, 1 /* shard */, 4 /* vnode bits */);
-    if (level != 0)
-        map.feature_level = level;
     reply.map = simple_map_message(&map);
     struct wire_envelope envelope = envelope_of(0, WIRE_TYPE_MAP, &reply.base);
     for (size_t i = 0; i < 2; i++) {
@@ -168,7 +161,9 @@ static void begin(void)
     prng = base_prng_seeded(1);
     run(1000);
     cr_assert_eq(packet_count, 0);
-    listens = true;
+    struct wire_topics *topics = router_relay_join(relays[LISTENER]);
+    wire_topics_set(topics, WIRE_TOPIC_CHANNEL, base_bytes_text(""), 1);
+    wire_topics_set(topics, WIRE_TOPIC_SHARD_CHANNEL, base_bytes_text(""), 1);
 }
 
 static void end(void)
@@ -182,7 +177,7 @@ static void end(void)
     counting_fini(&counting);
 }
 
-/* All messages arrive once the router listens, and all traffic ends after the last subscriber. */
+/* All messages arrive once the router listens, and all traffic ends once it has left. */
 Test(router_relay, traffic_ends_with_its_use)
 {
     begin();
@@ -191,7 +186,8 @@ Test(router_relay, traffic_ends_with_its_use)
     run(10);
     cr_assert(router_relay_is_listening(relays[LISTENER]));
     publish(1500);
-    listens = false;
+    run(100);
+    router_relay_leave(relays[LISTENER]);
     run(3000);
     cr_assert_eq(received, published);
     cr_assert_eq(nodes[0].count, 0);
@@ -245,12 +241,13 @@ Test(router_relay, faults_bring_no_duplicates)
     end();
 }
 
-static void publish_both_kinds(size_t count)
+/* Kinds that alternate keep their order, which `arrive` checks, and share a batch. */
+Test(router_relay, all_kinds_share_a_batch)
 {
     begin();
     run(100);
     packet_count = 0;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < 100; i++) {
         uint8_t text[8];
         base_put_le64(text, ++published);
         router_relay_publish(
@@ -258,24 +255,7 @@ static void publish_both_kinds(size_t count)
             &(struct wire_published){.text = {text, sizeof(text)}, .is_sharded = i % 2 == 0});
     }
     run(100);
-}
-
-/* Kinds that alternate take two batches, and not one for each message. */
-Test(relay, each_kind_has_its_own_batches)
-{
-    level = CLUSTER_LEVEL_FIELDS;
-    publish_both_kinds(100);
     cr_assert_eq(received, 100);
-    cr_assert_eq(packet_count, 2 * 3);
-    end();
-}
-
-/* An older node would not answer the batch, and so hold up the ordinary messages. */
-Test(relay, sharded_messages_need_their_feature_level)
-{
-    level = CLUSTER_LEVEL_FIELDS - 1;
-    publish_both_kinds(100);
-    cr_assert(received == 50 && newest[1] == 0);
-    cr_assert_eq(router_relay_counters(relays[PUBLISHER])->messages_dropped, 50);
+    cr_assert_eq(packet_count, 3);
     end();
 }

@@ -16,7 +16,6 @@ static void give_more_nodes(struct rig *rig)
     struct cluster_map joined = map;
     joined.nodes = large.nodes;
     joined.node_count = large.node_count;
-    joined.feature_level = CLUSTER_LEVEL_SPEED;
     reply.version = ++joined.version;
     reply.map = simple_map_message(&joined);
     rig_receive(rig, 1, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
@@ -44,7 +43,7 @@ static unsigned report(struct rig *rig)
 Test(reports, other_nodes_are_asked_in_turn_while_no_node_answers)
 {
     struct rig rig;
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_SPEED, .shard_count = 1});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1});
     give_more_nodes(&rig);
     cr_assert_eq(report(&rig), VOTERS);
     cr_assert_eq(report(&rig), VOTERS | 1 << 4 | 1 << 5 | 1 << 6);

@@ -32,10 +32,10 @@ static void tear_down(void)
 
 TestSuite(router_roster, .init = set_up, .fini = tear_down);
 
-/* The ranks that a router can take, from 1 on. */
+/* The ranks that a router can take, from 1 on. Routers of the previous release look for these low bits. */
 static uint64_t nth_rank(int n)
 {
-    return (uint64_t)(n - 1) * (ROUTER_RANK_MASK + 1) + ROUTER_RANK_BY_SLOT;
+    return (uint64_t)(n - 1) * 0x10000 + 0x5107;
 }
 
 /* `routers` has a letter and a rank for each: "a1b2". The letter is also the instance. */

@@ -39,7 +39,7 @@ struct world {
     unsigned answers;
 };
 
-static void world_init(struct world *world, uint64_t seed, uint32_t level)
+static void world_init(struct world *world, uint64_t seed)
 {
     memset(world, 0, sizeof(*world));
     const struct base_allocator *allocator = counting_init(&world->counting);
@@ -51,8 +51,7 @@ static void world_init(struct world *world, uint64_t seed, uint32_t level)
     }
     for (uint32_t i = 0; i < GROUPS; i++)
         world->groups[i].id = i + 1;
-    world->map =
-        (struct router_map){.feature_level = level, .groups = world->groups, .group_count = GROUPS};
+    world->map = (struct router_map){.groups = world->groups, .group_count = GROUPS};
     cr_assert_eq(ring_new(allocator, 1, owners, VNODES, &world->map.ring), TORC_OK);
     /* Some vnodes have many keys and some none. Some keys are next to each other. */
     uint64_t token = 0;
@@ -88,7 +87,8 @@ static void answer(struct world *world, struct request *request)
     const struct wire_op *op = &request->op;
     uint32_t counts[VNODES] = {0}, first = ring_vnode(op->a, VNODE_BITS);
     uint32_t owner = world->owners[first];
-    uint64_t count = 0;
+    /* A shard whose counts are not filled yet answers a COUNT in pages too. */
+    uint64_t count = 0, most = op->type == WIRE_OP_COUNT ? world->sweep.count : op->b;
     request->answered = true;
     request->next = 0;
     request->size = 0;
@@ -96,7 +96,7 @@ static void answer(struct world *world, struct request *request)
         uint32_t vnode = ring_vnode(world->tokens[i], VNODE_BITS);
         if (world->tokens[i] < op->a || world->owners[vnode] != owner)
             continue;
-        if (count == op->b) {
+        if (count == most) {
             request->next = world->tokens[i];
             continue;
         }
@@ -107,12 +107,7 @@ static void answer(struct world *world, struct request *request)
                 wire_key_write(request->bytes + request->size, BYTES_MAX - request->size,
                                world->tokens[i], base_bytes_of(&i, sizeof(i)));
     }
-    if (op->flags != WIRE_OP_COVER) {
-        if (op->type != WIRE_OP_SCAN)
-            base_put_le64(request->bytes, count);
-        request->size += op->type == WIRE_OP_SCAN ? 0 : sizeof(uint64_t);
-        return;
-    }
+    cr_assert_eq(op->flags, WIRE_OP_COVER);
     uint32_t end = request->next == 0 ? VNODES : ring_vnode(request->next - 1, VNODE_BITS) + 1;
     for (uint32_t i = first; i < end && op->type != WIRE_OP_SCAN; i++) {
         if (world->owners[i] != owner)
@@ -146,7 +141,7 @@ static void step(struct world *world)
                                  .bytes = base_bytes_of(request->bytes, request->size)};
     uint32_t group = request->group;
     cr_assert_eq(
-        router_sweep_take(&world->sweep, &world->map, group, &result, &world->rows, &world->count),
+        router_sweep_take(&world->sweep, &world->map, &result, &world->rows, &world->count),
         TORC_OK);
     world->answers++;
     *request = world->requests[--world->request_count];
@@ -181,21 +176,10 @@ Test(sweep, a_count_counts_each_key_once)
     static struct world world;
     static const unsigned moves_one_in[] = {0, 20, 3};
     for (uint64_t seed = 0; seed < 300; seed++) {
-        world_init(&world, seed, CLUSTER_LEVEL_MOVES);
+        world_init(&world, seed);
         world.moves_one_in = moves_one_in[seed % 3];
         uint64_t page = base_prng_range(&world.prng, 1, KEYS);
         cr_assert_eq(count_all(&world, page), KEYS, "seed %lu", seed);
-        world_fini(&world);
-    }
-}
-
-/* Answers of older nodes do not name vnodes. There no vnode moves. */
-Test(sweep, a_count_works_with_older_nodes)
-{
-    static struct world world;
-    for (uint64_t seed = 0; seed < 100; seed++) {
-        world_init(&world, seed, 1);
-        cr_assert_eq(count_all(&world, base_prng_range(&world.prng, 1, KEYS)), KEYS);
         world_fini(&world);
     }
 }
@@ -226,8 +210,8 @@ Test(sweep, a_scan_returns_each_key_once)
         unsigned seen[KEYS] = {0};
         uint64_t first = 0, bound;
         bool more;
-        world_init(&world, seed, seed % 4 == 0 ? 1 : CLUSTER_LEVEL_MOVES);
-        world.moves_one_in = seed % 4 == 0 ? 0 : moves_one_in[seed % 3];
+        world_init(&world, seed);
+        world.moves_one_in = moves_one_in[seed % 3];
         do {
             base_builder_clear(&world.rows);
             router_sweep_begin(&world.sweep, &world.counting.allocator, &world.map, WIRE_OP_SCAN,
@@ -256,7 +240,7 @@ Test(sweep, a_page_asks_only_the_groups_that_it_may_reach)
     uint64_t bound = UINT64_C(1) << (64 - VNODE_BITS);
     unsigned steps = 1, spared = 0;
     for (uint64_t seed = 0; seed < 20; seed++) {
-        world_init(&world, seed, CLUSTER_LEVEL_MOVES);
+        world_init(&world, seed);
         router_sweep_begin(&world.sweep, &world.counting.allocator, &world.map, WIRE_OP_SCAN, 0, 10,
                            4);
         cr_assert_not(router_sweep_go_on(&world.sweep, bound, 3 /* found */, 10));

@@ -25,7 +25,7 @@ static uint64_t told_ms(uint64_t time_ms, uint64_t ahead_ms, uint64_t delay_ms)
 /* Neither a slow answer nor a shard whose clock is ahead moves the time, and only a large correction takes it back. */
 Test(courier_time, the_time_follows_the_leaders)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_MOVES, .shard_count = 1});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1});
     cr_assert(!router_courier_has_time(rig.courier, 0));
     cr_assert_eq(told_ms(0, 0, 0), 0);
     cr_assert_eq(told_ms(0, 0, 3000), 3000);

@@ -21,7 +21,7 @@ static void start_with(struct rig_setup setup, uint64_t trip_us)
 
 static void start(enum router_confirm confirm, uint64_t trip_us)
 {
-    start_with((struct rig_setup){.level = CLUSTER_LEVEL_SPEED, .confirm = confirm}, trip_us);
+    start_with((struct rig_setup){.confirm = confirm}, trip_us);
 }
 
 static void end(void)
@@ -188,20 +188,9 @@ Test(voters, never_asks_nobody)
     expect_no_question();
 }
 
-Test(voters, a_lower_level_asks_nobody)
-{
-    start_with(
-        (struct rig_setup){.level = CLUSTER_LEVEL_SPEED - 1, .confirm = ROUTER_CONFIRM_ALWAYS},
-        FAR_US);
-    expect_no_question();
-}
-
 Test(voters, a_cluster_with_leases_asks_nobody)
 {
-    start_with((struct rig_setup){.level = CLUSTER_LEVEL_SPEED,
-                                  .confirm = ROUTER_CONFIRM_ALWAYS,
-                                  .has_leases = true},
-               FAR_US);
+    start_with((struct rig_setup){.confirm = ROUTER_CONFIRM_ALWAYS, .has_leases = true}, FAR_US);
     expect_no_question();
 }
 

@@ -1,4 +1,4 @@
-/* The order of a pipeline, where a command uses keys that it does not name. */
+/* The order `keys` of a pipeline, where a command uses keys that it does not name. */
 #include <stdio.h>
 
 #include "tests/lib/test_body.h"
@@ -6,7 +6,8 @@
 
 static void begin(void)
 {
-    with_shard_begin_code();
+    with_shard_begin_long();
+    with_shard_expect(0, "CLIENT ORDER KEYS|", "+OK|");
     with_shard_expect(0, "RPUSH ids 1 2|MSET w1 1 w2 2|", ":2|+OK|");
 }
 

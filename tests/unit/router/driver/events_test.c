@@ -51,6 +51,22 @@ Test(router_events, no_seed_answers, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "event=map_found id=r1 after_s=5");
 }
 
+Test(router_events, an_old_level_is_told_at_once, .init = begin, .fini = end)
+{
+    world.unreachable = 1;
+    run(5, false);
+    world.unreachable = 0;
+    world.needs_upgrade = true;
+    run(1, false);
+    LOGGED_EXPECT(1, "event=map_missing id=r1 for_s=0 why=\"" ROUTER_NEEDS_UPGRADE);
+    run(30, false);
+    LOGGED_EXPECT(0, "event=");
+    world.needs_upgrade = false;
+    world.was_upgraded = true;
+    run(1, false);
+    LOGGED_EXPECT(1, "event=map_found");
+}
+
 Test(router_events, a_silent_leader_matters_when_requests_wait, .init = begin, .fini = end)
 {
     run(5, true);

@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/version.h"
+#include "lib/wire/bundle.h"
 #include "lib/base/hlc.h"
 #include "ring/token.h"
 #include "router/libtorc/request.h"
@@ -26,8 +28,8 @@ struct world {
     struct libtorc_client *client;
     struct wire_arena *arena;
     uint64_t now_us;
-    bool mapless, silent;  /* mapless: the node sends no map. silent: it answers no requests. */
-    bool named;            /* Answers name the vnodes that they cover. */
+    bool mapless, silent; /* mapless: the node sends no map. silent: it answers no requests. */
+    bool needs_upgrade;
     bool moved;            /* Both vnodes belong to group 2, but the map is older. */
     struct key keys[KEYS]; /* Sorted by token. */
     size_t key_count;
@@ -70,7 +72,8 @@ static void queue_map(struct world *world)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, 1 /* nodes */, GROUPS, 1 /* vnode bits */);
-    map.feature_level = world->named ? CLUSTER_LEVEL_MOVES : 1;
+    map.feature_level = world->needs_upgrade ? TORC_LEVEL_SERVED - 1 : TORC_LEVEL_MAX;
+    map.version = 2 - world->needs_upgrade;
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     queue_message(world, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
@@ -122,12 +125,7 @@ static size_t answer_walk(const struct world *world, uint32_t group, const struc
     struct wire_result result = {.kind = WIRE_RESULT_KEYS,
                                  .number = i < world->key_count ? world->keys[i].token : 0,
                                  .bytes = base_bytes_of(rows, size)};
-    uint8_t number[8];
-    base_put_le64(number, count);
-    if (op->type != WIRE_OP_SCAN)
-        result.bytes = base_bytes_of(number, sizeof(number));
-    if (op->flags == WIRE_OP_COVER)
-        write_cover(world, group, op, counts, rows, size, &result);
+    write_cover(world, group, op, counts, rows, size, &result);
     return wire_result_write(at, capacity, &result);
 }
 
@@ -184,20 +182,28 @@ static void answer_request(struct world *world, const Torc__Wire__Request *messa
 static void answer_message(struct world *world, const struct router_message *message)
 {
     const ProtobufCMessage *body;
-    struct wire_envelope envelope = {.type = message->type, .body = message->body};
+    struct wire_envelope envelope = {
+        .type = message->type, .body = message->body, .payload = message->payload};
     cr_assert_eq(wire_body_read(world->arena, &envelope, &body), TORC_OK);
     if (message->type == WIRE_TYPE_MAP_REQUEST && !world->mapless) {
         queue_map(world);
     } else if (message->type == WIRE_TYPE_HELLO) {
         Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
-        welcome.group = ((const Torc__Wire__Hello *)body)->group;
+        const Torc__Wire__Hello *hello = (const Torc__Wire__Hello *)body;
+        cr_assert(hello->level_min == TORC_LEVEL_SERVED && hello->level_max == TORC_LEVEL_MAX);
+        welcome.group = hello->group;
         welcome.clock = welcome.stamp = base_hlc_from_ms(1000000);
         welcome.credit = 100;
         welcome.map_version = 1;
         welcome.leader_node = 1;
         queue_message(world, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
-    } else if (message->type == WIRE_TYPE_REQUEST && !world->silent) {
-        answer_request(world, (const Torc__Wire__Request *)body, message->payload);
+    } else if (wire_type_has_requests(message->type) && !world->silent) {
+        struct wire_bundle bundle;
+        struct base_bytes payload;
+        cr_assert_eq(wire_bundle_read(&envelope, body, &bundle), TORC_OK);
+        for (const Torc__Wire__Request *part;
+             (part = wire_bundle_next_request(&bundle, &payload)) != NULL;)
+            answer_request(world, part, payload);
     }
 }
 
@@ -372,13 +378,38 @@ Test(libtorc_client, walks_wait_for_the_map_until_their_deadline)
     world_fini(&world);
 }
 
+/* The first call waits when the old map comes, and the second one is added later. */
+Test(libtorc_client, an_old_cluster_fails_calls_at_once_until_it_is_raised)
+{
+    static struct world world;
+    struct libtorc_walk walk = {.type = WIRE_OP_COUNT, .count = 100};
+    world_init(&world);
+    world.needs_upgrade = true;
+    for (int i = 0; i < 3; i++) {
+        struct libtorc_call *call =
+            i < 2 ? add_call(&world, 5000000) : add_walk(&world, &walk, 5000000);
+        cr_assert_eq(await(&world, world.now_us + 10000), call);
+        cr_assert_eq(torc_reply_outcome(call->reply), TORC_DID_NOT_HAPPEN);
+        cr_assert_eq(torc_reply_status(call->reply), TORC_UNSUPPORTED);
+        cr_assert_not_null(strstr(torc_reply_text(call->reply), "`torc-admin upgrade`"));
+        libtorc_call_free(call);
+    }
+    cr_assert_eq(router_courier_counters(libtorc_client_courier(world.client))->probes, 0);
+    world.needs_upgrade = false;
+    cr_assert_null(await(&world, world.now_us + 300000));
+    struct libtorc_call *call = add_call(&world, 5000000);
+    cr_assert_eq(await(&world, world.now_us + 100000), call);
+    cr_assert_eq(torc_reply_status(call->reply), TORC_OK);
+    libtorc_call_free(call);
+    world_fini(&world);
+}
+
 Test(libtorc_client, a_count_counts_keys_of_a_moved_vnode_once)
 {
     for (int moved = 0; moved < 2; moved++) {
         static struct world world;
         struct libtorc_walk walk = {.type = WIRE_OP_COUNT, .count = 100};
         world_init(&world);
-        world.named = true;
         world.moved = moved == 1;
         struct libtorc_call *call = add_walk(&world, &walk, 1000000);
         cr_assert_eq(await(&world, 800000), call);

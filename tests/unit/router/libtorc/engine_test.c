@@ -71,7 +71,6 @@ static void node_take(const struct router_message *message)
         struct cluster_map map;
         Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
         simple_map_init(&map, 1 /* nodes */, 1 /* groups */, 1 /* vnode bits */);
-        map.feature_level = CLUSTER_LEVEL_FIELDS;
         reply.map = simple_map_message(&map);
         node_send(WIRE_TYPE_MAP, &reply.base);
         torc__wire__map__free_unpacked(reply.map, NULL);

@@ -12,7 +12,7 @@ static struct libtorc_reports reports;
 
 static void set_up(void)
 {
-    rig_start(&rig, (struct rig_setup){.level = CLUSTER_LEVEL_SPEED, .shard_count = 1});
+    rig_start(&rig, (struct rig_setup){.shard_count = 1});
     rig_send(&rig);
 }
 

@@ -7,7 +7,7 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name) TEST_BODY(libtorc_statuses, name, with_shard_begin_config, with_shard_end)
+#define TEST(name) TEST_BODY(libtorc_statuses, name, with_shard_begin, with_shard_end)
 
 static void expect(const char *line, enum torc_status status)
 {
@@ -47,12 +47,6 @@ TEST(a_passed_limit_is_too_large)
     expect_too_large("*3\r|$4\r|SADD\r|", limits->key_size_max, "$1\r|v\r|");
     expect_too_large("*2\r|$6\r|INCREX\r|", limits->key_size_max, "");
     expect_too_large("*3\r|$6\r|RENAME\r|$1\r|k\r|", limits->key_size_max, "");
-}
-
-TEST(a_low_feature_level_is_unsupported)
-{
-    expect("HSETEX h EX 100 FIELDS 1 f v|", TORC_UNSUPPORTED);
-    expect("XADD s IDMP p i * f v|", TORC_UNSUPPORTED);
 }
 
 TEST(the_callers_words_choose_no_status)

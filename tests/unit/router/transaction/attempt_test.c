@@ -3,7 +3,7 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name) TEST_BODY(attempt, name, with_shard_begin, with_shard_end)
+#define TEST(name) TEST_BODY(attempt, name, with_shard_begin_short, with_shard_end)
 
 #define ADD "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n|"
 
@@ -29,7 +29,7 @@ TEST(all_transactions_of_a_batch_share_an_unknown_outcome_and_run_once)
 /* The first script holds up the two others, which then share a batch with the deadline of the older one. */
 TEST(a_transaction_with_time_left_outlives_the_failure_of_its_batch)
 {
-    with_shard_expect(0, "GET n|", "$-1|");
+    with_shard_expect(0, ADD "DEL n|", ":1|:1|"); /* The script is stored from now on. */
     with_shard.holds_answers = true;
     with_shard_expect(2, ADD, "");
     with_shard_expect(0, ADD, "");

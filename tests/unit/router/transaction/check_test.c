@@ -8,7 +8,7 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name) TEST_BODY(check, name, with_shard_begin_code, with_shard_end)
+#define TEST(name) TEST_BODY(check, name, with_shard_begin, with_shard_end)
 
 static sigjmp_buf before_check;
 

@@ -4,11 +4,11 @@
 
 #define STEP(name) TORC__WIRE__RELAY__STEP__##name
 
-enum { PUBLISHER = 5000, BATCH_SIZE = 1 << 20 };
+enum { PUBLISHER = 5000, NUMBER = 7, BATCH_SIZE = 1 << 20 };
 
 static struct shard_relay relay;
 static size_t sent[STEP(BUSY) + 1];
-static uint64_t position, now_ms;
+static uint64_t position, echoed, now_ms;
 
 static void record(void *context, uint64_t route, const Torc__Wire__Relay *body,
                    struct base_bytes payload)
@@ -16,6 +16,7 @@ static void record(void *context, uint64_t route, const Torc__Wire__Relay *body,
     (void)context;
     cr_assert(body->step == STEP(LISTENING) || (payload.size > 0) == (body->step == STEP(DELIVER)));
     sent[body->step]++;
+    echoed = body->number;
     if (route != PUBLISHER)
         position = body->position;
 }
@@ -40,10 +41,16 @@ static size_t say(uint64_t route, Torc__Wire__Relay__Step step)
     Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
     body.step = step;
     body.position = position;
+    body.publisher_high = route;
+    body.number = NUMBER;
     base_put_le32(batch, BATCH_SIZE - WIRE_PUBLISHED_HEADER_SIZE);
     sent[STEP(DELIVER)] = 0;
     struct base_bytes payload = base_bytes_of(batch, step == STEP(PUBLISH) ? BATCH_SIZE : 0);
+    struct base_builder sync = base_builder_empty(base_allocator_system());
+    wire_sync_write((struct wire_sync){0}, (struct wire_sync_source){0}, &sync);
+    payload = step == STEP(LISTEN) ? base_builder_bytes(&sync) : payload;
     cr_assert_eq(shard_relay_receive(&relay, route, &body, payload, now_ms), TORC_OK);
+    base_builder_fini(&sync);
     return sent[STEP(DELIVER)];
 }
 
@@ -106,6 +113,16 @@ Test(node_relay, refused_batches_get_no_answer)
     relay.serves_at_ms = 1;
     say(PUBLISHER, STEP(PUBLISH));
     cr_assert_eq(sent[STEP(PUBLISHED)], 0);
+}
+
+/* A router of the previous release waits for the answer with the number of its LISTEN. */
+Test(node_relay, a_listen_has_topics_and_gets_its_number_back)
+{
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    body.step = STEP(LISTEN);
+    cr_assert_eq(shard_relay_receive(&relay, 1, &body, base_bytes_text(""), 0), TORC_MALFORMED);
+    say(1, STEP(LISTEN));
+    cr_assert_eq(echoed, NUMBER);
 }
 
 /* Sends the whole table of the router with this id. */

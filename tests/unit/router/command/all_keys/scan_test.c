@@ -1,4 +1,4 @@
-/* SCAN and KEYS with patterns, below feature level 23 and from it on. */
+/* SCAN and KEYS with patterns. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,9 +9,10 @@
 
 enum { OTHERS = 4000, VNODES = 1 << FIXTURE_VNODE_BITS };
 
-static void fill(void)
+static void begin(void)
 {
     char key[16];
+    with_shard_begin();
     for (int i = 0; i < OTHERS; i++) {
         snprintf(key, sizeof(key), "other%d", i);
         struct wire_op put = op_put(key, "v");
@@ -22,18 +23,6 @@ static void fill(void)
     with_shard_expect(0, "MSET {t}:a 1 x{t}b 1 {u}:a 1 {}{t}c 1 a*b 1 p:1 1 \"\" 1|", "+OK|");
 }
 
-static void begin_old(void)
-{
-    with_shard_begin_at(CLUSTER_LEVEL_COSTS - 1);
-    fill();
-}
-
-static void begin_new(void)
-{
-    with_shard_begin_at(CLUSTER_LEVEL_COSTS);
-    fill();
-}
-
 static void end(void)
 {
     for (int i = 0; i < OTHERS / 1000; i++)
@@ -41,18 +30,7 @@ static void end(void)
     with_shard_end();
 }
 
-#define TEST(name) TEST_BODY(scan, name, begin_new, end)
-#define TEST_BOTH(name)                                                                            \
-    static void name(void);                                                                        \
-    TEST_BODY(scan, name##_below_23, begin_old, end)                                               \
-    {                                                                                              \
-        name();                                                                                    \
-    }                                                                                              \
-    TEST(name##_from_23_on)                                                                        \
-    {                                                                                              \
-        name();                                                                                    \
-    }                                                                                              \
-    static void name(void)
+#define TEST(name) TEST_BODY(scan, name, begin, end)
 
 /* Returns the rows that the shard has walked over. */
 static uint64_t walked(const char *lines, const char *reply)
@@ -62,7 +40,7 @@ static uint64_t walked(const char *lines, const char *reply)
     return shard_machine_rows_walked(with_shard.fixture.machine) - before;
 }
 
-TEST_BOTH(a_pattern_without_a_wildcard_reads_one_key)
+TEST(a_pattern_without_a_wildcard_reads_one_key)
 {
     cr_assert_eq(walked("KEYS p:1|", "*1|$3|p:1|"), 1);
     cr_assert_eq(walked("SCAN 0 MATCH a\\*b|", "*2|$1|0|*1|$3|a*b|"), 1);
@@ -72,7 +50,7 @@ TEST_BOTH(a_pattern_without_a_wildcard_reads_one_key)
     cr_assert_leq(walked("SCAN 9223372036854775808 MATCH p:1|", "*2|$1|0|*0|"), 1);
 }
 
-TEST_BOTH(only_a_tag_before_the_first_wildcard_fixes_the_vnode)
+TEST(only_a_tag_before_the_first_wildcard_fixes_the_vnode)
 {
     cr_assert_lt(walked("SCAN 0 MATCH {t}*|", "*2|$1|0|*1|$5|{t}:a|"), OTHERS / 2);
     with_shard_expect(0, "KEYS x\\{t\\}?|", "*1|$5|x{t}b|");
@@ -87,7 +65,7 @@ TEST(the_shard_ends_its_walk_with_the_vnode)
     cr_assert_lt(walked("KEYS {t}*|", "*1|$5|{t}:a|"), OTHERS / VNODES * 3 / 2);
 }
 
-TEST_BOTH(a_page_that_filters_goes_on)
+TEST(a_page_that_filters_goes_on)
 {
     with_shard_expect(0, "SCAN 0 MATCH p:*|", "*2|$1|0|*1|$3|p:1|");
     with_shard_expect(0, "SCAN 0 MATCH *:1|", "*2|$1|0|*1|$3|p:1|");
@@ -95,7 +73,7 @@ TEST_BOTH(a_page_that_filters_goes_on)
     with_shard_expect(1, "SELECT 1|SET k 1|SCAN 0|DEL k|", "+OK|+OK|*2|$1|0|*1|$1|k|:1|");
 }
 
-TEST_BOTH(a_transaction_sees_its_own_keys_once)
+TEST(a_transaction_sees_its_own_keys_once)
 {
     with_shard_expect(0, "MULTI|DEL p:1|SET p:2 1|SCAN 0 MATCH p:*|KEYS p:2|KEYS p:1|EXEC|",
                       "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|"
@@ -123,7 +101,7 @@ static unsigned scan_all(const char *pattern)
     return count;
 }
 
-TEST_BOTH(pages_of_several_steps_have_each_key_once)
+TEST(pages_of_several_steps_have_each_key_once)
 {
     cr_assert_eq(scan_all("other1*"), 1111);
     cr_assert_eq(scan_all("other*77"), 40);

@@ -45,7 +45,5 @@ Test(walk, some_keys_are_left_out)
     base_builder_text(&walk.pattern, "a*");
     cr_assert(router_walk_is_wanted(&walk, 9, key));
     cr_assert_not(router_walk_is_wanted(&walk, 9, base_bytes_text("b")));
-    walk.no_type = true;
-    cr_assert_not(router_walk_is_wanted(&walk, 9, key));
     base_builder_fini(&walk.pattern);
 }

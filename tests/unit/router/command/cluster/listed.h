@@ -15,7 +15,7 @@
 static const char *listed_now;
 static struct router_roster *listed_unused; /* It takes the lists of the real voters. */
 
-/* A letter for each router, which must keep its place. '-' is a gap, and 'o' is a router of 0.20.0. */
+/* A letter for each router, which must keep its place. '-' is a gap. */
 static inline void listed_set(const char *letters)
 {
     Torc__Wire__RosterEntry entries[4], *pointers[4];
@@ -24,9 +24,8 @@ static inline void listed_set(const char *letters)
     for (size_t i = 0; letters[i] != '\0'; i++) {
         (void)snprintf(addresses[i], sizeof(addresses[i]), "%c:1", letters[i]);
         torc__wire__roster_entry__init(&entries[i]);
-        entries[i].rank = router_roster_self(routed.router->roster)->rank +
-                          (i - strcspn(letters, "s")) * (ROUTER_RANK_MASK + 1) +
-                          (letters[i] == 'o');
+        entries[i].rank =
+            router_roster_self(routed.router->roster)->rank + (i - strcspn(letters, "s")) * 0x10000;
         entries[i].address = entries[i].master_address = addresses[i];
         if (letters[i] != '-')
             pointers[message.n_entries++] = &entries[i];

@@ -9,7 +9,7 @@
 
 static void begin(void)
 {
-    with_shard_begin_fields("" /* classes */);
+    with_shard_begin_events("" /* classes */);
 }
 
 #define TEST(name) TEST_BODY(far_expiry, name, begin, with_shard_end)

@@ -50,7 +50,7 @@ TEST(a_collection_of_many_pages_comes_back)
 
 static void begin_with_fields(void)
 {
-    with_shard_begin_fields("" /* classes */);
+    with_shard_begin_events("" /* classes */);
 }
 
 /* The payloads are Valkey's. A field expires in the year 2109, at the time 1, or never. */
@@ -75,8 +75,6 @@ TEST(a_refused_payload_changes_nothing)
     restore_expect("k 0", BYTES("\2\2\1y\1y"), 10, "REPLACE", "-ERR Bad data format|");
     restore_expect("k 0", BYTES("\x18\1\1y\1z\0\0\0\0\0\0\0\0"), 80, "REPLACE",
                    "-ERR Bad data format|");
-    restore_expect("k 0", BYTES("\x16\1" LATE), 80, "REPLACE",
-                   "-ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`|");
     restore_expect("k 0", BYTES("\2\1\1y"), 15, "REPLACE",
                    "-ERR DUMP payload version or checksum are wrong|");
     cr_assert_eq(with_shard.writes, 0);

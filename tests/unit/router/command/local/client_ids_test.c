@@ -3,7 +3,6 @@
 
 #include <criterion/criterion.h>
 
-#include "lib/base/levels.h"
 #include "tests/unit/router/with_relays.h"
 
 #define ID_0      "10000000000001"
@@ -14,7 +13,7 @@
 
 static void begin(void)
 {
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS);
+    with_relays_begin();
     with_relays_run(100);
 }
 
@@ -59,11 +58,4 @@ Test(client_ids, doubts_are_errors, .init = begin)
     with_relays_run(10);
     cr_assert(strstr(with_relays_take(0), "-ERR that client id belongs to another router"));
     cr_assert_not(with_relays.is_closed[2]);
-}
-
-Test(client_ids, other_routers_need_the_feature_level)
-{
-    with_relays_begin(CLUSTER_LEVEL_ONE_REDIS - 1);
-    with_relays_send(2, "CLIENT KILL ID " ID_0);
-    cr_assert(strstr(with_relays_await(2), "needs feature level 22"));
 }

@@ -38,7 +38,7 @@ Test(info_commands, commands_and_errors_are_counted_by_name)
 
 Test(info_commands, the_commands_of_scripts_count)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0,
                       "EVAL \"redis.call('set','a','x') for i=1,3 do redis.pcall('incr','a') end "
                       "redis.call('incr','b') redis.pcall('incr')\" 0|",
@@ -60,22 +60,20 @@ static void expect_version(const char *text, unsigned number)
 }
 
 /* The interpreter that has run a script before the change does not keep the old version. */
-Test(info_commands, the_version_follows_the_level_and_the_setting)
+Test(info_commands, the_version_follows_the_setting)
 {
-    with_shard_begin_config();
-    expect_version("7.0.15", 0x07000f);
+    with_shard_begin();
+    expect_version("8.6.0", 0x080600);
     with_shard.router->config.redis_version = "7.4.12";
     expect_version("7.4.12", 0x07040c);
     with_shard.router->config.redis_version = "";
-    ((struct router_map *)router_courier_map(with_shard.router->courier))->feature_level =
-        CLUSTER_LEVEL_FIELDS;
     expect_version("8.6.0", 0x080600);
     with_shard_end();
 }
 
 Test(info_commands, blocking_commands_return_at_once_in_scripts)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0, "EVAL \"return redis.call('blpop', 'l', 0)\" 0|", "$-1|");
     with_shard_expect(0, "RPUSH l a|EVAL \"return redis.call('blpop', 'l', 0)\" 0|",
                       ":1|*2|$1|l|$1|a|");

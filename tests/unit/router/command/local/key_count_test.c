@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "lib/wire/cover.h"
 #include "lib/base/prng.h"
 #include "tests/lib/counting.h"
 
@@ -49,8 +50,7 @@ static void world_init(struct world *world)
         owners[i] = (struct ring_owner){.epoch = 1, .group = 1 + i * 7 % GROUPS};
     for (uint32_t i = 0; i < GROUPS; i++)
         world->groups[i].id = i + 1;
-    world->map =
-        (struct router_map){.feature_level = 1, .groups = world->groups, .group_count = GROUPS};
+    world->map = (struct router_map){.groups = world->groups, .group_count = GROUPS};
     cr_assert_eq(ring_new(allocator, 1, owners, VNODES, &world->map.ring), TORC_OK);
     world->ttl_ms = 1000;
     world->key_count = router_key_count_new(allocator);
@@ -63,16 +63,27 @@ static void world_fini(struct world *world)
     counting_fini(&world->counting);
 }
 
-/* Passes the answer of a group to the count. */
-static bool answer(struct world *world, uint32_t group, uint64_t end, uint64_t keys,
-                   uint64_t expires)
+/* Passes the answer of a group to the count. `keys` has a number for each vnode. */
+static bool answer(struct world *world, uint32_t group, uint64_t first, uint64_t end,
+                   const uint32_t keys[VNODES], uint64_t expires)
 {
-    uint8_t bytes[8];
-    base_put_le64(bytes, keys);
+    uint8_t bytes[VNODES * 5 + 64];
+    uint32_t begin = ring_vnode(first, VNODE_BITS);
+    uint32_t count = (end == 0 ? VNODES : ring_vnode(end - 1, VNODE_BITS) + 1) - begin;
+    size_t size = 0;
+    for (uint32_t i = begin; i < begin + count; i++) {
+        base_put_le32(bytes + size, keys[i]);
+        size += world->map.ring->groups[i] == group ? sizeof(*keys) : 0;
+    }
+    wire_cover_write(bytes + size, first, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (world->map.ring->groups[begin + i] == group)
+            wire_cover_add(bytes + size, i);
+    }
     struct wire_result result = {.kind = WIRE_RESULT_KEYS,
                                  .number = end,
                                  .version = wire_expiring(expires, world->ttl_ms),
-                                 .bytes = base_bytes_of(bytes, sizeof(bytes))};
+                                 .bytes = base_bytes_of(bytes, size + wire_cover_size(count))};
     return router_key_count_take(world->key_count, &world->map, group, &result);
 }
 
@@ -81,6 +92,7 @@ static bool step(struct world *world, uint32_t group)
 {
     struct wire_op op;
     uint64_t end = 0, keys = 0, expires = 0;
+    uint32_t counts[VNODES] = {0};
     cr_assert(router_key_count_ask(world->key_count, &world->map, group, STEP, &op));
     uint64_t stop = (op.a >> (64 - VNODE_BITS)) + world->step_vnodes_max;
     if (world->step_vnodes_max > 0 && stop < VNODES)
@@ -93,9 +105,10 @@ static bool step(struct world *world, uint32_t group)
             break;
         }
         keys++;
+        counts[ring_vnode(world->tokens[i], VNODE_BITS)]++;
         expires += i % 3 == 0;
     }
-    return answer(world, group, end, keys, expires);
+    return answer(world, group, op.a, end, counts, expires);
 }
 
 static uint64_t keys_after(struct world *world, unsigned steps)
@@ -132,7 +145,7 @@ Test(key_count, the_times_of_many_far_expiries_do_not_wrap)
     for (unsigned i = 0; i < STEPS; i++) {
         struct wire_op op;
         cr_assert(router_key_count_ask(world.key_count, &world.map, 1 /* group */, KEYS, &op));
-        answer(&world, 1 /* group */, op.a + KEYS, KEYS, KEYS);
+        answer(&world, 1 /* group */, op.a, op.a + KEYS, (uint32_t[VNODES]){KEYS}, KEYS);
     }
     struct router_key_sum total = router_key_count_total(world.key_count);
     cr_assert_eq(total.expires, (uint64_t)STEPS * KEYS);
@@ -214,7 +227,7 @@ Test(key_count, unexpected_answers_are_ignored)
                   "the group has no vnodes");
     struct wire_result result = {.kind = WIRE_RESULT_KEYS};
     cr_assert_not(router_key_count_take(world.key_count, &world.map, 1, &result));
-    answer(&world, 98, 0, 1000, 0);
+    answer(&world, 98 /* group */, 0, 0, (uint32_t[VNODES]){1000}, 0);
     cr_assert_eq(router_key_count_total(world.key_count).keys, 50);
     world_fini(&world);
 }

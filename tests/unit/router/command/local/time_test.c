@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "lib/base/hlc.h"
-#include "lib/base/levels.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -10,7 +9,7 @@
 
 static void set_up(void)
 {
-    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard_begin();
     with_shard.hides_code = true;
     with_shard.wall_ahead_ms = 300000;
 }

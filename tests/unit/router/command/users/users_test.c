@@ -8,6 +8,7 @@
 
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
+#include "lib/base/version.h"
 #include "router/command/users/users.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
@@ -20,7 +21,7 @@ static struct world {
     uint64_t now_us, map_version;
     struct access_record record; /* The node's. */
     char replies[CLIENTS][TEXT_SIZE];
-    bool has_old_map, has_leases;
+    bool has_old_map, has_leases, needs_upgrade;
     uint64_t asked_us;        /* The last request for a lease had it. */
     uint64_t unknown_version; /* The last request for keys had it. */
     bool closed[CLIENTS];
@@ -135,7 +136,9 @@ static void send_map(void)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, 1 /* nodes */, 1 /* shards */, 1 /* vnode bits */);
-    map.feature_level = world.has_leases ? CLUSTER_LEVEL_SAFE : CLUSTER_LEVEL_ACCESS;
+    map.feature_level = world.needs_upgrade ? TORC_LEVEL_SERVED - 1
+                        : world.has_leases  ? TORC_LEVEL_MAX
+                                            : TORC_LEVEL_SERVED;
     map.access_version = world.has_old_map ? 0 : world.record.version;
     reply.access_version = world.record.version;
     map.version = reply.version = ++world.map_version;
@@ -585,4 +588,74 @@ Test(router_users, the_report_names_the_clients_with_an_old_password)
     pass(3);
     report = router_logins_report(world.router);
     cr_assert(report->connections == 0 && report->last_name[0] != '\0' && report->last_age_ms == 3);
+}
+
+/* ---- A cluster that needs `torc-admin upgrade` ---- */
+
+#define NEEDS_UPGRADE "-LOADING " ROUTER_NEEDS_UPGRADE "\r\n"
+
+/* Each of these waits for the first map in another way. */
+Test(router_users, an_old_map_ends_every_wait_at_once)
+{
+    static const char *const lines[] = {
+        "GET k\n",     "HELLO 3 AUTH a b\n",   "DBSIZE\n",
+        "WATCH k\n",   "SUBSCRIBE c\n",        "BLPOP l 0\n",
+        "FCALL f 0\n", "RENAME a b\n",         "ACL SETUSER u\n",
+        "TIME\n",      "CLIENT TRACKING on\n", "EVAL \"return redis.call('get', 'k')\" 0\n"};
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        uint32_t client = small_open(world.router);
+        say(client, lines[i]);
+        expect(client, "");
+        world.needs_upgrade = true;
+        send_map();
+        pass(3);
+        cr_expect_str_eq(world.replies[client], NEEDS_UPGRADE, "%s", lines[i]);
+        cr_assert_eq(world.sent[WIRE_TYPE_HELLO] + world.sent[WIRE_TYPE_REQUEST], 0);
+        end();
+        world = (struct world){0};
+        begin();
+    }
+}
+
+Test(router_users, an_old_cluster_lets_nobody_in_until_it_is_raised)
+{
+    static const char *const lines[] = {"PING\n",          "INFO\n",        "AUTH secret\n",
+                                        "HELLO 3\n",       "CLIENT LIST\n", "PUBLISH c m\n",
+                                        "EVAL return 0\n", "SET k v\n",     "WATCH k\n"};
+    uint32_t client = small_open(world.router);
+    store("default",
+          "on #2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b ~* &* +@all");
+    world.needs_upgrade = true;
+    send_map();
+    send_record(&world.record);
+    pass(2000);
+    cr_assert_geq(world.sent[WIRE_TYPE_MAP_REQUEST], 10);
+    cr_assert_str_eq(router_courier_trouble(router_courier(world.router)), ROUTER_NEEDS_UPGRADE);
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        say(client, lines[i]);
+        turn(0);
+        expect(client, NEEDS_UPGRADE);
+    }
+    world.needs_upgrade = false;
+    send_map();
+    pass(2);
+    cr_assert_null(router_courier_trouble(router_courier(world.router)));
+    say(client, "PING\nAUTH secret\nPING\n");
+    pass(200);
+    expect(client, "-NOAUTH Authentication required.\r\n+OK\r\n+PONG\r\n");
+}
+
+/* Otherwise the rest of a pipeline would run in database 0, and outside of its transaction. */
+Test(router_users, select_and_multi_take_effect_before_the_level_is_raised)
+{
+    uint32_t client = small_open(world.router);
+    world.needs_upgrade = true;
+    send_map();
+    say(client, "SELECT 3\nMULTI\nSET a 1\n");
+    expect(client, "+OK\r\n+OK\r\n" NEEDS_UPGRADE);
+    world.needs_upgrade = false;
+    send_map();
+    say(client, "SET b 1\nEXEC\n");
+    expect(client, "+QUEUED\r\n-EXECABORT");
+    cr_assert_eq(router_connection_at(world.router, client)->database, 3);
 }

@@ -21,7 +21,7 @@ static void change(const char *lines, const char *reply)
 /* Until a change replies, a router may have a lease on the old functions. */
 Test(catalog, a_change_replies_when_all_leases_have_ended)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD("return 1"), "$1|l|");
     with_shard_expect(1, "FCALL f 0|", ":1|");
     with_shard_expect(0, LOAD("return 2") "FCALL f 0|", "");
@@ -35,7 +35,7 @@ Test(catalog, a_change_replies_when_all_leases_have_ended)
 /* Programs load their library whenever they start. The first of them may still wait for its reply. */
 Test(catalog, the_same_library_is_not_written_again)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(1, LOAD("return 1"), "");
     with_shard_wait(110);
     with_shard_expect(0, LOAD("return 1"), "");
@@ -47,7 +47,7 @@ Test(catalog, the_same_library_is_not_written_again)
 
 Test(catalog, calls_read_nothing_and_an_idle_router_stops_checking)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD("return 1"), "$1|l|");
     with_shard_expect(0, "FCALL f 0|EVAL 'return 7' 0|", ":1|:7|");
     with_shard_wait(60);
@@ -64,7 +64,7 @@ Test(catalog, calls_read_nothing_and_an_idle_router_stops_checking)
 /* A SHA-1 names one text, but a function may have been replaced. */
 Test(catalog, without_answers_scripts_run_and_functions_time_out)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD("return 1"), "$1|l|");
     with_shard_expect(0, "FCALL f 0|EVAL 'return 7' 0|", ":1|:7|");
     with_shard.holds_answers = true;
@@ -82,7 +82,7 @@ Test(catalog, without_answers_scripts_run_and_functions_time_out)
 
 Test(catalog, the_script_of_an_eval_lives_while_it_is_used)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
     for (int i = 0; i < 2; i++) {
         with_shard_wait_days(6);
@@ -100,7 +100,7 @@ Test(catalog, endless_new_scripts_are_not_stored)
 {
     char line[64];
     unsigned stored = 0;
-    with_shard_begin_code();
+    with_shard_begin();
     for (int i = 0; i < 4200; i++) {
         (void)snprintf(line, sizeof(line), "EVAL 'return 7 --%d' 0|", i);
         with_shard_expect(0, line, ":7|");
@@ -109,17 +109,5 @@ Test(catalog, endless_new_scripts_are_not_stored)
     cr_assert(stored > 3900 && stored < 4096, "%u", stored);
     with_shard_expect(0, line, ":7|");
     cr_assert_eq(with_shard.writes, 1);
-    with_shard_end();
-}
-
-Test(catalog, a_lower_feature_level_stores_nothing)
-{
-    with_shard_begin_long();
-    with_shard_expect(0, "SCRIPT LOAD 'return 7'|EVALSHA " SHA_OF_7 " 0|SCRIPT FLUSH|",
-                      "$40|" SHA_OF_7 "|:7|+OK|");
-    cr_assert_eq(with_shard.reads + with_shard.writes, 0);
-    with_shard_expect(0, LOAD("return 1") "FCALL f 0|FUNCTION LIST|FUNCTION FLUSH|",
-                      "-ERR functions need feature level 13: run `torc-admin upgrade`|"
-                      "-ERR Function not found|*0|+OK|");
     with_shard_end();
 }

@@ -31,7 +31,7 @@ static void functions_delete(const struct wire_request *request)
 
 Test(functions, a_change_does_not_overwrite_that_of_another_router)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD_F, "$1|l|");
     with_shard.before_write = functions_delete;
     change("FUNCTION LOAD \"#!lua name=m\\nredis.register_function('g', function() end)\"|",
@@ -42,7 +42,7 @@ Test(functions, a_change_does_not_overwrite_that_of_another_router)
 
 Test(functions, a_transaction_calls_what_it_has_loaded)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change("MULTI|FCALL f 0|" LOAD_F "FCALL_RO f 0|EXEC|",
            "+OK|+QUEUED|+QUEUED|+QUEUED|*3|-ERR Function not found|$1|l|:1|");
     with_shard_end();
@@ -50,7 +50,7 @@ Test(functions, a_transaction_calls_what_it_has_loaded)
 
 Test(functions, resp3_has_maps_and_sets)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD_F, "$1|l|");
     with_shard_expect(0, "HELLO 3|", "%...");
     with_shard_expect(
@@ -63,7 +63,7 @@ Test(functions, resp3_has_maps_and_sets)
 
 Test(functions, only_function_kill_stops_a_function)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     change(LOAD_F, "$1|l|");
     with_shard_send(1, "FCALL f 0 endless|");
     for (int i = 0; i < 120; i++) {
@@ -86,7 +86,7 @@ Test(functions, only_function_kill_stops_a_function)
 Test(functions, the_top_levels_have_a_common_limit)
 {
     char line[160];
-    with_shard_begin_code();
+    with_shard_begin();
     for (int i = 0; i <= 10; i++) {
         (void)snprintf(line, sizeof(line),
                        "FUNCTION LOAD \"#!lua name=l%d\\nfor i = 1, 1900000 do end "

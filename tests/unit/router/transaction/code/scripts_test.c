@@ -1,7 +1,6 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "lib/base/levels.h"
 #include "router/connection/connection.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -10,7 +9,7 @@
 /* An EVAL must not give the row an expiry. A flush deletes it, also in a long transaction. */
 Test(scripts, a_loaded_script_stays_until_a_flush)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0, "SCRIPT LOAD 'return 7'|SCRIPT LOAD 'return 8'|", "$40|" SHA_OF_7 "|...");
     with_shard_expect(0, "EVAL 'return 7' 0|", ":7|");
     with_shard_wait_days(30);
@@ -28,7 +27,7 @@ Test(scripts, a_loaded_script_stays_until_a_flush)
 Test(scripts, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
 {
     char line[64];
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0, "SCRIPT LOAD 'return 7'|", "$40|...");
     for (int i = 0; i < 1024; i++) {
         (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return 7 --%d'|", i);
@@ -45,7 +44,7 @@ Test(scripts, the_oldest_of_too_many_loaded_scripts_gets_an_expiry)
 Test(scripts, loads_in_a_multi_share_their_rounds)
 {
     char line[64];
-    with_shard_begin_code();
+    with_shard_begin();
     for (int i = 0; i < 1024; i++) {
         (void)snprintf(line, sizeof(line), "SCRIPT LOAD 'return %d'|", i);
         with_shard_expect(0, line, "$40|...");
@@ -64,7 +63,7 @@ Test(scripts, loads_in_a_multi_share_their_rounds)
 /* The key looks unchanged, so the commands run, and only the commit fails. */
 Test(scripts, a_failed_watch_loads_no_script)
 {
-    with_shard_begin_code();
+    with_shard_begin();
     with_shard_expect(0, "WATCH k|", "+OK|");
     with_shard_expect(0, "SET k 1|", "+OK|");
     with_shard_expect(0, "DEL k|", ":1|");
@@ -82,7 +81,7 @@ Test(scripts, numbers_become_words_as_in_the_reported_version)
     static const char echo[] =
         "EVAL \"local all = {} for i, text in ipairs(ARGV) do all[i] = redis.call('echo', "
         "tonumber(text)) end return table.concat(all, ' ')\" 0 19.99 1e17 1e19 1e-7 -0 -inf|";
-    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard_begin();
     with_shard_expect(0, echo, "$42|19.99 100000000000000000 1e+19 1e-7 0 -inf|");
     with_shard.holds_answers = true; /* A router that starts knows no version yet. */
     with_shard_restart();
@@ -90,7 +89,7 @@ Test(scripts, numbers_become_words_as_in_the_reported_version)
     with_shard.holds_answers = false;
     with_shard_expect(0, "", "$-1|:1|");
     with_shard_end();
-    with_shard_begin_at(CLUSTER_LEVEL_SAFE - 1);
+    with_shard_begin_previous_release();
     with_shard_expect(0, echo,
                       "$61|19.989999999999998 1e+17 1e+19 9.9999999999999995e-08 -0 -inf|");
     with_shard_end();

@@ -44,9 +44,3 @@ TEST_BODY(commit, a_removal_counts_only_in_its_script, with_shard_begin_long, wi
                       "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|:0|+OK|");
     cr_assert_eq(growth, WIRE_GROWTH_ANY);
 }
-
-/* Older nodes do not know the flag. */
-TEST_BODY(commit, nothing_drains_below_level_12, with_shard_begin, with_shard_end)
-{
-    cr_assert_eq(growth_of("c('SADD', 's', c('LPOP', 'l'))"), WIRE_GROWTH_ANY);
-}

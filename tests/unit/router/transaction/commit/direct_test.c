@@ -7,8 +7,7 @@
 
 static void set_up(void)
 {
-    with_shard_begin_code();
-    with_shard.fixture.level = CLUSTER_LEVEL_STEADY;
+    with_shard_begin();
     on_machine_call(&with_shard.fixture, "HSET files f1 x*60000");
     for (int i = 0; i < 20; i++)
         on_machine_call(&with_shard.fixture, "RPUSH jobs x*60000");
@@ -19,6 +18,7 @@ static void set_up(void)
 /* Only the command that is too large by itself gets an error, and the order stays. */
 TEST(a_pipeline_that_passes_a_limit_is_divided)
 {
+    with_shard_expect(0, "CLIENT ORDER KEYS|", "+OK|");
     with_shard_expect(0, "RPUSH jobs a|RPUSH jobs b|LPOP jobs 20|RPUSH jobs c|",
                       ":21|:22|-ERR the command is too large...");
     cr_assert_eq(with_shard.writes, 1 + 4);
@@ -54,6 +54,7 @@ TEST(an_exec_whose_only_command_passes_a_limit_runs_on_the_router)
 /* The first read is too large by itself. The two others are too large only together. */
 TEST(reads_behind_one_that_is_too_large_get_their_replies)
 {
+    with_shard_expect(0, "CLIENT ORDER KEYS|", "+OK|");
     with_shard_send(0, repeated("HMGET files", " f1", 20, "|"));
     with_shard_send(0, repeated("HMGET files", " f1", 9, "|"));
     with_shard_send(0, repeated("HMGET files", " f1", 9, "|"));

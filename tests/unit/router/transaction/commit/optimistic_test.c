@@ -3,7 +3,7 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name) TEST_BODY(optimistic, name, with_shard_begin, with_shard_end)
+#define TEST(name) TEST_BODY(optimistic, name, with_shard_begin_short, with_shard_end)
 
 TEST(only_several_reads_need_a_check)
 {

@@ -24,8 +24,9 @@ TEST(only_a_long_transaction_has_parts)
     with_shard.before_write = count_parts;
     with_shard_expect(0, "EVAL \"return redis.call('MSET', 1, 1, 2, 2, 3, 3)\" 0|", "+OK|");
     cr_assert_eq(parts, 0);
-    with_shard_expect(0, ADD_TO_SIX "GET 3|GET 6|", ":6|$1|4|$1|1|");
+    with_shard_expect(0, ADD_TO_SIX, ":6|");
     cr_assert_eq(parts, 3);
+    with_shard_expect(0, "GET 3|GET 6|", "$1|4|$1|1|");
 }
 
 /* Sends a command with more keys than a request may have. They are 0 to 9, again and again. */
@@ -182,10 +183,12 @@ TEST(a_collection_that_expires_meanwhile_leaves_no_pages)
 {
     on_machine_call(fixture, "RPUSH l 1..1000:#");
     with_shard.before_write = let_time_pass;
-    with_shard_expect(0, LONG_MULTI "COPY l c|PEXPIRE c 2|EXEC|EXISTS c|",
-                      "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|:1|:1|:0|");
-    with_shard_expect(0, LONG_MULTI "COPY l c|PEXPIRE c 40|EXEC|EXISTS c|",
-                      "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|:1|:1|:0|");
+    with_shard_expect(0, LONG_MULTI "COPY l c|PEXPIRE c 2|EXEC|",
+                      "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|:1|:1|");
+    with_shard_expect(0, "EXISTS c|", ":0|");
+    with_shard_expect(0, LONG_MULTI "COPY l c|PEXPIRE c 40|EXEC|",
+                      "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$-1|:1|:1|");
+    with_shard_expect(0, "EXISTS c|", ":0|");
 }
 
 static void conflict_and_expire(const struct wire_request *request)

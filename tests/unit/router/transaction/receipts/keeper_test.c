@@ -325,14 +325,6 @@ TEST(without_the_setting_a_router_stores_and_reads_nothing)
     cr_assert(with_shard.reads == 0 && with_shard.router->stats.receipts == 0);
 }
 
-TEST_BODY(keeper, lower_levels_have_no_receipts, with_shard_begin_config, with_shard_end)
-{
-    with_shard.router->config.pop_receipts = true;
-    with_shard_expect(0, "RPUSH k a b|", ":2|");
-    pop();
-    expect_back_after_a_crash(false);
-}
-
 TEST(the_setting_reaches_a_client_that_waits_already)
 {
     with_shard.router->config.pop_receipts = false;

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "shard/machine/expiry/purge.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
@@ -16,6 +17,12 @@ static void end(void)
 {
     with_shard_wait(3000);
     with_shard_expect(0, "FLUSHALL|", "+OK|");
+    for (uint8_t purge[256]; shard_purge_is_due(with_shard.fixture.machine);) {
+        fixture_request_encoded(&with_shard.fixture,
+                                base_bytes_of(purge, shard_purge_write(purge, sizeof(purge))));
+        fixture_apply(&with_shard.fixture);
+        fixture_write(&with_shard.fixture);
+    }
     cr_assert_eq(fixture_space_count(&with_shard.fixture, 'd'), 0);
     with_shard_end();
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/levels.h"
 #include "router/command/key/call.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/lib/collection/stored.h"
@@ -97,7 +96,7 @@ static void model_run(struct stored *model, const char *text, struct base_builde
     size_t size = replies->size;
     stored_run(model, text);
     router_collection_reply(base_builder_bytes(&model->reply), 2 /* protocol */,
-                            true /* is_early */, replies);
+                            false /* is_early */, replies);
     for (size_t at = size; at < replies->size; at++) {
         if (replies->data[at] != '\r')
             replies->data[size++] = replies->data[at] == '\n' ? '|' : replies->data[at];
@@ -105,31 +104,9 @@ static void model_run(struct stored *model, const char *text, struct base_builde
     replies->size = size;
 }
 
-TEST_BODY(collections, no_stream_is_extended_below_level_18, with_shard_begin, with_shard_end)
-{
-    static const char *const lines[] = {"XADD s IDMP p i * f v|", "XCFGSET s IDMP-MAXSIZE 5|",
-                                        "XNACK s g FAIL IDS 1 1 FORCE|",
-                                        "XREADGROUP GROUP g c CLAIM 0 STREAMS s >|"};
-    with_shard_expect(0, "XADD s KEEPREF 1 f v|", "$3|1-0|");
-    with_shard_expect(0, "XGROUP CREATE s g 0|", "+OK|");
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
-        with_shard_expect(
-            0, lines[i],
-            "-ERR idempotent producers, XNACK and XREADGROUP CLAIM need feature level "
-            "18: run `torc-admin upgrade`|");
-    with_shard_expect(0, "XDELEX s DELREF IDS 1 1|", "*1|:1|");
-    with_shard_expect(0, "XLEN s|", ":0|");
-}
-
-static bool extends_stream(const char *text)
-{
-    return strstr(text, "IDMP") != NULL || strstr(text, "XNACK") != NULL ||
-           strstr(text, " CLAIM") != NULL;
-}
-
 /* Random transactions reply as their commands do one after another on pages in memory. Commands that draw
- * elements are left out, and so are patterns, for which the model has too few keys. */
-TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with_shard_end)
+ * elements are left out, and so are patterns, for which the model has too few keys. XADD_IDMP is a name of the shards. */
+TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin_short, with_shard_end)
 {
     enum { SIZE = 80, ROUNDS = 300 };
     struct base_builder lines = base_builder_empty(with_shard.fixture.allocator), replies = lines;
@@ -137,6 +114,7 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
     struct stored model;
     stored_init(&model, 128);
     model.config.now_ms = FIXTURE_START_MS;
+    model.follows_redis_8 = true;
     for (size_t round = 0, filled = 0; round < ROUNDS; round++) {
         filled = round % 30 == 0 ? 0 : filled;
         size_t count = filled == 0 ? 8 + SIZE + SIZE / 8 : 1 + round % 7;
@@ -149,10 +127,9 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
         while (count > 0) {
             const char *text = line_filling(filled++, SIZE);
             text = text != NULL ? text : line_random(&prng, "hlszx"[round % 5], SIZE);
-            if (extends_stream(text)) /* The shard's feature level is too low. */
-                continue;
             if (strstr(text, "RAND") != NULL || strstr(text, "SPOP") != NULL ||
-                strstr(text, "->") != NULL || strstr(text, "FIELDS") != NULL)
+                strstr(text, "->") != NULL || strstr(text, "XADD_IDMP") != NULL ||
+                strstr(text, "FIELDS") != NULL)
                 continue;
             model_run(&model, text, &lines, &replies);
             count--;
@@ -170,7 +147,7 @@ TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with
 
 static void consumers_set_up(void)
 {
-    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard_begin();
     with_shard.hides_code = true;
     with_shard_expect(0, "XGROUP CREATE s g $ MKSTREAM|", "+OK|");
 }

@@ -32,7 +32,7 @@ static void commit_late(const struct wire_request *request)
 
 static void begin_with_hash(const char *classes)
 {
-    with_shard_begin_fields(classes);
+    with_shard_begin_events(classes);
     with_shard_expect(0, "HSET h soon 1 never 2|HPEXPIRE h 10 FIELDS 1 soon|", ":2|*1|:1|");
 }
 
@@ -58,13 +58,14 @@ Test(router_fields, a_field_that_a_script_has_not_seen_is_no_conflict)
 
 Test(router_fields, a_script_commits_after_the_expiry_that_it_has_set)
 {
-    with_shard_begin_fields("");
+    with_shard_begin();
     with_shard.before_write = commit_late;
     with_shard_expect(0,
                       "EVAL \"redis.call('set','h',1) redis.call('del','h') "
                       "redis.call('hsetex','h','px',1,'fields',1,'f','v') "
-                      "return redis.call('hget','h','f')\" 0|EXISTS h|",
-                      "$1|v|:0|");
+                      "return redis.call('hget','h','f')\" 0|",
+                      "$1|v|");
+    with_shard_expect(0, "EXISTS h|", ":0|");
     cr_assert_eq(commits, 1);
     with_shard_end();
 }
@@ -80,7 +81,7 @@ static void expire_before_commit(const struct wire_request *request)
 
 Test(router_fields, a_script_on_a_hash_with_steady_expiries_takes_a_lock)
 {
-    with_shard_begin_fields("");
+    with_shard_begin();
     with_shard_expect(
         0, "EVAL \"for i=1,50 do redis.call('hsetex','h','px',10*i,'fields',1,i,i) end\" 0|",
         "$-1|");
@@ -97,7 +98,7 @@ Test(router_fields, scripts_on_such_a_hash_share_their_lock)
 {
     static const char script[] =
         "EVAL \"redis.call('hlen',KEYS[1]) return redis.call('hincrby',KEYS[1],'n',1)\" 1 h|";
-    with_shard_begin_fields("");
+    with_shard_begin();
     with_shard_expect(
         0, "EVAL \"for i=1,50 do redis.call('hsetex','h','px',10*i,'fields',1,i,i) end\" 0|",
         "$-1|");
@@ -147,19 +148,6 @@ Test(router_fields, the_cache_keeps_nothing_of_such_a_hash)
     with_shard_end();
 }
 
-Test(router_fields, below_level_18_only_expiries_are_refused)
-{
-    static const char refusal[] =
-        "-ERR the expiry of fields needs feature level 18: run `torc-admin upgrade`|";
-    with_shard_begin_config();
-    with_shard_expect(0, "HSETEX h FIELDS 2 a 1 b 2|HTTL h FIELDS 1 a|", ":1|*1|:-1|");
-    with_shard_expect(0, "HEXPIRE h 9 FIELDS 1 a|", refusal);
-    with_shard_expect(0, "HGETEX h EX 9 FIELDS 1 a|", refusal);
-    with_shard_expect(0, "HSETEX h EX 9 FIELDS 1 a 5|", refusal);
-    with_shard_expect(0, "HGETDEL h FIELDS 1 a|HLEN h|", "*1|$1|1|:1|");
-    with_shard_end();
-}
-
 static void events_expect(const char *lines, const char *names)
 {
     static const char channel[] = "__keyspace@0__:h|$";
@@ -175,7 +163,7 @@ static void events_expect(const char *lines, const char *names)
 
 Test(router_fields, commands_and_expiries_raise_events)
 {
-    with_shard_begin_fields("Kghn");
+    with_shard_begin_events("Kghn");
     with_shard_expect(1, "SUBSCRIBE __keyspace@0__:h|", "");
     with_shard_wait(1001); /* No relay answers. */
     with_shard_expect(1, "", "*3...");

@@ -5,8 +5,8 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name)           TEST_BODY(listing, name, with_shard_begin, with_shard_end)
-#define TEST_WITH_CODE(name) TEST_BODY(listing, name, with_shard_begin_code, with_shard_end)
+#define TEST(name)           TEST_BODY(listing, name, with_shard_begin_short, with_shard_end)
+#define TEST_WITH_CODE(name) TEST_BODY(listing, name, with_shard_begin, with_shard_end)
 
 TEST(a_walk_sees_the_writes_of_its_transaction)
 {
@@ -15,8 +15,11 @@ TEST(a_walk_sees_the_writes_of_its_transaction)
                       "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|*4|:2|+OK|*1|$1|c|:1|");
 }
 
-TEST(a_flush_takes_effect_with_the_other_writes)
+/* Without the lock of a pattern, the commit is one request. */
+TEST_BODY(listing, a_flush_takes_effect_with_the_other_writes, with_shard_begin_previous_release,
+          with_shard_end)
 {
+    with_shard.router->config.long_key_count = 0;
     with_shard_expect(0, "MSET a 1 b 2|", "+OK|");
     with_shard_expect(0, "MULTI|FLUSHDB|SET b 3|EXEC|", "+OK|+QUEUED|+QUEUED|*2|+OK|+OK|");
     cr_assert_eq(with_shard.writes, 1);
@@ -49,7 +52,7 @@ TEST_WITH_CODE(a_flush_keeps_the_functions_that_the_transaction_has_changed)
 
 static void begin_locking(void)
 {
-    with_shard_begin_at(CLUSTER_LEVEL_SAFE);
+    with_shard_begin();
     with_shard.hides_code = true;
 }
 

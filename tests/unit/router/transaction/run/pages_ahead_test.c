@@ -5,7 +5,7 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/router/with_shard.h"
 
-#define TEST(name) TEST_BODY(pages_ahead, name, with_shard_begin, with_shard_end)
+#define TEST(name) TEST_BODY(pages_ahead, name, with_shard_begin_short, with_shard_end)
 
 /* An element takes about half a page, so the tests' 500 commands would stop hundreds of times. */
 #define PADDING "-------------------------------------------"

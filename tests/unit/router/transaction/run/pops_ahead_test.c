@@ -10,7 +10,7 @@ enum { WORKERS = 12 };
 /* The list and the sorted set have the names of 600 jobs, on many pages. The i-th job has the value i. */
 static void set_up(void)
 {
-    with_shard_begin();
+    with_shard_begin_short();
     with_shard_expect(3,
                       "EVAL \"for i = 1, 600 do local id = (i * 7919 % 10007) .. 'x' "
                       "redis.call('SET', 'job:' .. id, i) redis.call('RPUSH', 'list', id) "

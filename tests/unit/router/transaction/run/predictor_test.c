@@ -8,7 +8,7 @@
 /* The key a<i> names the key b<i>, which has the number i. */
 static void set_up(void)
 {
-    with_shard_begin();
+    with_shard_begin_short();
     with_shard_expect(0,
                       "EVAL \"for i = 1, 200 do redis.call('SET', 'a' .. i, 'b' .. i) "
                       "redis.call('SET', 'b' .. i, i) end\" 0|",
@@ -110,7 +110,7 @@ enum { SCRIPTS = 12 };
 /* The keys job<i> and job<i>:cost have the number i. */
 static void jobs_set_up(void)
 {
-    with_shard_begin();
+    with_shard_begin_short();
     with_shard_expect(3,
                       "EVAL \"for i = 1, 30 do redis.call('SET', 'job' .. i, i) "
                       "redis.call('SET', 'job' .. i .. ':cost', i) end\" 0|",
@@ -145,6 +145,7 @@ static unsigned batch_run(const char *key)
 /* The rounds of a batch that reads only declared keys. */
 static unsigned rounds_least(void)
 {
+    (void)batch_run("KEYS[2]"); /* This one also stores the script. */
     (void)batch_run("KEYS[2]");
     unsigned rounds = with_shard.rounds;
     with_shard_expect(3, "DEL sum|", ":1|");

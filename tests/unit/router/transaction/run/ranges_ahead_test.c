@@ -235,14 +235,6 @@ TEST(a_write_that_changes_no_byte_breaks_a_watch)
     with_shard_expect(1, "MULTI|PING|EXEC|", "+OK|+QUEUED|*-1|");
 }
 
-TEST(older_nodes_get_whole_strings)
-{
-    fixture->level = CLUSTER_LEVEL_COSTS - 1;
-    with_shard_restart();
-    with_shard_expect(0, "EVAL " ADD " 1 k " SEVEN_BITS "|", ":0|");
-    cr_assert_gt(with_shard.moved_size, 2 * SIZE);
-}
-
 /* ---- Other writers ---- */
 
 /* Runs turns until the shard has answered so many reads. */

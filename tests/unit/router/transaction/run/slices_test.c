@@ -19,7 +19,7 @@ static void fill(const char *command, const char *element)
 
 static void set_up(void)
 {
-    with_shard_begin();
+    with_shard_begin_short();
     fill("RPUSH l", "#");
 }
 
@@ -48,6 +48,8 @@ static void pauses_await(unsigned count)
 
 TEST(a_turn_handles_few_elements)
 {
+    /* The fixture would free all garbage before it answers a long commit, and take seconds for that. */
+    with_shard.router->config.long_timeout_ms = 0;
     fill("SADD s", "#");
     expect_sliced("SORT l DESC LIMIT 1 2|", "*2|$5|19999|$5|19998|", 2000);
     expect_sliced("SORT s STORE t|", ":20000|", 1000);

@@ -11,6 +11,7 @@ static const struct wire_result *run(struct wire_op op, struct wire_result store
 {
     if (space.allocator == NULL)
         space = router_workspace_empty(base_allocator_system());
+    space.whole_size_max = UINT32_MAX;
     op.key = base_bytes_text("k");
     router_workspace_want_for(&space, &op);
     if (space.wanted != NULL)

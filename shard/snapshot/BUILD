@@ -13,7 +13,6 @@ cc_library(
     ],
     deps = [
         "//lib/base",
-        "//lib/collection",
         "//paxos",
         "//shard/machine",
         "//shard/store/state:kv",

@@ -1,17 +1,10 @@
 #include "shard/snapshot/range.h"
 
-#include "lib/base/builder.h"
-#include "lib/base/key.h"
-#include "lib/collection/head.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
-#include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
 
-enum {
-    KNOWN_MAX = 4096,
-    JOINED_MAX = 8, /* Values that one answer joins. Their gets may wait for the disk. */
-};
+enum { KNOWN_MAX = 4096 };
 
 /* An iteration that lasts from one request to the next, so that the store reads ahead meanwhile. */
 struct reading {
@@ -38,16 +31,13 @@ struct snapshot_range {
     struct shard_sum unread;       /* The sum of the range, minus the rows that were returned. */
     uint8_t *rows;
     size_t size, capacity;
-    struct base_builder joined; /* The last row that row_for_reader has made. */
-    size_t joined_count;        /* In this answer. */
 };
 
 struct snapshot_range *snapshot_range_new(const struct base_allocator *allocator,
                                           struct store_kv *kv, const struct store_snapshot *view)
 {
     struct snapshot_range *range = base_alloc(allocator, sizeof(*range));
-    *range = (struct snapshot_range){
-        .allocator = allocator, .kv = kv, .view = view, .joined = base_builder_empty(allocator)};
+    *range = (struct snapshot_range){.allocator = allocator, .kv = kv, .view = view};
     return range;
 }
 
@@ -103,7 +93,6 @@ void snapshot_range_free(struct snapshot_range *range)
         shard_sums_free(range->known[i].sums);
     base_array_free(range->allocator, range->known, &range->known_capacity, sizeof(*range->known));
     base_array_free(range->allocator, range->rows, &range->capacity, 1);
-    base_builder_fini(&range->joined);
     base_free(range->allocator, range, sizeof(*range));
 }
 
@@ -183,31 +172,11 @@ static bool is_of_pieces(const struct snapshot_range_request *request)
     return request->first.data[0] == SHARD_PIECE_SPACE;
 }
 
-/* See `is_before_pending`. The head of a damaged value stays as it is, so the reader fails. */
-static struct base_bytes row_for_reader(struct snapshot_range *range,
-                                        const struct snapshot_range_request *request,
-                                        struct base_bytes key, struct base_bytes row)
-{
-    struct shard_data head;
-    struct store_value value;
-    if (!request->is_before_pending || key.data[0] != 'd' || key.size <= SHARD_KEY_DATA_SIZE ||
-        shard_data_read(row, &head) != TORC_OK || !shard_has_pending(&head) ||
-        shard_pieces_join(range->allocator, range->kv, range->view, key, &head, &value) != TORC_OK)
-        return row;
-    shard_data_head_write(base_builder_resize(&range->joined, SHARD_DATA_HEAD_SIZE), head.version,
-                          head.expiry_ms);
-    base_builder_append(&range->joined, value.bytes);
-    store_value_release(&value);
-    range->joined_count++;
-    return base_bytes_of(range->joined.data, range->joined.size);
-}
-
 /* Adds the rest of a row to the answer, or its next piece. False: the answer takes no further row. */
 static bool add_row(struct snapshot_range *range, const struct snapshot_range_request *request,
                     struct reading *reading)
 {
-    struct base_bytes key = reading->key,
-                      value = row_for_reader(range, request, key, reading->value);
+    struct base_bytes key = reading->key, value = reading->value;
     size_t offset = range->size == 0 ? request->row_offset : 0;
     size_t rest = STORE_ROW_HEAD_SIZE + key.size + value.size - offset;
     size_t size = rest < request->piece_size ? rest : request->piece_size;
@@ -220,9 +189,9 @@ static bool add_row(struct snapshot_range *range, const struct snapshot_range_re
     if (size < rest)
         return false;
     if (!is_of_pieces(request) && range->sums != NULL && shard_sums_cover(range->sums, key))
-        shard_sum_subtract(&range->unread, shard_sum_of_row(key, reading->value));
+        shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
     reading_take(range, reading);
-    return offset == 0 && range->size < request->size && range->joined_count < JOINED_MAX;
+    return offset == 0 && range->size < request->size;
 }
 
 /* A range of one key has no sum. A lookup, which takes another way through the store, checks it instead. */
@@ -233,30 +202,6 @@ static bool is_stored(const struct snapshot_range *range, struct base_bytes key)
         return false;
     store_value_release(&value);
     return true;
-}
-
-/* An older reader would advise the operator to delete such a key. After the mark of a flush, it would copy the
- * flushed keys. */
-static bool has_unknown_row(const struct snapshot_range *range,
-                            const struct snapshot_range_request *request)
-{
-    struct base_bytes rest = base_bytes_of(range->rows, range->size), key, value;
-    struct shard_data data;
-    if ((!request->is_before_fields && !request->is_before_long_strings) ||
-        request->first.data[0] != 'd' || request->row_offset != 0)
-        return false;
-    while (store_rows_next(&rest, &key, &value)) {
-        if (key.size > SHARD_KEY_DATA_SIZE &&
-            base_key_is_flush(
-                base_bytes_of(key.data + SHARD_KEY_DATA_SIZE, key.size - SHARD_KEY_DATA_SIZE)))
-            return true;
-        if (shard_data_read(value, &data) == TORC_OK && data.is_head &&
-            (collection_head_is_long_string(data.value) ||
-             (request->is_before_fields &&
-              (collection_head_is_timed(data.value) || collection_head_is_extended(data.value)))))
-            return true;
-    }
-    return false;
 }
 
 enum torc_status snapshot_range_read(struct snapshot_range *range,
@@ -278,7 +223,7 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
     if (status == TORC_OK &&
         request->row_offset >= STORE_ROW_HEAD_SIZE + reading->key.size + reading->value.size)
         status = TORC_MALFORMED;
-    range->size = range->joined_count = 0;
+    range->size = 0;
     while (status == TORC_OK && add_row(range, request, reading))
         status = reading_peek(range, reading);
     if (status == TORC_IO && range->size > 0)
@@ -291,10 +236,6 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
                               : range->size == 0 && is_stored(range, request->first);
         status = lacks_rows ? TORC_DAMAGED : TORC_OK;
     }
-    if (status == TORC_OK && has_unknown_row(range, request))
-        status = TORC_NEWER;
-    if (status == TORC_OK && request->wants_old_tables && range->size > 0)
-        range->size = snapshot_old_tables_convert(range->rows, range->size);
     if (status == TORC_OK)
         *ret_rows = base_bytes_of(range->rows, range->size);
     return status;

@@ -28,22 +28,11 @@ struct snapshot_range_request {
     size_t size;       /* The answer ends with the row that reaches this size, or earlier. */
     size_t piece_size; /* A larger row comes alone, in pieces of this size. */
     size_t row_offset; /* The reader has so many bytes of the first row. */
-    /* The reader gets the rows as shard/snapshot/old_tables.h converts them. Needs `piece_size` SIZE_MAX and
-     * `row_offset` 0. */
-    bool wants_old_tables;
-    bool
-        is_before_fields; /* The reader would take a timed or extended head (lib/collection/head.h) for damage. */
-    bool
-        is_before_long_strings; /* The same for the head of a long string, and the mark of a flush. */
-    /* The reader cannot decode a head with pending bytes (shard/machine/format/pending_bytes.h). It gets the whole value
-     * in the place of that head, and passes over the piece. */
-    bool is_before_pending;
 };
 
 /* Gets the next packed rows (shard/store/state/kv.h), which are valid until the next call. They are empty only at the end.
  * TORC_DAMAGED: the rows do not read back, or do not match their sums. TORC_MALFORMED: `row_offset` is not in
- * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. TORC_NEWER: see
- * `is_before_fields` and `is_before_long_strings`. */
+ * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. */
 enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows) TORC_MUST_CHECK;

@@ -25,12 +25,7 @@
 #include "lib/collection/head.h"
 
 enum {
-    FORMAT_OF_KEYS = 1,
-    FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
-    FORMAT_WITH_COLLECTIONS = 3,
-    FORMAT_WITH_CODE = 4,
-    FORMAT_WITH_NEW_HEADS = 5, /* An older tool would call timed or extended heads damaged. */
-    FORMAT_WITH_LONG_STRINGS = 6,
+    FORMAT = 6, /* Each format only adds to the one before, so one reader takes them all. */
     MANIFEST_SIZE_MAX = 64 << 10,
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
@@ -65,14 +60,8 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    int format = manifest->long_strings > 0 ? FORMAT_WITH_LONG_STRINGS
-                 : manifest->timed_hashes + manifest->extended_streams > 0 ? FORMAT_WITH_NEW_HEADS
-                 : manifest->code_rows > 0                                 ? FORMAT_WITH_CODE
-                 : manifest->collections > 0                               ? FORMAT_WITH_COLLECTIONS
-                 : manifest->users > 0                                     ? FORMAT_WITH_USERS
-                                                                           : FORMAT_OF_KEYS;
-    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", format, "cluster",
-                             manifest->cluster, "taken", manifest->taken, "keys",
+    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", manifest->format,
+                             "cluster", manifest->cluster, "taken", manifest->taken, "keys",
                              (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
                              "checksum", json_sprintf("%016" PRIx64, manifest->checksum));
     if (manifest->users > 0) {
@@ -145,6 +134,7 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
 {
     *archive = (struct admin_archive){
         .dir = dir, .dir_fd = -1, .block = base_builder_empty(base_allocator_system())};
+    archive->manifest.format = FORMAT;
     base_builder_resize(&archive->block, BLOCK_HEAD_SIZE);
     if (admin_objects_is_remote(dir)) {
         bool good = admin_upload_open(&archive->upload, dir);
@@ -418,7 +408,8 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     if (!load_manifest(dir, &error, &json))
         return false;
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_LONG_STRINGS) {
+    json_int_t format = json_integer_value(json_object_get(json, "format"));
+    if (format > FORMAT) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
                json_unpack_ex(json, &error, 0,
@@ -434,6 +425,7 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
                    dir);
     } else {
         *ret_manifest = (struct admin_manifest){
+            .format = (int)format,
             .keys = (uint64_t)keys,
             .bytes = (uint64_t)bytes,
             .checksum = strtoull(checksum, NULL, 16),

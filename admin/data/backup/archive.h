@@ -31,6 +31,7 @@ struct admin_record {
 typedef bool (*admin_record_taker)(void *context, const struct admin_record *record);
 
 struct admin_manifest {
+    int format;
     char cluster[33], taken[32];    /* The cluster's id, and the time as "2026-01-02T03:04:05Z". */
     uint64_t keys, bytes, checksum; /* These describe the file of keys. */
     uint64_t users, users_checksum; /* These describe the file of users. 0 users: there is none. */

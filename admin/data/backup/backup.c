@@ -111,14 +111,13 @@ static int copy_keys(struct backup *backup, const struct admin_cut_result *taken
     backup->began_ms = admin_now_ms();
     backup->read_size = 0;
     struct admin_spool spool = {.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir};
-    const struct admin_states states = {
-        .shards = taken->shards,
-        .shard_count = taken->shard_count,
-        .vnode_bits = map->vnode_bits,
-        .read = read_range,
-        .context = backup,
-        .clocks = taken->clocks,
-        .spool = map->feature_level >= CLUSTER_LEVEL_COLLECTIONS ? &spool : NULL};
+    const struct admin_states states = {.shards = taken->shards,
+                                        .shard_count = taken->shard_count,
+                                        .vnode_bits = map->vnode_bits,
+                                        .read = read_range,
+                                        .context = backup,
+                                        .clocks = taken->clocks,
+                                        .spool = &spool};
     if (admin_extract(&states, take_record, backup, &flaw))
         return 0;
     snprintf(backup->failure, sizeof(backup->failure), "%s",
@@ -197,8 +196,6 @@ static int try_once(struct backup *backup)
 
 static int make(struct backup *backup)
 {
-    if (admin_level_require(backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS, "backups") != 0)
-        return 1;
     /* Lets the command release the nodes' views and delete its file. */
     admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     for (int tries = 1, busy_tries = 0;; tries++) {
@@ -366,14 +363,13 @@ static void report(const struct backup *backup)
         printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
-               "(docs/reference/old-versions.md#missing-keys-from-earlier-versions).\n",
+               "(docs/run/upgrading.md#missing-keys-from-earlier-versions).\n",
                admin_count(missing, keys));
     if (backup->held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->held_ms);
     if (backup->lacks_sums)
-        printf("Not all shards keep checksums of their rows yet, so a key that a leader has lost "
-               "would "
-               "be missing unnoticed. `torc-admin upgrade` turns them on.\n");
+        printf("Not all shards keep checksums of their rows yet: they still count their rows after "
+               "an upgrade. So a key that a leader has lost would be missing unnoticed.\n");
 }
 
 static const struct admin_usage usage = {

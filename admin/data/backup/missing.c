@@ -32,7 +32,6 @@ struct missing {
     struct admin_refill *refill;
     /* The verification fills these in. */
     uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
-    bool has_databases;
     struct base_builder too_large, functions;
     struct admin_receipts receipts; /* Only the receipts of selected keys. */
     enum admin_functions_fate functions_fate;
@@ -80,8 +79,7 @@ static bool fits(const struct missing *run, const struct admin_record *record)
         return record->value.size <= map->limits.value_size_max;
     return admin_part_largest_page(record->value) <=
                (size_t)map->limits.value_size_max + COLLECTION_PAGE_SLACK &&
-           run->size <= COLLECTION_SIZE_MAX &&
-           (!record->has_more || map->feature_level >= CLUSTER_LEVEL_STAGES);
+           run->size <= COLLECTION_SIZE_MAX;
 }
 
 static bool survey_record(void *context, const struct admin_record *record)
@@ -97,7 +95,6 @@ static bool survey_record(void *context, const struct admin_record *record)
     if (!run->is_wanted)
         return true;
     run->selected += !record->continues;
-    run->has_databases |= base_key_is_marked(key);
     if (!fits(run, record))
         admin_numbers_add(&run->too_large, run->number);
     return true;
@@ -108,7 +105,7 @@ static bool takes_functions(const struct missing *run)
 {
     const struct cluster_map *map = &run->view->map;
     return run->functions.size > 0 && run->wish->patterns.count == 0 &&
-           run->wish->database == ADMIN_NO_DATABASE && map->feature_level >= CLUSTER_LEVEL_CACHES &&
+           run->wish->database == ADMIN_NO_DATABASE &&
            run->functions.size <= map->limits.value_size_max;
 }
 
@@ -173,9 +170,6 @@ static int prepare(struct missing *run)
         return code;
     if (!admin_archive_read(wish->dir, wish->manifest, "verifying", survey_record, run))
         return 2;
-    if (run->has_databases && map->feature_level < CLUSTER_LEVEL_DATABASES)
-        return admin_fail("the keys need several databases, and this cluster has only one; run "
-                          "`torc-admin upgrade` first");
     if (run->selected == 0 && run->receipts.count == 0 && !takes_functions(run))
         return admin_fail("nothing was restored: %s",
                           wish->manifest->keys == 0

@@ -39,7 +39,6 @@ struct restore {
     struct admin_view view;
     enum admin_settings_way way;
     char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
-    bool marks;                       /* The cluster's feature level has the mark. */
     bool resumes;                     /* An earlier restore of this backup has left the mark. */
     uint64_t lasting;                 /* Keys of the backup without an expiry. */
     size_t key_size_max, string_size_max, page_size_max; /* The largest ones in the backup. */
@@ -56,12 +55,6 @@ static bool check_record(void *context, const struct admin_record *record)
     restore->lasting += record->expiry_ms == 0 && !record->continues &&
                         !base_key_is_code(record->key) &&
                         (!record->is_collection || admin_part_times(record->value).last_ms == 0);
-    if (base_key_is_marked(record->key) &&
-        restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
-        admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
-                   "upgrade` first");
-        return false;
-    }
     restore->key_size_max = larger(restore->key_size_max, base_key_read(record->key).name.size);
     if (record->is_collection)
         restore->page_size_max =
@@ -101,31 +94,6 @@ static int check_limits(const struct restore *restore)
 static bool sets_users(const struct restore *restore)
 {
     return restore->manifest.users > 0 && !restore->keeps_users;
-}
-
-/* Whether the cluster's feature level has all kinds of values that the backup has. */
-static int check_types(const struct restore *restore)
-{
-    const struct admin_manifest *manifest = &restore->manifest;
-    const struct cluster_map *map = &restore->view.map;
-    if (manifest->collections > 0 &&
-        admin_level_require(map->feature_level, CLUSTER_LEVEL_COLLECTIONS,
-                            "the backup's hashes, lists, sets, sorted sets or streams") != 0)
-        return 1;
-    if (manifest->timed_hashes > 0 &&
-        admin_level_require(map->feature_level, CLUSTER_LEVEL_FIELDS,
-                            "the backup's hashes whose fields expire") != 0)
-        return 1;
-    if (manifest->extended_streams > 0 &&
-        admin_level_require(
-            map->feature_level, CLUSTER_LEVEL_FIELDS,
-            "the backup's streams that have used idempotent producers, XNACK or CLAIM") != 0)
-        return 1;
-    if (manifest->long_strings > 0 &&
-        admin_level_require(map->feature_level, CLUSTER_LEVEL_COSTS,
-                            "the backup's strings above value_size_max") != 0)
-        return 1;
-    return 0;
 }
 
 /* Whether this cluster may be filled at all. `count` is the number of its keys. */
@@ -169,18 +137,9 @@ static int check_target(const struct restore *restore, uint64_t count)
     admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
     if (check_empty(restore, count) != 0)
         return 1;
-    if (sets_users(restore) &&
-        admin_level_require(map->feature_level, CLUSTER_LEVEL_ACCESS,
-                            "the backup's users, which --keep-users leaves out") != 0)
-        return 1;
     if (sets_users(restore) && refuses_first_user(&restore->view.status))
         return admin_fail(
             "the backup has users, which --keep-users leaves out: " ACCESS_USERS_NEED_KEYS);
-    if (check_types(restore) != 0)
-        return 1;
-    if (manifest->code_rows > 0 && admin_level_require(map->feature_level, CLUSTER_LEVEL_CACHES,
-                                                       "the backup's scripts or functions") != 0)
-        return 1;
     FILE *out = admin_out();
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
@@ -197,21 +156,14 @@ static int check_target(const struct restore *restore, uint64_t count)
     admin_settings_print(json_object_get(restore->wish.fields, "settings"), out);
     if (count > 0 && !restore->resumes)
         admin_harm(ADMIN_DELETES_DATA, "Keys that the backup has too lose their present values.");
-    if (restore->marks)
-        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-                   "Clients get the error LOADING until the restore has ended.");
-    else
-        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-                   "Keep clients away: below feature level %d the cluster serves, and looks "
-                   "healthy, also if the restore does not end. `torc-admin upgrade` raises the "
-                   "level.",
-                   CLUSTER_LEVEL_GUARDS);
+    admin_harm(ADMIN_INTERRUPTS_CLIENTS,
+               "Clients get the error LOADING until the restore has ended.");
     return 0;
 }
 
 static int mark(struct restore *restore, bool begins)
 {
-    return restore->marks ? admin_loading_set(&restore->view, restore->source, begins) : 0;
+    return admin_loading_set(&restore->view, restore->source, begins);
 }
 
 static int verify(struct restore *restore)
@@ -299,7 +251,6 @@ static int fill(struct restore *restore)
 {
     char number[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &restore->manifest;
-    const char *again = restore->marks ? "run it again" : "run it again with --overwrite";
     uint64_t count;
     if (!admin_writer_count(restore->writer, &count))
         return 1;
@@ -318,11 +269,11 @@ static int fill(struct restore *restore)
          admin_backup_users_restore(&restore->users, restore->view.status.map) != 0) ||
         !admin_archive_read(restore->dir, manifest, "restoring", put_record, restore) ||
         !admin_writer_count(restore->writer, &count))
-        return admin_fail("the restore is not complete; %s", again);
+        return admin_fail("the restore is not complete; run it again");
     if (count < restore->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
-                          "clients, and %s",
-                          admin_count(count, number), again);
+                          "clients, and run it again",
+                          admin_count(count, number));
     if (mark(restore, false) != 0)
         return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
@@ -345,7 +296,6 @@ static void name_source(struct restore *restore)
              MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
              is_point ? restore->point.cut : restore->manifest.checksum, restore->manifest.cluster,
              restore->manifest.taken, point);
-    restore->marks = restore->view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
     restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
 }
 
@@ -387,7 +337,7 @@ static int restore_missing(struct restore *restore)
     wish->taken_ms = find_taken_ms(restore);
     wish->shift_ms = restore->shift_ms;
     settings_plan(restore, ADMIN_SETTINGS_KEEP);
-    return check_types(restore) != 0 ? 1 : admin_missing_restore(wish, &restore->view);
+    return admin_missing_restore(wish, &restore->view);
 }
 
 static int check_options(const struct restore *restore)

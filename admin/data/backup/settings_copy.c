@@ -11,7 +11,7 @@
 
 uint32_t admin_settings_string_size_max(const struct admin_saved_settings *settings)
 {
-    return wire_string_size_max(&settings->limits, settings->string_size_max, CLUSTER_LEVEL_COSTS);
+    return wire_string_size_max(&settings->limits, settings->string_size_max, TORC_LEVEL_SERVED);
 }
 
 static uint32_t limit_plan(uint32_t source, uint32_t own, enum admin_settings_way way)

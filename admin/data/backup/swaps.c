@@ -44,10 +44,6 @@ static bool ask(const struct admin_view *view, struct admin_caller *caller, uint
 
 bool admin_last_swap(struct admin_view *view, uint64_t *ret_unix_ms)
 {
-    if (view->map.feature_level < CLUSTER_LEVEL_DATABASES) {
-        *ret_unix_ms = 0;
-        return true;
-    }
     struct admin_caller *caller = admin_caller_new(&view->map.cluster);
     bool is_known = ask(view, caller, ret_unix_ms);
     struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);

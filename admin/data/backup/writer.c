@@ -40,8 +40,8 @@ struct admin_writer {
 
 struct admin_writer *admin_writer_new(const struct admin_view *view)
 {
-    struct torc *torc = admin_handle_open(
-        &view->map, view->map.feature_level >= CLUSTER_LEVEL_GUARDS, ADMIN_PATIENCE_TIMEOUT_MS_MIN);
+    struct torc *torc =
+        admin_handle_open(&view->map, true /* is_loader */, ADMIN_PATIENCE_TIMEOUT_MS_MIN);
     if (torc == NULL)
         return NULL;
     struct admin_writer *writer = base_alloc_zero(base_allocator_system(), sizeof(*writer));

@@ -13,7 +13,7 @@
 
 struct admin_writer;
 
-/* Borrows the view. From feature level 7 on, it writes only while the cluster has the loading mark. */
+/* Borrows the view. It writes only while the cluster has the loading mark. */
 struct admin_writer *admin_writer_new(const struct admin_view *view);
 void admin_writer_free(struct admin_writer *writer);
 /* Is an admin_record_taker, with the writer as its context. No key may come twice, except in parts. */

@@ -36,7 +36,7 @@ struct admin_instant {
     enum round round;
     uint64_t question, deadline_us; /* All questions of a round have one id. */
     uint64_t held_at_us;            /* BASE_NEVER: no node holds. */
-    uint64_t told_us; /* The longest hold that a node has told. BASE_NEVER: an old node has not. */
+    uint64_t told_us;               /* The longest hold that a node has told. */
     struct admin_cut_survey survey;
     uint64_t newest_version; /* The newest map in the last statuses, and a node that has it. */
     uint32_t newest_node;
@@ -203,7 +203,7 @@ static void leaders_note(struct admin_instant *instant)
         fail(instant, ADMIN_CUT_FAILED,
              "no node answers: all are down or cut off, or refuse this key");
     instant->next_group = instant->map.next_group;
-    result->lacks_sums = instant->map.feature_level < CLUSTER_LEVEL_GUARDS;
+    result->lacks_sums = false;
     for (uint32_t g = 1; g < instant->map.group_count; g++)
         leader_note(instant, &instant->map.groups[g]);
     for (size_t i = 0; i < result->shard_count && will_hold(instant); i++)
@@ -275,9 +275,7 @@ static void round_end(struct admin_instant *instant, uint64_t now_us)
     if (instant->held_at_us != BASE_NEVER &&
         (round == END || (round == RELEASE && !has_failed(instant)))) {
         instant->result.span_us = now_us - instant->held_at_us;
-        instant->result.paused_us = round == END || instant->told_us == BASE_NEVER
-                                        ? instant->result.span_us
-                                        : instant->told_us;
+        instant->result.paused_us = round == END ? instant->result.span_us : instant->told_us;
         instant->held_at_us = BASE_NEVER;
     }
     for (uint32_t i = 0; i < instant->map.node_count; i++) {
@@ -350,8 +348,7 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
     if (!peer->is_asked || result->id != instant->question)
         return;
     peer->is_asked = false;
-    uint64_t told_us =
-        payload.size == 4 ? base_get_le32(payload.data) * UINT64_C(1000) : BASE_NEVER;
+    uint64_t told_us = payload.size == 4 ? base_get_le32(payload.data) * UINT64_C(1000) : 0;
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
     if (result->status != TORC_OK && instant->round != END)

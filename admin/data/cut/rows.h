@@ -17,7 +17,7 @@ struct admin_row_range {
 };
 
 struct admin_shard_clock { /* As in ReplicaStatus. */
-    uint64_t clock, ahead_ms, behind_ms;
+    uint64_t clock, ahead_ms;
 };
 
 #endif /* TORC_ADMIN_DATA_CUT_ROWS_H */

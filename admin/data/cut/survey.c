@@ -12,15 +12,14 @@ void admin_cut_survey_fini(struct admin_cut_survey *survey)
 
 static struct admin_seen_replica seen_of(const Torc__Wire__ReplicaStatus *status, uint32_t node)
 {
-    struct admin_seen_replica seen = {
-        .shard = status->group,
-        .node = node,
-        .id = status->replica,
-        .leads = status->role == ROLE_LEADER && status->serving,
-        .is_counting = status->counting,
-        .count_differs = status->count_differs,
-        .commits_long = status->commits_long,
-        .clock = {status->clock, status->clock_ahead_ms, status->clock_behind_ms}};
+    struct admin_seen_replica seen = {.shard = status->group,
+                                      .node = node,
+                                      .id = status->replica,
+                                      .leads = status->role == ROLE_LEADER && status->serving,
+                                      .is_counting = status->counting,
+                                      .count_differs = status->count_differs,
+                                      .commits_long = status->commits_long,
+                                      .clock = {status->clock, status->clock_ahead_ms}};
     if (status->generation != NULL && !status->lost)
         seen.generation = (struct base_generation){.round = status->generation->round,
                                                    .node = status->generation->node,

@@ -17,8 +17,7 @@ void admin_row_to_unix(const struct admin_shard_clock *clock, bool is_stored, st
 {
     if (row->expiry_ms != 0 && row->expiry_ms < BASE_HLC_NEVER_MS &&
         !(is_stored && is_unix(clock, row->expiry_ms, row->version)))
-        row->expiry_ms =
-            base_hlc_expiry_to_unix(row->expiry_ms, clock->ahead_ms) + clock->behind_ms;
+        row->expiry_ms = base_hlc_expiry_to_unix(row->expiry_ms, clock->ahead_ms);
     if (!row->is_head || clock->ahead_ms == 0)
         return;
     /* All fields of a hash share one shift, so its first expiry decides for all. */

@@ -139,7 +139,7 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
 {
     struct node_core *node = backups->node;
     bool is_of_recorder = request->arguments.len > 0;
-    /* Older tools do not know the mark. */
+    /* The tool's map may be older than the mark. */
     if (cluster_map_is_loading(&node->map) && !node_mark_allows_holds(node->map.settings.mark))
         return "has only a part of the keys: a restore or an import has not ended";
     if (node_holds(node))
@@ -168,7 +168,6 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
                              .began_ms = node->now_ms,
                              .holds_until_ms = node->now_ms + hold_ms,
                              .drains_stages = !request->yields,
-                             .is_before_fields = request->hold_ms == 0,
                              .is_of_recorder = is_of_recorder,
                              .summaries = summaries_note(node, is_of_recorder),
                              .used_ms = node->now_ms};
@@ -188,17 +187,12 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
     node_get_end(&backup->get);
     snapshot_key_set(&backup->first, node->allocator, first);
     snapshot_key_set(&backup->end, node->allocator, end);
-    backup->reading = (struct snapshot_range_request){
-        .first = base_bytes_of(backup->first.data, first.size),
-        .end = base_bytes_of(backup->end.data, end.size),
-        .size = ROWS_SIZE,
-        .piece_size = request->takes_pieces ? NODE_PIECE_SIZE : SIZE_MAX,
-        .row_offset = request->takes_pieces ? request->row_offset : 0,
-        /* Tools that take pieces are younger than the tables of level 7. */
-        .wants_old_tables = !request->takes_pieces,
-        .is_before_fields = backup->is_before_fields,
-        .is_before_long_strings = !request->takes_long_strings,
-        .is_before_pending = request->arguments.len == 0};
+    backup->reading =
+        (struct snapshot_range_request){.first = base_bytes_of(backup->first.data, first.size),
+                                        .end = base_bytes_of(backup->end.data, end.size),
+                                        .size = ROWS_SIZE,
+                                        .piece_size = NODE_PIECE_SIZE,
+                                        .row_offset = request->row_offset};
     return true;
 }
 
@@ -213,11 +207,7 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
         return;
     const char *refusal = status == TORC_OK        ? NULL
                           : status == TORC_DAMAGED ? "has damaged rows"
-                          : status == TORC_NEWER && !backup->is_before_fields
-                              ? "has keys that only torc-admin 0.23.0 or later can read"
-                          : status == TORC_NEWER
-                              ? "has keys that only torc-admin 0.18.0 or later can read"
-                              : "was asked for a piece beyond its row";
+                                                   : "was asked for a piece beyond its row";
     /* A GET may span shards, so it does not tell which one is damaged. */
     if (status == TORC_DAMAGED && !gets && first.size >= SHARD_KEY_SPACE_SIZE)
         node_mark_damaged(node, base_get_be32(first.data + 1));
@@ -278,6 +268,8 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         *ret_reader = backup;
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
+        if (!request->takes_long_strings) /* Such a tool would copy flushed keys. */
+            return "has keys that only torc-admin 0.23.0 or later can read";
         if (!take_read(node, backup, request))
             return "was asked for an empty range";
         *ret_reader = backup;

@@ -38,7 +38,6 @@ struct node_backup {
     uint64_t holds_until_ms; /* No group applies entries, unless it is BASE_NEVER. */
     uint32_t held_ms; /* Once the hold has ended. The answer to RELEASE has it as its payload. */
     bool drains_stages;
-    bool is_before_fields; /* The tool is older than feature level 18: its HOLD named no limit. */
     bool is_of_recorder;
     /* Only for a recorder: the shards that the node led at the HOLD. */
     struct base_builder summaries;

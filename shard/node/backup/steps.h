@@ -69,7 +69,7 @@ struct node_summary { /* One shard. */
     uint32_t shard;
     bool is_loading; /* A restore or an import has not ended. */
     bool has_tables; /* Each vnode has a row with the table of databases among its keys. */
-    bool is_closed;  /* Its journal gets no further change. Nodes before 0.20.2 never say so. */
+    bool is_closed;  /* Its journal gets no further change. */
     bool is_known;   /* The recorder has named this digest, so `vnodes` is empty. */
     uint64_t digest; /* The hash of all vnodes. */
     uint64_t clock;
@@ -77,7 +77,7 @@ struct node_summary { /* One shard. */
     struct base_bytes vnodes;
     /* Attempts as txn_attempt_write writes them. A committed one may still be prepared in other shards. */
     struct base_bytes prepared, committed;
-    struct base_bytes flushes; /* Only from feature level 23 on. */
+    struct base_bytes flushes;
 };
 
 void node_summary_add(struct base_builder *answer, const struct node_summary *summary);

@@ -3,8 +3,8 @@
  *
  * Rows of replicas can be compared only at the same slot. So the tool pauses all replicas of one group, and
  * learns their applied slots. Each replica then applies up to the highest of these, takes a view, and goes on.
- * The tool has the view read step by step (shard/snapshot/audit.h). Nothing is written to a log, so this works
- * at every feature level, and a tool that dies leaves nothing behind.
+ * The tool has the view read step by step (shard/snapshot/audit.h). Nothing is written to a log, so a tool
+ * that dies leaves nothing behind.
  */
 #include "shard/node/backup/backups_int.h"
 #include "shard/snapshot/audit.h"

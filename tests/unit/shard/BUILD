@@ -506,7 +506,6 @@ torc_unit_test(
         "//lib/value",
         "//ring",
         "//shard/machine",
-        "//shard/snapshot",
         "//tests/lib:machine_fixture",
     ],
 )

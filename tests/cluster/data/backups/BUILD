@@ -6,19 +6,6 @@ torc_python_test(
     script = "keep.py",
 )
 
-# The commands of docs/reference/old-versions.md, as a reader types them.
-torc_python_test(
-    name = "copying_test",
-    size = "large",
-    script = "copying.py",
-    data = [
-        "//docs:packaged",
-        "//tests/released:c16b9f9.tar.xz",
-        "//tests/released:released.py",
-    ],
-    tags = ["long"],
-)
-
 # Collections through moves, a rebuild, a backup and restores.
 torc_python_test(
     name = "collections_test",

@@ -236,7 +236,7 @@ def restore_elsewhere(backup, kept, ring):
 
 def collections_are_kept(cluster):
     cluster.create(shards=1)
-    assert cluster.ask("backup", cluster.dir / "strings")["format"] == 1
+    assert cluster.ask("backup", cluster.dir / "strings")["format"] == 6
     kept, ring = fill_all(cluster), ring_elements(cluster)
     assert cluster.ask("key", "kept:deep:zset")["value"]["type"] == "zset"
 
@@ -252,7 +252,7 @@ def collections_are_kept(cluster):
             cluster.admin("replica", "replace", shard, 2, "--yes", expect=0)
             cluster.admin("leader", "transfer", shard, 2, "--yes", expect=0)
         result = cluster.ask("backup", backup)
-    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (3, 23, 22, True), result
+    assert (result["format"], result["keys"], result["collections"], result["summed"]) == (6, 23, 22, True), result
     assert sorted(os.listdir(backup)) == ["backup.json", "keys.torc"]
     assert cluster.ask("backup", backup, "--check")["collections"] == 22
     assert cluster.ask("verify") == {"keys": 22, "flaws": [], "uncompared": []}

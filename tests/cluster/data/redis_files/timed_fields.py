@@ -92,7 +92,7 @@ def all_ways_keep_expiries(cluster):
     old.stop()
 
     backup, told = backup_of(cluster)
-    assert (told["format"], told["timed_hashes"]) == (5, 4), told
+    assert (told["format"], told["timed_hashes"]) == (6, 4), told
     for words in ([], ["--missing"]):
         refill(cluster, torc, "restore", backup, *words)
         assert_filled(torc)

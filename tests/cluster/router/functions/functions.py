@@ -143,7 +143,7 @@ def code_is_kept(cluster):
 
     back = exported(cluster, 210)
     assert back.all(["FCALL", "mine", 0], ["FCALL", "size", 0]) == [3, 80000]
-    assert admin_json(cluster, "backup", cluster.dir / "backup", "--check")["format"] == 4
+    assert admin_json(cluster, "backup", cluster.dir / "backup", "--check")["code_rows"] > 0
     flushed(first, second)
     cluster.admin("restore", cluster.dir / "backup", "--yes", expect=0)
     wait_until(lambda: second("FCALL", "mine", 0) == 3, "the router has the restored functions")

@@ -213,11 +213,11 @@ def users_survive_a_restore(cluster):
     cluster.create(count=1)
     plain, backup = cluster.dir / "plain", cluster.dir / "backup"
     cluster.admin("backup", plain, expect=0)
-    assert json.loads((plain / "backup.json").read_text())["format"] == 1
+    assert "users" not in json.loads((plain / "backup.json").read_text())
     check_the_tool(cluster)
     users = users_of(cluster)
     cluster.admin("backup", backup, expect=0)
-    assert json.loads((backup / "backup.json").read_text())["format"] == 2
+    assert json.loads((backup / "backup.json").read_text())["users"] > 0
     assert (backup / "users.torc").stat().st_mode & 0o777 == 0o600
 
     cluster.stop(1, "router")

@@ -16,7 +16,6 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
     for name in [
         "audit_test",
         "install_test",
-        "old_tables_test",
         "range_test",
         "rows_test",
         "sender_test",

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "lib/base/key.h"
-#include "lib/collection/head.h"
 #include "tests/unit/shard/snapshot/fixture.h"
 
 enum { PIECE_SIZE = 100 };
@@ -68,79 +66,5 @@ Test(snapshot_range, a_piece_beyond_its_row_is_refused)
                                                    .row_offset = 999};
     cr_assert_eq(snapshot_range_read(range, &request, &answer), TORC_MALFORMED);
     snapshot_range_free(range);
-    close_stores();
-}
-
-Test(snapshot_range, an_older_reader_gets_no_head_that_it_would_call_damaged)
-{
-    const uint8_t flags[] = {0, COLLECTION_HEAD_TIMED, COLLECTION_HEAD_EXTENDED};
-    open_stores();
-    for (size_t i = 0; i < 2 * sizeof(flags); i++) {
-        uint8_t row[SHARD_DATA_HEAD_SIZE + 2 + SHARD_HEAD_TAIL_SIZE] = {0};
-        shard_data_head_write(row, 1, 0);
-        row[SHARD_DATA_HEAD_SIZE + 1] = flags[i / 2];
-        shard_data_mark_head(row, 2);
-        struct store_batch *batch = store_batch_new(allocator);
-        store_batch_put(batch, base_bytes_text("dkey"), base_bytes_of(row, sizeof(row)));
-        write_source(batch);
-        const struct snapshot_range_request request = {.first = base_bytes_text("dk"),
-                                                       .end = base_bytes_text("dl"),
-                                                       .size = 50,
-                                                       .piece_size = PIECE_SIZE,
-                                                       .is_before_fields = i % 2 == 1};
-        struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
-        struct base_bytes answer;
-        cr_assert_eq(snapshot_range_read(range, &request, &answer),
-                     request.is_before_fields && flags[i / 2] != 0 ? TORC_NEWER : TORC_OK);
-        snapshot_range_free(range);
-    }
-    close_stores();
-}
-
-Test(snapshot_range, an_older_tool_gets_no_long_string)
-{
-    uint8_t row[SHARD_DATA_HEAD_SIZE + 2 + SHARD_HEAD_TAIL_SIZE] = {0};
-    struct snapshot_range_request request = {.first = base_bytes_text("dk"),
-                                             .end = base_bytes_text("dl"),
-                                             .size = 50,
-                                             .piece_size = PIECE_SIZE};
-    open_stores();
-    shard_data_head_write(row, 1, 0);
-    row[SHARD_DATA_HEAD_SIZE] = BASE_TYPE_LONG_STRING;
-    shard_data_mark_head(row, 2);
-    struct store_batch *batch = store_batch_new(allocator);
-    store_batch_put(batch, base_bytes_text("dkey"), base_bytes_of(row, sizeof(row)));
-    write_source(batch);
-    for (int is_older = 0; is_older <= 1; is_older++) {
-        struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
-        request.is_before_long_strings = is_older;
-        cr_assert_eq(snapshot_range_read(range, &request, &(struct base_bytes){NULL, 0}),
-                     is_older ? TORC_NEWER : TORC_OK);
-        snapshot_range_free(range);
-    }
-    close_stores();
-}
-
-Test(snapshot_range, an_older_reader_gets_no_rows_beside_the_mark_of_a_flush)
-{
-    uint8_t row[SHARD_DATA_HEAD_SIZE], name[BASE_KEY_TABLE_SIZE];
-    uint8_t key[SHARD_KEY_DATA_SIZE + BASE_KEY_TABLE_SIZE];
-    struct snapshot_range_request request = {.first = base_bytes_text("d"),
-                                             .end = base_bytes_text("e"),
-                                             .size = 50,
-                                             .piece_size = SIZE_MAX};
-    open_stores();
-    shard_data_head_write(row, 1, 0);
-    shard_key_data_write(key, 1, 0, base_key_flush_write(name, 0, BASE_ALL_DATABASES));
-    struct store_batch *batch = store_batch_new(allocator);
-    store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_of(row, sizeof(row)));
-    write_source(batch);
-    for (int is_older = 0; is_older <= 1; is_older++) {
-        struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
-        request.is_before_long_strings = is_older;
-        cr_assert_eq(snapshot_range_read(range, &request, &(struct base_bytes){NULL, 0}),
-                     is_older ? TORC_NEWER : TORC_OK);
-        snapshot_range_free(range);
-    }
     close_stores();
 }

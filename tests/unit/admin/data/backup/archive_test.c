@@ -142,7 +142,7 @@ Test(admin_archive, the_third_format_stays_readable)
     static const char released[] = "tests/released/backup-3";
     cr_assert(admin_archive_manifest(released, &manifest) &&
               admin_archive_read(released, &manifest, "reading", NULL, NULL));
-    cr_assert(manifest.keys == 6 && manifest.collections-- == 5);
+    cr_assert(manifest.format == 3 && manifest.keys == 6 && manifest.collections-- == 5);
     cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
 }
 

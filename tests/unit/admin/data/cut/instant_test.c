@@ -19,7 +19,7 @@ static struct wire_arena *arena;
 static struct base_builder answers;
 static uint64_t now_us; /* It stands still while a test runs the nodes itself. */
 static uint64_t cuts, sent[STEPS];
-static bool is_dead[TRIO_NODES + 1], plays_old_nodes;
+static bool is_dead[TRIO_NODES + 1];
 static int lost_step = -1; /* The leader of shard 1 does not get it. */
 static uint32_t first_leader;
 
@@ -32,13 +32,8 @@ static bool on_send(void *context, const struct cluster_map_node *node, enum wir
     if (type == WIRE_TYPE_BACKUP) {
         Torc__Wire__Backup step = *(const Torc__Wire__Backup *)body;
         sent[step.step]++;
-        step.hold_ms = plays_old_nodes ? 0 : step.hold_ms;
         if ((int)step.step != lost_step || node->id != first_leader)
             trio_send(trio, node->id, type, &step.base);
-    } else if (type == WIRE_TYPE_STATUS_REQUEST) {
-        Torc__Wire__StatusRequest status = *(const Torc__Wire__StatusRequest *)body;
-        status.brief &= !plays_old_nodes;
-        trio_send(trio, node->id, type, &status.base);
     } else {
         trio_send(trio, node->id, type, body);
     }
@@ -131,7 +126,6 @@ static void begin_until_released(void)
 Test(admin_instant, cuts_follow_each_other)
 {
     for (int i = 0; i < 10; i++) {
-        plays_old_nodes = i % 2 == 1;
         cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
         cr_assert_eq(result->shard_count, SHARDS);
         for (uint32_t at = 0; at < SHARDS; at++)
@@ -141,10 +135,8 @@ Test(admin_instant, cuts_follow_each_other)
     cr_assert_eq(admin_instant_map(instant)->feature_level, TORC_LEVEL_MAX);
 }
 
-/* Old nodes would hold for a second, so the tool ends their holds. */
 Test(admin_instant, a_late_node_fails_the_try_and_frees_the_others)
 {
-    plays_old_nodes = true;
     lost_step = TORC__WIRE__BACKUP__STEP__HOLD;
     cr_assert_eq(take(true), ADMIN_CUT_LAPSED);
     cr_assert_eq(sent[TORC__WIRE__BACKUP__STEP__RELEASE], 0);

@@ -9,7 +9,6 @@
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/vnodes/vnodes.h"
-#include "shard/snapshot/range.h"
 #include "tests/lib/machine_fixture.h"
 #include "lib/value/hll.h"
 
@@ -353,38 +352,4 @@ Test(pending_bytes, they_change_no_answer, .timeout = 120)
     cr_assert_gt(heads, ROUNDS / 2);
     for (int i = 0; i < 2; i++)
         fixture_fini(&fixtures[i]);
-}
-
-/* ---- Backups ---- */
-
-Test(pending_bytes, an_older_backup_tool_gets_the_whole_value)
-{
-    struct fixture fixture;
-    uint8_t first[SHARD_KEY_DATA_SIZE + 2] = {0}, end[SHARD_KEY_SPACE_SIZE];
-    start(&fixture, CLUSTER_LEVEL_HISTORY);
-    fixture_do_op(&fixture, op_delete(keys[1]));
-    fixture_do_op(&fixture, op_delete(keys[2]));
-    fixture_do_op(&fixture, op_expire(keys[0], WIRE_IF_ALWAYS, 100000));
-    cr_assert_eq(raise_one(&fixture, 7, 7), 1);
-    struct base_bytes wanted = fixture_do_op(&fixture, op_get(keys[0])).bytes, rows, key, row;
-    struct shard_data data[2];
-    for (int is_old = 0; is_old < 2; is_old++) {
-        shard_key_space_write(first, 'd', FIXTURE_GROUP);
-        shard_key_space_end_write(end, 'd', FIXTURE_GROUP);
-        const struct snapshot_range_request request = {
-            .first = base_bytes_of(first, SHARD_KEY_SPACE_SIZE),
-            .end = base_bytes_of(end, sizeof(end)),
-            .size = 1 << 20,
-            .piece_size = SIZE_MAX,
-            .is_before_pending = is_old};
-        struct snapshot_range *range = snapshot_range_new(fixture.allocator, fixture.kv, NULL);
-        cr_assert_eq(snapshot_range_read(range, &request, &rows), TORC_OK); /* The sum matches. */
-        cr_assert(store_rows_next(&rows, &key, &row));
-        cr_assert_eq(shard_data_read(row, &data[is_old]), TORC_OK);
-        cr_assert(is_old ? base_bytes_equal(data[1].value, wanted) : shard_has_pending(&data[0]));
-        snapshot_range_free(range);
-    }
-    cr_assert(data[1].version == data[0].version && data[1].expiry_ms == data[0].expiry_ms);
-    cr_assert(data[1].piece_size == 0 && data[1].expiry_ms != 0);
-    fixture_fini(&fixture);
 }

@@ -96,27 +96,35 @@ void snapshot_range_free(struct snapshot_range *range)
     base_free(range->allocator, range, sizeof(*range));
 }
 
+/* A backup of the previous release reads the rows of vnodes and transactions by their letter. */
+static uint32_t previous_release_letter_part(struct base_bytes first, struct base_bytes end)
+{
+    uint8_t letter_first[SHARD_KEY_STATE_SIZE], wanted[SHARD_KEY_STATE_SIZE];
+    if (first.size != SHARD_KEY_STATE_SIZE || first.data[0] != 'g' ||
+        first.data[SHARD_KEY_SPACE_SIZE] < 'a' || first.data[SHARD_KEY_SPACE_SIZE] > 'z')
+        return SHARD_PART_NONE;
+    shard_key_letter_write(letter_first, wanted, base_get_be32(first.data + 1),
+                           (char)first.data[SHARD_KEY_SPACE_SIZE]);
+    return base_bytes_equal(end, base_bytes_of(wanted, first.size))
+               ? shard_part_of(first, 0 /* vnode bits: only keys need them */)
+               : SHARD_PART_NONE;
+}
+
 /* Finds the parts whose rows are exactly those of the range. False: there are no such parts. */
 static bool find_parts(struct base_bytes first, struct base_bytes end, uint32_t *ret_first,
                        uint32_t *ret_end)
 {
-    uint8_t letter_first[SHARD_KEY_STATE_SIZE], wanted[SHARD_KEY_STATE_SIZE];
-    if (first.size == SHARD_KEY_SPACE_SIZE &&
-        (first.data[0] == 'd' || first.data[0] == SHARD_PAGE_SPACE)) {
-        shard_key_space_end_write(wanted, (char)first.data[0], base_get_be32(first.data + 1));
-        *ret_first = SHARD_PART_VNODES;
-        *ret_end = SHARD_PART_NONE;
-    } else if (first.size == SHARD_KEY_STATE_SIZE && first.data[0] == 'g' &&
-               first.data[SHARD_KEY_SPACE_SIZE] >= 'a' && first.data[SHARD_KEY_SPACE_SIZE] <= 'z') {
-        shard_key_letter_write(letter_first, wanted, base_get_be32(first.data + 1),
-                               (char)first.data[SHARD_KEY_SPACE_SIZE]);
-        *ret_first = shard_part_of(first, 0 /* vnode bits: only keys need them */);
+    uint8_t wanted[SHARD_KEY_SPACE_SIZE];
+    if (first.size != SHARD_KEY_SPACE_SIZE ||
+        (first.data[0] != 'd' && first.data[0] != SHARD_PAGE_SPACE)) {
+        *ret_first = previous_release_letter_part(first, end);
         *ret_end = *ret_first + 1;
-    } else {
-        return false;
+        return *ret_first != SHARD_PART_NONE;
     }
-    return *ret_first != SHARD_PART_NONE &&
-           base_bytes_equal(end, base_bytes_of(wanted, first.size));
+    shard_key_space_end_write(wanted, (char)first.data[0], base_get_be32(first.data + 1));
+    *ret_first = SHARD_PART_VNODES;
+    *ret_end = SHARD_PART_NONE;
+    return base_bytes_equal(end, base_bytes_of(wanted, first.size));
 }
 
 static void sums_keep(struct snapshot_range *range, uint32_t group, struct shard_sums *sums)
@@ -165,9 +173,9 @@ static enum torc_status find_sums(struct snapshot_range *range,
     return TORC_OK;
 }
 
-/* A backup reads pieces in the middle of the range of their heads, which must go on afterwards. The
- * reader checks pieces against their heads, so no sum is needed for them. */
-static bool is_of_pieces(const struct snapshot_range_request *request)
+/* A backup of the previous release reads pieces in the middle of the range of their heads, which must go on afterwards.
+ * It checks pieces against their heads, so no sum is needed for them. */
+static bool is_previous_release_pieces(const struct snapshot_range_request *request)
 {
     return request->first.data[0] == SHARD_PIECE_SPACE;
 }
@@ -188,14 +196,17 @@ static bool add_row(struct snapshot_range *range, const struct snapshot_range_re
     range->size += size;
     if (size < rest)
         return false;
-    if (!is_of_pieces(request) && range->sums != NULL && shard_sums_cover(range->sums, key))
+    if (!is_previous_release_pieces(request) && range->sums != NULL &&
+        shard_sums_cover(range->sums, key))
         shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
     reading_take(range, reading);
     return offset == 0 && range->size < request->size;
 }
 
-/* A range of one key has no sum. A lookup, which takes another way through the store, checks it instead. */
-static bool is_stored(const struct snapshot_range *range, struct base_bytes key)
+/* Such a backup also reads a range of one key, which has no sum. A lookup, which takes another way through the store,
+ * checks it instead. */
+static bool previous_release_row_is_stored(const struct snapshot_range *range,
+                                           struct base_bytes key)
 {
     struct store_value value;
     if (store_kv_get(range->kv, range->view, key, &value) != TORC_OK)
@@ -208,12 +219,12 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows)
 {
-    struct reading *reading = is_of_pieces(request) ? &range->pieces : &range->main;
+    struct reading *reading = is_previous_release_pieces(request) ? &range->pieces : &range->main;
     bool goes_on =
         base_bytes_equal(request->first, base_bytes_of(reading->next.data, reading->next.size)) &&
         base_bytes_equal(request->end, base_bytes_of(reading->end.data, reading->end.size));
     if (!goes_on) {
-        if (!is_of_pieces(request) && find_sums(range, request) != TORC_OK)
+        if (!is_previous_release_pieces(request) && find_sums(range, request) != TORC_OK)
             return TORC_DAMAGED;
         reading_close(reading);
         snapshot_key_set(&reading->next, range->allocator, request->first);
@@ -231,9 +242,10 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
     if (status == TORC_DAMAGED)
         reading_close(reading);
     if (status == TORC_NOT_FOUND) {
-        bool lacks_rows = range->sums != NULL && !is_of_pieces(request)
-                              ? !shard_sum_equal(range->unread, (struct shard_sum){0})
-                              : range->size == 0 && is_stored(range, request->first);
+        bool lacks_rows =
+            range->sums != NULL && !is_previous_release_pieces(request)
+                ? !shard_sum_equal(range->unread, (struct shard_sum){0})
+                : range->size == 0 && previous_release_row_is_stored(range, request->first);
         status = lacks_rows ? TORC_DAMAGED : TORC_OK;
     }
     if (status == TORC_OK)

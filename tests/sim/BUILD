@@ -124,6 +124,7 @@ cc_library(
         "protocol.c",
         "recorder.c",
         "recording.c",
+        "recording_backup.c",
         "recover_tool.c",
         "resize/check.c",
         "resize/operator.c",
@@ -198,6 +199,7 @@ cc_library(
     ],
     deps = [
         "//admin/change/recover:run",
+        "//admin/data/cut:reader",
         "//admin/data/history/read",
         "//admin/data/objects",
         "//admin/services/record:core",

@@ -1,6 +1,7 @@
 /*
  * `points`: each complete point, as the archive's reader gives it, has exactly the keys and pages that clients could
- * read at its cut. Otherwise a restore loses a write, or has half a transaction. admin/services/record keeps this rule.
+ * read at its cut. Otherwise a restore loses a write, or has half a transaction. The same holds for the rows
+ * that a backup reads. admin/services/record and admin/data/cut keep this rule.
  *
  * The checker uses neither the nodes' views nor their journals. At the moment in which a recorder releases the nodes, it
  * copies the newest rows of all leaders, and makes the changes of transactions that are committed but not yet applied.
@@ -39,7 +40,8 @@ struct sim_points {
     uint64_t complete_us;
     struct cut *cuts;
     size_t cut_count, cut_capacity;
-    struct store_batch *read; /* The rows of the point that is being checked. */
+    struct store_batch *read;   /* The rows of the point that is being checked. */
+    struct store_batch *backup; /* The rows that the running backup has read. */
     /* While a cut is noted: by group, and by vnode. */
     const struct sim_host *leaders[SIM_GROUPS_MAX];
     uint32_t owners[SIM_VNODES_MAX];
@@ -293,26 +295,24 @@ static struct fact fact_of(const struct store_batch *rows, struct base_bytes key
 }
 
 /* Compares the rows that `names` has. Version 0 in the message: the row is absent. */
-static void rows_compare(const struct sim_points *points, const struct cut *cut,
-                         const struct store_batch *names)
+static void rows_compare(const struct sim_points *points, const struct cut *cut, const char *reader,
+                         const struct store_batch *read, const struct store_batch *names)
 {
     const struct sim *sim = points->sim;
     struct base_bytes key, value;
     char name[128];
     for (size_t cursor = 0; store_batch_next(names, &cursor, &key, &value);) {
-        struct fact found = fact_of(points->read, key), wanted = fact_of(cut->rows, key);
+        struct fact found = fact_of(read, key), wanted = fact_of(cut->rows, key);
         if (!are_equal(sim, found, wanted))
-            sim_fail(
-                sim, "points",
-                "point %llu has %s of vnode %u at version %llu with %llu bytes and expiry %llu; "
-                "its cut at %llu us had version %llu, %llu bytes and expiry %llu",
-                (unsigned long long)points->state.head.number,
-                base_log_quote(name, sizeof(name), (const char *)key.data, key.size),
-                ring_vnode(ring_token(key, sim->options.vnode_bits), sim->options.vnode_bits),
-                (unsigned long long)found.version, (unsigned long long)found.size,
-                (unsigned long long)found.expiry_ms, (unsigned long long)cut->at_us,
-                (unsigned long long)wanted.version, (unsigned long long)wanted.size,
-                (unsigned long long)wanted.expiry_ms);
+            sim_fail(sim, "points",
+                     "%s has %s of vnode %u at version %llu with %llu bytes and expiry %llu; "
+                     "its cut at %llu us had version %llu, %llu bytes and expiry %llu",
+                     reader, base_log_quote(name, sizeof(name), (const char *)key.data, key.size),
+                     ring_vnode(ring_token(key, sim->options.vnode_bits), sim->options.vnode_bits),
+                     (unsigned long long)found.version, (unsigned long long)found.size,
+                     (unsigned long long)found.expiry_ms, (unsigned long long)cut->at_us,
+                     (unsigned long long)wanted.version, (unsigned long long)wanted.size,
+                     (unsigned long long)wanted.expiry_ms);
     }
 }
 
@@ -333,16 +333,14 @@ static void counts_compare(const struct sim_points *points, const struct cut *cu
     }
 }
 
-static const struct cut *cut_of(const struct sim_points *points)
+static const struct cut *cut_of(const struct sim_points *points, uint64_t id, const char *reader)
 {
-    const struct admin_history_head *head = &points->state.head;
     const struct cut *cut = points->cuts + points->cut_count;
-    while (cut > points->cuts && cut[-1].id != head->cut)
+    while (cut > points->cuts && cut[-1].id != id)
         cut--;
-    const char *flaw = cut == points->cuts ? "no recorder has released its cut" : cut[-1].flaw;
+    const char *flaw = cut == points->cuts ? "no tool has released its cut" : cut[-1].flaw;
     if (flaw != NULL)
-        sim_fail(points->sim, "points", "point %llu is stored, although %s",
-                 (unsigned long long)head->number, flaw);
+        sim_fail(points->sim, "points", "%s is stored, although %s", reader, flaw);
     return cut - 1;
 }
 
@@ -351,15 +349,17 @@ static const struct cut *point_check(struct sim_points *points, uint64_t number)
 {
     const struct admin_history_visitor visitor = {.row = row_take, .context = points};
     must_read(points, admin_history_read_state(points->reader, number, &points->state));
-    const struct cut *cut = cut_of(points);
+    char name[32];
+    snprintf(name, sizeof(name), "point %llu", (unsigned long long)number);
+    const struct cut *cut = cut_of(points, points->state.head.cut, name);
     if (points->state.head.vnodes_missing != 0)
         return NULL;
     store_batch_clear(points->read);
     must_read(points, admin_history_read_rows(points->reader, &points->state, NULL, &visitor));
     if (cut->is_unreadable)
         return cut;
-    rows_compare(points, cut, cut->rows);
-    rows_compare(points, cut, points->read);
+    rows_compare(points, cut, name, points->read, cut->rows);
+    rows_compare(points, cut, name, points->read, points->read);
     counts_compare(points, cut);
     return cut;
 }
@@ -397,12 +397,43 @@ void check_points_again(struct sim_points *points)
         (void)point_check(points, number);
 }
 
+/* ---- The rows of a backup ---- */
+
+void check_points_backup_begin(struct sim_points *points)
+{
+    store_batch_clear(points->backup);
+}
+
+bool check_points_backup_row(void *context, uint32_t vnode, const struct move_row *row)
+{
+    struct sim_points *points = context;
+    unsigned vnode_bits = points->sim->options.vnode_bits;
+    TORC_ASSERT(row->present && vnode == ring_vnode(ring_token(row->key, vnode_bits), vnode_bits));
+    if (fact_of(points->backup, row->key).version != 0)
+        sim_fail(points->sim, "points", "a backup has a row of vnode %u twice", vnode);
+    row_put(points->backup, row);
+    return true;
+}
+
+void check_points_backup_end(struct sim_points *points, uint64_t id)
+{
+    const struct cut *cut = cut_of(points, id, "a backup");
+    sim_trace(points->sim, "backup", SIM_TOOL, id, store_batch_count(points->backup), 0);
+    if (cut->is_unreadable)
+        return;
+    rows_compare(points, cut, "a backup", points->backup, cut->rows);
+    rows_compare(points, cut, "a backup", points->backup, points->backup);
+    points->sim->coverage->backups_checked++;
+    points->sim->coverage->backups_with_overlay += cut->has_overlay;
+}
+
 struct sim_points *check_points_new(struct sim *sim, struct admin_objects *archive)
 {
     struct sim_points *points = base_alloc_zero(sim->allocator, sizeof(*points));
     points->sim = sim;
     points->reader = admin_history_reader_new(archive, 0 /* threads */);
     points->read = store_batch_new(sim->allocator);
+    points->backup = store_batch_new(sim->allocator);
     admin_history_state_init(&points->state, sim->allocator);
     return points;
 }
@@ -414,6 +445,7 @@ void check_points_free(struct sim_points *points)
         store_batch_free(points->cuts[i].rows);
     base_array_free(allocator, points->cuts, &points->cut_capacity, sizeof(*points->cuts));
     store_batch_free(points->read);
+    store_batch_free(points->backup);
     admin_history_state_fini(&points->state);
     admin_history_reader_free(points->reader);
     base_free(allocator, points, sizeof(*points));

@@ -277,6 +277,8 @@ enum sim_need {
     X(points_checked, SIM_OF_HISTORY)                                                              \
     X(points_incomplete, SIM_OF_HISTORY)                                                           \
     X(points_with_overlay, SIM_OF_HISTORY)                                                         \
+    X(backups_checked, SIM_OF_HISTORY)                                                             \
+    X(backups_with_overlay, SIM_OF_HISTORY)                                                        \
     X(points_amid_a_handover, false)                                                               \
     X(points_after_recovery, false)                                                                \
     X(history_gaps, SIM_OF_HISTORY)                                                                \

@@ -15,7 +15,7 @@
 
 enum {
     RECORDERS_MAX = 2,
-    FIRST_LIFE = 1 << 20, /* Above the lives of all other tools. */
+    FIRST_LIFE = RECORDING_BACKUP_LIFE + 1,
     RESTART_US = 200000,
     AWAY_US_MAX = 5000000,
     JOB_US_MAX = 20000,
@@ -53,6 +53,7 @@ struct call {
 struct sim_recording {
     struct admin_objects *archive;
     struct sim_points *points;
+    struct sim_backup *backup;
     struct recorder recorders[RECORDERS_MAX];
     uint32_t lives;
     struct call *calls;
@@ -393,29 +394,35 @@ void recording_step(struct sim *sim)
     }
     for (size_t i = 0; i < recording->call_count; i++)
         wake_at(sim, recording->calls[i].at_us);
+    wake_at(sim, recording_backup_step(recording->backup, !recording->is_ending));
     wake_at(sim, recording->blow_us);
 }
 
 bool recording_has_route(uint64_t route)
 {
-    return route >= sim_route(SIM_TOOL, FIRST_LIFE) && route <= sim_route(SIM_TOOL, UINT32_MAX);
+    return route >= sim_route(SIM_TOOL, RECORDING_BACKUP_LIFE) &&
+           route <= sim_route(SIM_TOOL, UINT32_MAX);
 }
 
 void recording_receive(struct sim *sim, const struct sim_head *head,
                        const struct wire_envelope *envelope)
 {
-    for (uint32_t i = 0; i < RECORDERS_MAX && sim->recording != NULL; i++) {
+    const ProtobufCMessage *body;
+    if (sim->recording == NULL || !recording_has_route(head->to_route))
+        return;
+    if (wire_body_read(sim->arena, envelope, &body) != TORC_OK)
+        sim_fail(sim, "codec", "node %u sends a recorder a body that does not decode",
+                 envelope->node);
+    if (head->to_route == sim_route(SIM_TOOL, RECORDING_BACKUP_LIFE))
+        recording_backup_receive(sim->recording->backup, envelope, body);
+    for (uint32_t i = 0; i < RECORDERS_MAX; i++) {
         struct recorder *recorder = &sim->recording->recorders[i];
-        const ProtobufCMessage *body;
         if (recorder->core == NULL || head->to_route != sim_route(SIM_TOOL, recorder->life))
             continue;
-        if (wire_body_read(sim->arena, envelope, &body) != TORC_OK)
-            sim_fail(sim, "codec", "node %u sends a recorder a body that does not decode",
-                     envelope->node);
         admin_recorder_receive(recorder->core, envelope, body, clock_us(recorder));
         recorder->due_us = sim->now_us;
-        wake_at(sim, sim->now_us);
     }
+    wake_at(sim, sim->now_us);
 }
 
 /* ---- The phases ---- */
@@ -431,6 +438,7 @@ void recording_begin(struct sim *sim)
     recording->journal_size = UINT64_C(16) << (sim_chance(sim, 600) ? 10 : 16);
     if (recording->scenario == JOURNAL_OVERFLOWS)
         recording->journal_size = CLUSTER_JOURNAL_LIMIT_MIN;
+    recording->backup = recording_backup_new(sim, recording->points, recording->journal_size);
     recording->failures_per_mille = sim_chance(sim, 300) ? 0 : (uint32_t)sim_draw(sim, 1, 150);
     recording->blow_us_mean = sim_draw(sim, 2000000, 10000000);
     recording->blow_us = sim->now_us + recording->blow_us_mean;
@@ -504,6 +512,7 @@ void recording_end(struct sim *sim)
         sim_run_until(sim, sim->now_us + RESTART_US);
     }
     check_points_again(recording->points);
+    recording_backup_free(recording->backup);
     check_points_free(recording->points);
     admin_objects_close(recording->archive);
     base_array_free(sim->allocator, recording->calls, &recording->call_capacity,

@@ -10,10 +10,11 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
+#include "admin/cli/progress.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/access/record.h"
 #include "admin/data/backup/commands.h"
-#include "admin/data/backup/extract.h"
+#include "admin/data/backup/extract_keys.h"
 #include "admin/data/backup/metrics.h"
 #include "admin/data/backup/rotation.h"
 #include "admin/data/backup/spread.h"
@@ -28,58 +29,61 @@
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
 struct backup {
-    const char *dir;              /* The archive's directory, or its place in a bucket. */
-    const char *temp_dir;         /* For the spool. NULL: `dir`. */
-    const char *metrics_file;     /* NULL: none. */
-    uint64_t bytes_per_second;    /* 0: no limit. */
-    uint64_t keep;                /* 0: the backup belongs to no rotation. */
-    uint64_t began_ms, read_size; /* The nodes have sent so many bytes of rows since that time. */
+    const char *dir;           /* The archive's directory, or its place in a bucket. */
+    const char *temp_dir;      /* For the spool. NULL: `dir`. */
+    const char *metrics_file;  /* NULL: none. */
+    uint64_t bytes_per_second; /* 0: no limit. */
+    uint64_t keep;             /* 0: the backup belongs to no rotation. */
     int64_t taken_s;
     struct admin_rotation rotation;
     json_t *deleted, *spared; /* Names of older backups. */
     struct admin_view view;
     struct admin_cut *cut; /* Only during a try. */
     /* These describe the last try. */
-    char failure[ADMIN_CUT_TEXT_SIZE];
+    char failure[CUT_FAILURE_SIZE];
     uint64_t held_ms; /* 0: it has taken no cut. */
     bool is_busy, lacks_sums;
     struct admin_archive archive;
     struct admin_spread spread; /* Only with --check. */
 };
 
-struct reading {
-    struct backup *backup;
-    const struct admin_row_range *range;
+struct copying {
+    struct admin_extracted_keys keys;
+    struct admin_progress progress;
+    uint32_t next_vnode, vnodes_done;
 };
 
-/* The rate counts rows and not records, since all pages of a shard are read before their first record. */
-static bool take_row(void *context, struct base_bytes key, struct base_bytes value)
+static void begin_shard(void *context)
 {
-    const struct reading *reading = context;
-    struct backup *backup = reading->backup;
-    if (backup->bytes_per_second != 0) {
-        uint64_t due_ms = backup->began_ms + backup->read_size * 1000 / backup->bytes_per_second;
-        uint64_t now_ms = admin_now_ms();
-        if (due_ms > now_ms)
-            admin_wait_delay(due_ms - now_ms);
+    struct copying *copying = context;
+    admin_extract_forget(&copying->keys);
+    copying->next_vnode = 0;
+}
+
+static bool take_row(void *context, uint32_t vnode, const struct move_row *row)
+{
+    struct copying *copying = context;
+    bool is_key, good = admin_extract_row(&copying->keys, vnode, row, &is_key);
+    if (is_key && vnode >= copying->next_vnode) {
+        copying->next_vnode = vnode + 1;
+        admin_progress_show(&copying->progress, copying->vnodes_done++);
     }
-    backup->read_size += key.size + value.size;
-    return !admin_is_interrupted() && reading->range->take(reading->range->context, key, value);
+    return good && (!is_key || admin_extract_key(&copying->keys, row));
 }
 
-static bool read_range(void *context, const struct admin_row_range *range)
+/* The nodes would drop their views while an upload is slow, or while the parts of a large collection come from the spool. */
+static bool is_cancelled(void *context)
 {
-    struct reading reading = {context, range};
-    const struct admin_row_range paced = {range->shard_at, range->first, range->end, take_row,
-                                          &reading};
-    return admin_cut_read(reading.backup->cut, &paced);
+    struct backup *backup = context;
+    if (backup->cut != NULL)
+        admin_cut_keep(backup->cut);
+    return admin_is_interrupted();
 }
 
-/* The parts of a large collection come from the spool, so the nodes get no other question meanwhile. */
 static bool take_record(void *context, const struct admin_record *record)
 {
     struct backup *backup = context;
-    return !admin_is_interrupted() && (!record->is_collection || admin_cut_keep(backup->cut)) &&
+    return !(record->is_collection && is_cancelled(backup)) &&
            admin_archive_add(&backup->archive, record);
 }
 
@@ -104,24 +108,25 @@ static int copy_users(struct backup *backup)
 /* The same for the keys of a cut. */
 static int copy_keys(struct backup *backup, const struct admin_cut_result *taken)
 {
-    const struct cluster_map *map = admin_cut_map(backup->cut);
-    const char *flaw;
+    unsigned vnode_bits = admin_cut_map(backup->cut)->vnode_bits;
+    struct cut_failure failure;
+    struct copying copying = {
+        .keys = {.vnode_bits = vnode_bits,
+                 .spool.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir,
+                 .marks.allocator = base_allocator_system(),
+                 .take = take_record,
+                 .context = backup}};
     backup->held_ms = taken->span_us / 1000 + 1;
     backup->lacks_sums = taken->lacks_sums;
-    backup->began_ms = admin_now_ms();
-    backup->read_size = 0;
-    struct admin_spool spool = {.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir};
-    const struct admin_states states = {.shards = taken->shards,
-                                        .shard_count = taken->shard_count,
-                                        .vnode_bits = map->vnode_bits,
-                                        .read = read_range,
-                                        .context = backup,
-                                        .clocks = taken->clocks,
-                                        .spool = &spool};
-    if (admin_extract(&states, take_record, backup, &flaw))
+    admin_progress_start(&copying.progress, stderr, "copying", "vnodes", UINT64_C(1) << vnode_bits);
+    bool good = admin_cut_read(backup->cut, (struct cut_taker){take_row, begin_shard, &copying},
+                               backup->bytes_per_second, &failure);
+    admin_progress_end(&copying.progress, good ? copying.progress.total : copying.vnodes_done);
+    admin_extract_forget(&copying.keys);
+    if (good)
         return 0;
     snprintf(backup->failure, sizeof(backup->failure), "%s",
-             flaw != NULL ? flaw : admin_cut_failure(backup->cut));
+             copying.keys.flaw != NULL ? copying.keys.flaw : failure.text);
     return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
 }
 
@@ -166,13 +171,6 @@ static int copy(struct backup *backup)
     if (code == 0 && was_taken(backup))
         return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
     return code;
-}
-
-/* The nodes would drop their views while an upload is slow. */
-static bool is_cancelled(void *context)
-{
-    struct backup *backup = context;
-    return admin_is_interrupted() || (backup->cut != NULL && !admin_cut_keep(backup->cut));
 }
 
 static int try_once(struct backup *backup)

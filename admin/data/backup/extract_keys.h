@@ -9,13 +9,13 @@
 #include "admin/data/backup/spool.h"
 #include "shard/move/entry.h"
 #include "shard/machine/format/database_table.h"
+#include "shard/machine/format/flush_marks.h"
 
-struct store_batch;
-
-struct admin_extracted_keys {
+struct
+    admin_extracted_keys { /* The caller sets the spool's directory and the allocator of the marks. */
     uint32_t vnode_bits;
-    struct admin_spool *spool;         /* It has the pages of the keys. NULL: there are none. */
-    const struct store_batch *changed; /* Its pages replace those of the spool. May be NULL. */
+    struct admin_spool spool;
+    struct shard_flush_marks marks;
     struct shard_database_table databases;
     admin_record_taker take;
     void *context;
@@ -26,8 +26,14 @@ struct admin_extracted_keys {
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
 };
 
-/* Gives `take` a string or a row of code, or the parts of a collection. The row is no page, and has Unix times.
- * A backup has the numbers of databases as clients use them, so tables of databases are left out. */
+/* Takes each row, in the order of admin/data/cut/walk.h or of an archive. It keeps pages, marks of flushes and the table
+ * of databases. *ret_is_key: the row is none of these, and no flushed key, so it is for admin_extract_key. */
+bool admin_extract_row(struct admin_extracted_keys *keys, uint32_t vnode,
+                       const struct move_row *row, bool *ret_is_key);
+/* Drops the pages and the marks, once all keys of their vnodes have come. */
+void admin_extract_forget(struct admin_extracted_keys *keys);
+/* Gives `take` a string or a row of code, or the parts of a collection. The row has Unix times.
+ * A backup has the numbers of databases as clients use them. */
 bool admin_extract_key(struct admin_extracted_keys *keys, const struct move_row *row);
 
 #endif /* TORC_ADMIN_DATA_BACKUP_EXTRACT_KEYS_H */

@@ -5,6 +5,7 @@
 #include "admin/cli/limit_options.h"
 #include "admin/configure/config/catalog.h"
 #include "admin/configure/settings/commands.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 
 /* ---- The plan ---- */

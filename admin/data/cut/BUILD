@@ -3,7 +3,6 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 package(default_visibility = [
     "//admin/data/backup:__pkg__",
     "//admin/data/history:__subpackages__",
-    "//admin/data/points:__pkg__",
     "//admin/services/record:__pkg__",
     "//admin/services/standby:__pkg__",
     "//benchmarks/cuts:__pkg__",
@@ -22,7 +21,6 @@ cc_library(
     hdrs = [
         "budget.h",
         "instant.h",
-        "rows.h",
     ],
     deps = [
         "//lib/base",
@@ -30,6 +28,32 @@ cc_library(
         "//lib/wire:proto",
         "//ring/cluster",
         "//ring/cluster:map",
+    ],
+)
+
+READER = [
+    "client",
+    "overlay",
+    "reader",
+    "scan",
+    "snapshot",
+    "unix_time",
+    "values",
+    "walk",
+]
+
+# Reads the rows of a cut. It does no I/O, so the simulator runs it too.
+cc_library(
+    name = "reader",
+    srcs = [name + ".c" for name in READER],
+    hdrs = [name + ".h" for name in READER],
+    deps = [
+        ":instant",
+        "//lib/base",
+        "//lib/collection",
+        "//ring",
+        "//shard/machine",
+        "//shard/node/backup:steps",
     ],
 )
 
@@ -46,6 +70,7 @@ cc_library(
     ],
     deps = [
         ":instant",
+        ":reader",
         "//admin/cli",
         "//admin/client",
         "//lib/base",

@@ -1,13 +1,13 @@
 /*
  * admin/data/cut/cut -- makes the leaders of all shards keep the states that they had at one instant, and reads rows of
- * these states. It drives admin/data/cut/instant, and each function returns when its work is done.
+ * these states. It drives `instant` and `walk`, and each function returns when its work is done.
  *
  * One object takes any number of cuts, one after the other, over the same connections.
  */
 #ifndef TORC_ADMIN_DATA_CUT_CUT_H
 #define TORC_ADMIN_DATA_CUT_CUT_H
 
-#include "admin/data/cut/instant.h"
+#include "admin/data/cut/walk.h"
 
 struct admin_cut; /* Opaque. */
 
@@ -21,12 +21,12 @@ const struct admin_cut_result *admin_cut_take(struct admin_cut *cut, struct admi
 /* The newest map that a try has seen. */
 const struct cluster_map *admin_cut_map(const struct admin_cut *cut);
 
-/* Gives each row of the range to its `take`, in order. A `take` may itself read a range of pieces. */
-bool admin_cut_read(struct admin_cut *cut, const struct admin_row_range *range);
-/* Tells the nodes from time to time to keep their states. Call it often while no rows are read. */
-bool admin_cut_keep(struct admin_cut *cut);
-/* Why the try has failed, or a function has returned false since. "": the taker of the rows has ended it. */
-const char *admin_cut_failure(const struct admin_cut *cut);
+/* Gives all rows of the cut to the taker, as walk.h says. The nodes send at most so many bytes per second, unless that
+ * is 0. If it fails, `failure` says why, or is "" if the taker or a signal has ended it. */
+bool admin_cut_read(struct admin_cut *cut, struct cut_taker taker, uint64_t bytes_per_second,
+                    struct cut_failure *failure);
+/* Tells the nodes from time to time to keep their states. A taker that takes long calls it often. */
+void admin_cut_keep(struct admin_cut *cut);
 /* Lets the nodes drop the states. They keep overwritten values until then. */
 void admin_cut_end(struct admin_cut *cut);
 

@@ -10,13 +10,11 @@
 
 enum {
     ROUND_US = 1000000,
-    KEEP_US =
-        20000000, /* No client waits for this round, and its failure costs all that was read. */
     RESEND_US = 250000,
     UNCONNECTED_US = 5000,
 };
 
-enum round { NONE, LOOK, LOOK_MAP, HOLD, RELEASE, CHECK, CHECK_MAP, KEEP, END };
+enum round { NONE, LOOK, LOOK_MAP, HOLD, RELEASE, CHECK, CHECK_MAP, END };
 
 struct peer {
     uint32_t node;
@@ -106,13 +104,12 @@ static bool question_send(const struct admin_instant *instant, const struct clus
     step.cut = instant->id;
     step.step = instant->round == HOLD      ? TORC__WIRE__BACKUP__STEP__HOLD
                 : instant->round == RELEASE ? TORC__WIRE__BACKUP__STEP__RELEASE
-                : instant->round == KEEP    ? TORC__WIRE__BACKUP__STEP__KEEP
                                             : TORC__WIRE__BACKUP__STEP__END;
     step.hold_ms = instant->round == HOLD ? instant->wish.hold_ms : 0;
     step.yields = instant->round == HOLD && instant->wish.yields;
     uint8_t history[8];
     base_put_le64(history, instant->wish.history);
-    if (instant->round == HOLD && instant->wish.history != 0)
+    if (instant->round == HOLD)
         step.arguments = (ProtobufCBinaryData){sizeof(history), history};
     return config->send(config->context, node, WIRE_TYPE_BACKUP, &step.base);
 }
@@ -139,9 +136,8 @@ static void round_begin(struct admin_instant *instant, enum round round, uint64_
 {
     instant->round = round;
     instant->question++;
-    instant->deadline_us = now_us + (round == HOLD   ? (uint64_t)instant->wish.hold_ms * 1000
-                                     : round == KEEP ? KEEP_US
-                                                     : ROUND_US);
+    instant->deadline_us =
+        now_us + (round == HOLD ? (uint64_t)instant->wish.hold_ms * 1000 : ROUND_US);
     if (asks_status(round))
         instant->survey.count = instant->newest_version = 0;
     if (round == HOLD)
@@ -222,7 +218,7 @@ static void leaders_check(struct admin_instant *instant)
         if (leader != NULL && peer_of(instant, leader->node) != NULL &&
             base_generation_compare(leader->generation, instant->generations[i]) == 0 &&
             admin_cut_survey_confirms(&instant->survey, leader))
-            result->clocks[i] = leader->clock;
+            result->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
         else
             fail(instant, ADMIN_CUT_FAILED, "shard %u has changed its leader", result->shards[i]);
     }
@@ -419,12 +415,6 @@ void admin_instant_hand_over(struct admin_instant *instant)
     TORC_ASSERT(instant->round == NONE);
     for (uint32_t i = 0; i < instant->map.node_count; i++)
         instant->peers[i].has_view = false;
-}
-
-void admin_instant_keep(struct admin_instant *instant, uint64_t now_us)
-{
-    TORC_ASSERT(instant->round == NONE);
-    round_begin(instant, KEEP, now_us);
 }
 
 void admin_instant_end(struct admin_instant *instant, uint64_t now_us)

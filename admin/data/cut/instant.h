@@ -7,7 +7,6 @@
 #ifndef TORC_ADMIN_DATA_CUT_INSTANT_H
 #define TORC_ADMIN_DATA_CUT_INSTANT_H
 
-#include "admin/data/cut/rows.h"
 #include "lib/base/deadline.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/body.h"
@@ -28,6 +27,10 @@ enum admin_cut_outcome {
     ADMIN_CUT_LONG_COMMIT,
     ADMIN_CUT_DENIED, /* The role of the key may not take cuts. */
     ADMIN_CUT_FAILED,
+};
+
+struct admin_shard_clock { /* As in ReplicaStatus. */
+    uint64_t clock, ahead_ms;
 };
 
 struct admin_cut_result {
@@ -67,8 +70,6 @@ void admin_instant_begin(struct admin_instant *instant, uint64_t id, struct admi
                          uint64_t now_us);
 /* Only fetches the newest map. The result is a failure if a shard has no leader. */
 void admin_instant_look(struct admin_instant *instant, uint64_t now_us);
-/* Tells the nodes that the views are still needed. If a node has lost its view, the result becomes a failure. */
-void admin_instant_keep(struct admin_instant *instant, uint64_t now_us);
 /* Has the nodes drop the views, if there are any. */
 void admin_instant_end(struct admin_instant *instant, uint64_t now_us);
 

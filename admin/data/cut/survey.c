@@ -19,7 +19,8 @@ static struct admin_seen_replica seen_of(const Torc__Wire__ReplicaStatus *status
                                       .is_counting = status->counting,
                                       .count_differs = status->count_differs,
                                       .commits_long = status->commits_long,
-                                      .clock = {status->clock, status->clock_ahead_ms}};
+                                      .clock = status->clock,
+                                      .clock_ahead_ms = status->clock_ahead_ms};
     if (status->generation != NULL && !status->lost)
         seen.generation = (struct base_generation){.round = status->generation->round,
                                                    .node = status->generation->node,

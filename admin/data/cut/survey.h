@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_DATA_CUT_SURVEY_H
 #define TORC_ADMIN_DATA_CUT_SURVEY_H
 
-#include "admin/data/cut/rows.h"
 #include "lib/base/generation.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
@@ -14,7 +13,7 @@ struct admin_seen_replica {
     uint64_t id;
     struct base_generation generation; /* All zero if the replica is lost. */
     bool leads, is_counting, count_differs, commits_long;
-    struct admin_shard_clock clock;
+    uint64_t clock, clock_ahead_ms;
     /* Only of leaders. A voter that does not fit counts as one that has not answered. */
     size_t voter_count;
     uint64_t voters[CLUSTER_REPLICAS_MAX + 1];

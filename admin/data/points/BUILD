@@ -12,7 +12,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//admin/data/cut:instant",
         "//lib/base",
         "//lib/collection",
         "//lib/wire:op",

@@ -35,6 +35,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//admin/data/cut:instant",
+        "//admin/data/cut:reader",
         "//admin/data/history/check:finding",
         "//admin/data/objects",
         "//admin/data/points",
@@ -46,7 +47,6 @@ cc_library(
         "//ring/cluster",
         "//ring/cluster:map",
         "//shard/machine",
-        "//shard/node/backup:steps",
     ],
 )
 

@@ -5,13 +5,14 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_BURST_H
 #define TORC_ADMIN_SERVICES_RECORD_BURST_H
 
-#include "admin/services/record/survey.h"
+#include "admin/data/cut/snapshot.h"
+#include "admin/services/record/context.h"
 
 struct recorder_burst; /* Opaque. */
 
-/* Takes over the survey's views, and copies what it needs of the vnodes v with wanted[v]. The point is durable. */
+/* Takes over the snapshot's views, and copies what it needs of the vnodes v with wanted[v]. The point is durable. */
 struct recorder_burst *recorder_burst_new(struct recorder_context *context,
-                                          struct recorder_survey *survey, uint64_t point,
+                                          struct cut_snapshot *snapshot, uint64_t point,
                                           const bool *wanted);
 /* `discards` deletes the objects that have no finished image. NULL is a no-op. */
 void recorder_burst_free(struct recorder_burst *burst, bool discards);

@@ -7,16 +7,16 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_CHANGES_INT_H
 #define TORC_ADMIN_SERVICES_RECORD_CHANGES_INT_H
 
+#include "admin/data/cut/values.h"
 #include "admin/services/record/changes.h"
 #include "admin/services/record/names.h"
 #include "admin/services/record/upload.h"
-#include "admin/services/record/values.h"
 
 enum { RECORDER_LANES_MAX = 32 };
 
 struct recorder_lane {
-    struct recorder_reader reader;
-    struct recorder_values values;
+    struct cut_reader reader;
+    struct cut_values values;
     bool has_node;
     uint32_t node_at;
     struct recorder_lane_progress { /* Each phase begins a node with zeros. */
@@ -34,8 +34,7 @@ struct recorder_changes {
     struct recorder_try try;
     uint64_t began_us;
     enum {
-        RECORDER_READS_SUMMARIES,
-        RECORDER_READS_PREPARED,
+        RECORDER_READS_SNAPSHOT,
         RECORDER_READS_JOURNALS,
         RECORDER_READS_ROWS,
         RECORDER_STORES_ROWS,
@@ -43,8 +42,6 @@ struct recorder_changes {
     uint32_t next_node;
     uint32_t passes;
     struct recorder_gaps gaps;
-    /* The changes of committed transactions that their shards have not applied yet. */
-    struct store_batch *overlay;
     struct recorder_names names;
     struct recorder_upload upload;
     size_t lane_count;
@@ -52,20 +49,10 @@ struct recorder_changes {
 };
 
 /* A phase is two functions. The first adds keys to an idle reader, or none if the node's work is done. The second
- * takes one row of the answer, and returns RECORDER_GOES_ON or RECORDER_FAILED. */
+ * takes one row of the answer, and returns ADMIN_GOES_ON or ADMIN_FAILED. */
 typedef void recorder_asker(struct recorder_changes *changes, struct recorder_lane *lane);
-typedef enum recorder_step recorder_taker(struct recorder_changes *changes,
-                                          struct recorder_lane *lane, struct base_bytes key,
-                                          struct base_bytes value);
-
-/* overlay.c */
-recorder_asker recorder_prepared_ask;
-recorder_taker recorder_prepared_take;
-/* Adds the names of the overlay to the set. */
-void recorder_overlay_name(struct recorder_changes *changes);
-/* False: the overlay does not change this row. The change borrows from the overlay and from `name`. */
-bool recorder_overlay_find(const struct recorder_changes *changes, struct base_bytes name,
-                           struct shard_change *ret_change);
+typedef enum admin_step recorder_taker(struct recorder_changes *changes, struct recorder_lane *lane,
+                                       struct base_bytes key, struct base_bytes value);
 
 /* journals.c */
 recorder_asker recorder_journals_ask;

@@ -8,7 +8,7 @@
 /* Returns the limit of one journal, so that those of the node with the most replicas fit into theirs. */
 static uint64_t share_of(const struct recorder_context *context)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     uint32_t counts[CLUSTER_MAP_NODES_MAX] = {0}, most = 1;
     for (uint32_t g = 1; g < map->group_count; g++) {
         for (uint32_t r = 0; r < map->groups[g].replica_count; r++) {
@@ -30,7 +30,7 @@ static void history_set(struct recorder_context *context, uint64_t history, cons
     change.id = history;
     change.journal_size_max = share_of(context);
     change.archive = (char *)(uintptr_t)archive;
-    change.settings_version = context->map->settings.version;
+    change.settings_version = context->client.map->settings.version;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
     place.set_history = &change;
     (void)recorder_place(context, &place);
@@ -39,7 +39,7 @@ static void history_set(struct recorder_context *context, uint64_t history, cons
 /* Replicas that move change the share again and again. So a limit that is a little too low stays. */
 static void settings_follow(struct recorder_claim *claim, struct recorder_context *context)
 {
-    const struct cluster_map_settings *settings = &context->map->settings;
+    const struct cluster_map_settings *settings = &context->client.map->settings;
     uint64_t share = share_of(context), limit = settings->history.journal_size_max;
     claim->is_settled |= limit == share && strcmp(settings->archive, context->config.archive) == 0;
     if (!claim->is_settled)
@@ -50,33 +50,33 @@ static void settings_follow(struct recorder_claim *claim, struct recorder_contex
 
 /* Returns false, and says why, if the archive can never have points of this cluster. */
 static bool cluster_fits(const struct cluster_map *map, const struct admin_history_head *head,
-                         struct recorder_failure *failure)
+                         struct cut_failure *failure)
 {
     if (map->feature_level < CLUSTER_LEVEL_HISTORY)
-        (void)recorder_fail(
+        (void)cut_fail(
             failure, "%s",
             base_level_refusal(map->feature_level, CLUSTER_LEVEL_HISTORY, "a history").text);
     else if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
                                    head->vnode_bits != map->vnode_bits))
-        (void)recorder_fail(failure, "the archive has the history of another cluster. Give each "
-                                     "cluster an archive of its own");
+        (void)cut_fail(failure, "the archive has the history of another cluster. Give each "
+                                "cluster an archive of its own");
     else if (admin_history_recoveries(head->recovery) > map->recovery.ended)
-        (void)recorder_fail(failure,
-                            "the archive has points from after a recovery that these nodes have "
-                            "missed. Name the nodes of the recovered cluster");
+        (void)cut_fail(failure,
+                       "the archive has points from after a recovery that these nodes have "
+                       "missed. Name the nodes of the recovered cluster");
     return failure->text[0] == '\0';
 }
 
-static enum recorder_step end_with(struct recorder_context *context, enum admin_recorder_end end)
+static enum admin_step end_with(struct recorder_context *context, enum admin_recorder_end end)
 {
     context->status.end = end;
-    return RECORDER_FAILED;
+    return ADMIN_FAILED;
 }
 
-static enum recorder_step wait_for(struct recorder_failure *failure, const char *reason)
+static enum admin_step wait_for(struct cut_failure *failure, const char *reason)
 {
-    (void)recorder_fail(failure, "%s", reason);
-    return RECORDER_WAITS;
+    (void)cut_fail(failure, "%s", reason);
+    return ADMIN_WAITS;
 }
 
 /* `history stop` raises the version of the settings, and so does the beginning of a history that this map lacks. */
@@ -104,14 +104,13 @@ static bool may_have_lost(const struct recorder_claim *claim, const struct clust
     return claim->recovery != map->recovery.begun || map->settings.version < claim->stop_version;
 }
 
-static enum recorder_step history_begin(struct recorder_claim *claim,
-                                        struct recorder_context *context, bool is_lost,
-                                        struct recorder_failure *failure)
+static enum admin_step history_begin(struct recorder_claim *claim, struct recorder_context *context,
+                                     bool is_lost, struct cut_failure *failure)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     const struct admin_recorder_config *config = &context->config;
     if (!is_lost && (claim->stop_version != 0 || !config->may_begin)) {
-        (void)recorder_fail(failure, "the history was stopped");
+        (void)cut_fail(failure, "the history was stopped");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     if (map->recovery.begun != map->recovery.ended)
@@ -125,12 +124,11 @@ static enum recorder_step history_begin(struct recorder_claim *claim,
     return wait_for(failure, "the cluster map does not have the history yet");
 }
 
-enum recorder_step recorder_claim_check(struct recorder_claim *claim,
-                                        struct recorder_context *context,
-                                        const struct admin_history_head *head,
-                                        struct recorder_failure *failure)
+enum admin_step recorder_claim_check(struct recorder_claim *claim, struct recorder_context *context,
+                                     const struct admin_history_head *head,
+                                     struct cut_failure *failure)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     const struct cluster_map_settings *settings = &map->settings;
     uint64_t history = settings->history.id;
     if (!cluster_fits(map, head, failure))
@@ -139,16 +137,16 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     if (history == 0)
         return history_begin(claim, context, is_lost, failure);
     if (history != claim->history && context->status.has_history && !is_lost) {
-        (void)recorder_fail(failure, "the history was stopped, and another one has begun");
+        (void)cut_fail(failure, "the history was stopped, and another one has begun");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     /* With the same name, an earlier recorder has begun the history, and has ended before its first point. */
     if (history != claim->history && history != head->history &&
         strcmp(settings->archive, context->config.archive) != 0) {
-        (void)recorder_fail(failure,
-                            "the cluster has a history in another archive, %s. Name that archive, "
-                            "or end that history with `torc-admin history stop`",
-                            settings->archive);
+        (void)cut_fail(failure,
+                       "the cluster has a history in another archive, %s. Name that archive, "
+                       "or end that history with `torc-admin history stop`",
+                       settings->archive);
         return end_with(context, ADMIN_RECORDER_REFUSED);
     }
     claim->history = history;
@@ -160,5 +158,5 @@ enum recorder_step recorder_claim_check(struct recorder_claim *claim,
     if (cluster_map_is_loading(map) && !node_mark_allows_holds(settings->mark))
         return wait_for(failure, "a restore or an import has not ended. The next point will have "
                                  "all its keys");
-    return RECORDER_DONE;
+    return ADMIN_DONE;
 }

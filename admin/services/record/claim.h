@@ -19,11 +19,10 @@ struct recorder_claim {
 /* `map` is the one with which the recorder has started. */
 struct recorder_claim recorder_claim_of(const struct cluster_map *map, uint64_t random);
 
-/* RECORDER_DONE: the cluster may be recorded. RECORDER_WAITS: not yet. RECORDER_FAILED: the status has the
+/* ADMIN_DONE: the cluster may be recorded. ADMIN_WAITS: not yet. ADMIN_FAILED: the status has the
  * recorder's end. Unless it is done, `failure` says why. */
-enum recorder_step recorder_claim_check(struct recorder_claim *claim,
-                                        struct recorder_context *context,
-                                        const struct admin_history_head *head,
-                                        struct recorder_failure *failure);
+enum admin_step recorder_claim_check(struct recorder_claim *claim, struct recorder_context *context,
+                                     const struct admin_history_head *head,
+                                     struct cut_failure *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_CLAIM_H */

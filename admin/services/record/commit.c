@@ -2,9 +2,9 @@
 
 #include "lib/base/assert.h"
 
-enum recorder_step recorder_commit_store(struct recorder_commit *commit,
-                                         struct recorder_context *context, uint64_t number,
-                                         struct recorder_failure *failure)
+enum admin_step recorder_commit_store(struct recorder_commit *commit,
+                                      struct recorder_context *context, uint64_t number,
+                                      struct cut_failure *failure)
 {
     struct base_bytes bytes = base_builder_bytes(&commit->bytes);
     TORC_ASSERT(bytes.size > 0);
@@ -14,22 +14,22 @@ enum recorder_step recorder_commit_store(struct recorder_commit *commit,
                                          admin_history_point_name(number), bytes);
     struct recorder_job *last = commit->job;
     const struct admin_record_job *job = &last->job;
-    enum recorder_step step = RECORDER_DONE;
+    enum admin_step step = ADMIN_DONE;
     TORC_ASSERT(job->kind == ADMIN_RECORD_PUT_NEW || job->kind == ADMIN_RECORD_GET);
     TORC_ASSERT(!last->is_dropped);
     if (!last->is_done)
-        return RECORDER_WAITS;
+        return ADMIN_WAITS;
     commit->job = NULL;
     if (job->status == ADMIN_OBJECTS_EXISTS) {
         commit->job =
             recorder_job_begin(context, ADMIN_RECORD_GET, job->name, base_bytes_of(NULL, 0));
-        step = RECORDER_WAITS;
+        step = ADMIN_WAITS;
     } else if (job->status != ADMIN_OBJECTS_OK) {
         step = recorder_job_fail(last, failure);
     } else if (job->kind == ADMIN_RECORD_GET &&
                !base_bytes_equal(base_builder_bytes(&job->bytes), bytes)) {
         context->status.end = ADMIN_RECORDER_OVERTAKEN;
-        step = recorder_fail(failure, "another recorder writes to this archive");
+        step = cut_fail(failure, "another recorder writes to this archive");
     }
     recorder_job_drop(context, last);
     return step;

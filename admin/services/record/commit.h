@@ -14,10 +14,10 @@ struct recorder_commit { /* Give `bytes` its allocator, and set all else to zero
     struct recorder_job *job; /* NULL: the next call begins a put. */
 };
 
-/* RECORDER_DONE: the archive has these bytes. RECORDER_FAILED: call it again later, unless the status says that the
+/* ADMIN_DONE: the archive has these bytes. ADMIN_FAILED: call it again later, unless the status says that the
  * recorder is overtaken. */
-enum recorder_step recorder_commit_store(struct recorder_commit *commit,
-                                         struct recorder_context *context, uint64_t number,
-                                         struct recorder_failure *failure);
+enum admin_step recorder_commit_store(struct recorder_commit *commit,
+                                      struct recorder_context *context, uint64_t number,
+                                      struct cut_failure *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_COMMIT_H */

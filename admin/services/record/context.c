@@ -5,18 +5,6 @@
 
 #include "lib/base/assert.h"
 
-enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait five times as long. */
-
-enum recorder_step recorder_fail(struct recorder_failure *failure, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    if (failure->text[0] == '\0')
-        vsnprintf(failure->text, sizeof(failure->text), format, arguments);
-    va_end(arguments);
-    return RECORDER_FAILED;
-}
-
 void recorder_note(const struct recorder_context *context, const char *event, bool is_warning,
                    const char *format, ...)
 {
@@ -30,56 +18,14 @@ void recorder_note(const struct recorder_context *context, const char *event, bo
     context->config.note(context->config.context, event, is_warning, text);
 }
 
-/* ---- Nodes ---- */
-
-bool recorder_send(const struct recorder_context *context, uint32_t node, enum wire_type type,
-                   const ProtobufCMessage *body)
-{
-    const struct cluster_map_node *to = cluster_map_find_node(context->map, node);
-    return to != NULL && cluster_node_has_address(to) &&
-           context->config.send(context->config.context, to, type, body);
-}
-
 uint64_t recorder_place(struct recorder_context *context, Torc__Wire__Place *place)
 {
-    const struct cluster_map_group *placement = &context->map->groups[0];
-    place->id = ++context->question;
+    const struct cluster_map_group *placement = &context->client.map->groups[0];
+    place->id = ++context->client.question;
     for (uint32_t r = 0; r < placement->replica_count; r++)
-        (void)recorder_send(context, placement->replicas[r].node, WIRE_TYPE_PLACE, &place->base);
+        (void)cut_send(&context->client, placement->replicas[r].node, WIRE_TYPE_PLACE,
+                       &place->base);
     return place->id;
-}
-
-void recorder_tell(struct recorder_context *context, uint32_t node, Torc__Wire__Backup *step)
-{
-    step->id = ++context->question;
-    (void)recorder_send(context, node, WIRE_TYPE_BACKUP, &step->base);
-}
-
-static void views_tell(struct recorder_context *context, const struct recorder_views *views,
-                       Torc__Wire__Backup__Step what)
-{
-    Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
-    step.cut = views->cut;
-    step.step = what;
-    for (size_t i = 0; i < views->count; i++)
-        recorder_tell(context, views->nodes[i], &step);
-}
-
-void recorder_views_keep(struct recorder_context *context, struct recorder_views *views)
-{
-    if (views->count == 0)
-        return;
-    if (context->now_us - views->kept_us >= KEEP_INTERVAL_US) {
-        views->kept_us = context->now_us;
-        views_tell(context, views, TORC__WIRE__BACKUP__STEP__KEEP);
-    }
-    recorder_wake_at(context, views->kept_us + KEEP_INTERVAL_US);
-}
-
-void recorder_views_end(struct recorder_context *context, struct recorder_views *views)
-{
-    views_tell(context, views, TORC__WIRE__BACKUP__STEP__END);
-    views->count = 0;
 }
 
 /* ---- The archive ---- */
@@ -154,12 +100,11 @@ void recorder_jobs_free(struct recorder_context *context)
     }
 }
 
-enum recorder_step recorder_job_fail(const struct recorder_job *job,
-                                     struct recorder_failure *failure)
+enum admin_step recorder_job_fail(const struct recorder_job *job, struct cut_failure *failure)
 {
     TORC_ASSERT(job->is_done);
     TORC_ASSERT(job->job.status != ADMIN_OBJECTS_OK);
     failure->is_of_archive |= failure->text[0] == '\0';
-    return recorder_fail(failure, "%s",
-                         job->job.failure[0] != '\0' ? job->job.failure : "the archive has failed");
+    return cut_fail(failure, "%s",
+                    job->job.failure[0] != '\0' ? job->job.failure : "the archive has failed");
 }

@@ -91,7 +91,7 @@ static void round_take(struct recorder_damage *damage, const struct admin_histor
                       ". `torc-admin history check` lists the times that can be restored",
                       round->text, round->damaged_count);
     damage->is_verified = true;
-    damage->verified_us = damage->context->now_us;
+    damage->verified_us = damage->context->client.now_us;
     damage->inherited_age_ms = 0;
     damage->verdict.verified_ms = head->time_ms;
     damage->damaged_count = round->damaged_count;
@@ -135,7 +135,7 @@ void recorder_damage_recorded(struct recorder_damage *damage,
     if (!damage->is_verified && damage->verdict.verified_ms != 0 &&
         damage->verdict.verified_ms <= state->head.time_ms) {
         damage->is_verified = true;
-        damage->verified_us = damage->context->now_us;
+        damage->verified_us = damage->context->client.now_us;
         damage->inherited_age_ms = state->head.time_ms - damage->verdict.verified_ms;
     }
     /* A burst that began before a lost point may list its images after the loss was found. */
@@ -160,8 +160,8 @@ void recorder_damage_report(const struct recorder_damage *damage, Torc__Wire__To
             ? damage->damaged_count
             : damage->is_healing || damage->verdict.sound_from_ms > report->oldest_ms;
     if (damage->is_verified)
-        report->verified_age_ms =
-            damage->inherited_age_ms + (damage->context->now_us - damage->verified_us) / 1000 + 1;
+        report->verified_age_ms = damage->inherited_age_ms +
+                                  (damage->context->client.now_us - damage->verified_us) / 1000 + 1;
     if (report->oldest_ms < damage->verdict.sound_from_ms)
         report->oldest_ms = damage->verdict.sound_from_ms;
     if (damage->is_healing)

@@ -23,10 +23,10 @@ static const char *rewind_find(const struct recorder_forks *forks, const struct 
         return "a journal ends earlier than it did";
     /* New writes may have filled the journal up to its old end. Damage has the same signs, but needs no restart. */
     bool differs = gaps->mismatch_count > 0;
-    for (size_t i = 0; i < gaps->survey->shard_count; i++)
-        differs |= gaps->survey->shards[i].is_unreadable;
+    for (size_t i = 0; i < gaps->snapshot->shard_count; i++)
+        differs |= gaps->snapshot->shards[i].is_unreadable;
     bool may_have_restarted =
-        forks->cut_us == 0 || gaps->survey->views.taken_us - forks->cut_us >= RESTART_US_MIN;
+        forks->cut_us == 0 || gaps->snapshot->views.taken_us - forks->cut_us >= RESTART_US_MIN;
     return differs && may_have_restarted ? "its journals do not lead from that point to its keys"
                                          : NULL;
 }
@@ -36,7 +36,7 @@ uint64_t recorder_forks_lineage(const struct recorder_forks *forks,
                                 const struct admin_history_head *last,
                                 const struct recorder_gaps *gaps)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     bool has_recovered = admin_history_recoveries(last->recovery) != map->recovery.ended;
     const char *evidence = has_recovered ? NULL : rewind_find(forks, map, last, gaps);
     if (evidence != NULL)
@@ -76,7 +76,7 @@ static void cluster_close(struct recorder_forks *forks, struct recorder_context 
     change.source = source;
     change.begins = true;
     change.mark = WIRE_MARK_STANDBY;
-    change.settings_version = context->map->settings.version;
+    change.settings_version = context->client.map->settings.version;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
     place.set_loading = &change;
     forks->question = recorder_place(context, &place);
@@ -95,7 +95,7 @@ void recorder_forks_receive(struct recorder_forks *forks, const Torc__Wire__Resu
 /* A notice closes the cluster once. It counts again if old disks have taken the cluster back behind that moment. */
 static void notice_heed(struct recorder_forks *forks, struct recorder_context *context)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     const struct admin_history_notice *notice = &forks->notice;
     bool is_closed = cluster_map_is_superseded(map);
     bool can_close = notice->standby != 0 && map->feature_level >= CLUSTER_LEVEL_SAFE;
@@ -142,13 +142,13 @@ void recorder_forks_watch(struct recorder_forks *forks, struct recorder_context 
         return;
     if (forks->job != NULL && forks->job->is_done)
         job_end(forks, context, history);
-    if (forks->job == NULL && context->now_us >= forks->look_at_us) {
-        forks->look_at_us = context->now_us + LOOK_US;
+    if (forks->job == NULL && context->client.now_us >= forks->look_at_us) {
+        forks->look_at_us = context->client.now_us + LOOK_US;
         if (forks->closed_version != 0 && forks->notice.standby != 0)
             closure_store(forks, context);
         else
             job_begin(forks, context, ADMIN_RECORD_GET, base_bytes_of(NULL, 0));
     }
     if (forks->job == NULL)
-        recorder_wake_at(context, forks->look_at_us);
+        cut_wake_at(&context->client, forks->look_at_us);
 }

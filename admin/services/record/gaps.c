@@ -6,9 +6,9 @@
 
 static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, const char *reason)
 {
-    if (gaps->survey->vnodes[vnode].has_gap)
+    if (gaps->snapshot->vnodes[vnode].has_gap)
         return;
-    gaps->survey->vnodes[vnode].has_gap = true;
+    gaps->snapshot->vnodes[vnode].has_gap = true;
     if (gaps->count++ == 0)
         gaps->reason = reason;
 }
@@ -16,22 +16,22 @@ static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, const char *reas
 /* Each change of the owner raises the epoch, so this also finds a vnode that has left and come back. */
 static bool has_moved(const struct recorder_gaps *gaps, uint32_t vnode)
 {
-    const struct recorder_vnode *now = &gaps->survey->vnodes[vnode];
+    const struct cut_vnode *now = &gaps->snapshot->vnodes[vnode];
     const struct admin_history_vnode *then = &gaps->before->vnodes[vnode];
-    return then->epoch != now->epoch || then->shard != gaps->survey->shards[now->shard_at].id;
+    return then->epoch != now->epoch || then->shard != gaps->snapshot->shards[now->shard_at].id;
 }
 
 /* Any shard may have owned a moved vnode in between, so its changes may be in any journal. */
 static void journals_judge(struct recorder_gaps *gaps)
 {
-    const struct recorder_survey *survey = gaps->survey;
+    const struct cut_snapshot *snapshot = gaps->snapshot;
     bool lacks_any = gaps->has_lost_journal;
-    for (size_t i = 0; i < survey->shard_count; i++)
-        lacks_any |= !survey->shards[i].is_covered;
-    for (uint32_t vnode = 0; lacks_any && vnode < recorder_vnode_count(survey); vnode++) {
-        if (survey->vnodes[vnode].has_gap)
+    for (size_t i = 0; i < snapshot->shard_count; i++)
+        lacks_any |= !snapshot->shards[i].is_covered;
+    for (uint32_t vnode = 0; lacks_any && vnode < cut_vnode_count(snapshot); vnode++) {
+        if (snapshot->vnodes[vnode].has_gap)
             continue;
-        if (!survey->shards[survey->vnodes[vnode].shard_at].is_covered)
+        if (!snapshot->shards[snapshot->vnodes[vnode].shard_at].is_covered)
             gap_add(
                 gaps, vnode,
                 "a journal has dropped changes, because it has reached its share of "
@@ -41,13 +41,13 @@ static void journals_judge(struct recorder_gaps *gaps)
     }
 }
 
-void recorder_gaps_note_closed(const struct recorder_survey *survey, struct base_builder *notes)
+void recorder_gaps_note_closed(const struct cut_snapshot *snapshot, struct base_builder *notes)
 {
     size_t count_at = notes->size;
     (void)base_builder_grow(notes, 4);
-    for (size_t i = 0; i < survey->shard_count; i++) {
-        if (survey->shards[i].is_closed)
-            base_put_le32(base_builder_grow(notes, 4), survey->shards[i].id);
+    for (size_t i = 0; i < snapshot->shard_count; i++) {
+        if (snapshot->shards[i].is_closed)
+            base_put_le32(base_builder_grow(notes, 4), snapshot->shards[i].id);
     }
     base_put_le32(notes->data + count_at, (uint32_t)((notes->size - count_at) / 4 - 1));
 }
@@ -66,18 +66,18 @@ static bool was_closed(const struct admin_history_state *point, uint64_t shard)
 static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
                            const struct cluster_map *map)
 {
-    struct recorder_survey *survey = gaps->survey;
+    struct cut_snapshot *snapshot = gaps->snapshot;
     const struct admin_history_state *before = gaps->before;
     uint64_t added_count = 0;
     for (size_t i = 0; i < before->journal_count; i++) {
-        struct recorder_shard *shard = recorder_survey_find(survey, before->journals[i].shard);
+        struct cut_shard *shard = cut_snapshot_find(snapshot, before->journals[i].shard);
         if (shard != NULL)
             shard->position = before->journals[i].position;
         else if (!was_closed(before, before->journals[i].shard))
             gaps->has_lost_journal = true;
     }
-    for (size_t i = 0; i < survey->shard_count; i++) {
-        struct recorder_shard *shard = &survey->shards[i];
+    for (size_t i = 0; i < snapshot->shard_count; i++) {
+        struct cut_shard *shard = &snapshot->shards[i];
         shard->is_covered =
             shard_journal_covers(&shard->journal, before->head.history, shard->position);
         gaps->has_shorter_journal |= shard->journal.end < shard->position;
@@ -88,24 +88,24 @@ static void positions_find(struct recorder_gaps *gaps, uint64_t next_group,
         gaps->has_lost_journal = true;
 }
 
-void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *survey,
+void recorder_gaps_begin(struct recorder_gaps *gaps, struct cut_snapshot *snapshot,
                          const struct admin_history_state *before, uint64_t next_group,
                          const struct cluster_map *map)
 {
-    *gaps = (struct recorder_gaps){.survey = survey,
+    *gaps = (struct recorder_gaps){.snapshot = snapshot,
                                    .before = before,
                                    .is_first = before->head.number == 0 ||
                                                before->head.history != map->settings.history.id};
     /* A recovery can take a journal back, and lose a commit that a point has laid over the rows. */
     bool has_recovered = admin_history_recoveries(before->head.recovery) != map->recovery.ended;
     if (gaps->is_first || (has_recovered && !TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER))) {
-        for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++)
+        for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++)
             gap_add(gaps, vnode, "the cluster was recovered from a lost majority");
         return;
     }
     positions_find(gaps, next_group, map);
     if (gaps->has_shorter_journal && !has_recovered) {
-        for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++)
+        for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++)
             gap_add(gaps, vnode, "the cluster has gone back in time");
     }
     journals_judge(gaps);
@@ -113,7 +113,7 @@ void recorder_gaps_begin(struct recorder_gaps *gaps, struct recorder_survey *sur
 
 void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode)
 {
-    for (uint32_t vnode = first_vnode; vnode < recorder_vnode_count(gaps->survey); vnode++)
+    for (uint32_t vnode = first_vnode; vnode < cut_vnode_count(gaps->snapshot); vnode++)
         gap_add(gaps, vnode, "so many keys have changed that new images cost less");
 }
 
@@ -121,17 +121,17 @@ void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode)
 void recorder_gaps_finish(struct recorder_gaps *gaps)
 {
     journals_judge(gaps);
-    for (uint32_t vnode = 0; vnode < recorder_vnode_count(gaps->survey); vnode++) {
-        struct recorder_vnode *now = &gaps->survey->vnodes[vnode];
+    for (uint32_t vnode = 0; vnode < cut_vnode_count(gaps->snapshot); vnode++) {
+        struct cut_vnode *now = &gaps->snapshot->vnodes[vnode];
         if (now->has_gap || has_moved(gaps, vnode))
             continue;
         const struct admin_history_vnode *then = &gaps->before->vnodes[vnode];
         struct shard_sum keys = {then->key_rows, then->key_hash};
         struct shard_sum pages = {then->page_rows, then->page_hash};
-        shard_sum_add(&keys, now->growth[RECORDER_KEYS]);
-        shard_sum_add(&pages, now->growth[RECORDER_PAGES]);
-        if (shard_sum_equal(keys, now->sums[RECORDER_KEYS]) &&
-            shard_sum_equal(pages, now->sums[RECORDER_PAGES]))
+        shard_sum_add(&keys, now->growth[CUT_KEYS]);
+        shard_sum_add(&pages, now->growth[CUT_PAGES]);
+        if (shard_sum_equal(keys, now->sums[CUT_KEYS]) &&
+            shard_sum_equal(pages, now->sums[CUT_PAGES]))
             continue;
         now->has_mismatch = true;
         gaps->mismatch_count++;
@@ -142,25 +142,25 @@ void recorder_gaps_finish(struct recorder_gaps *gaps)
 
 void recorder_gaps_apply(const struct recorder_gaps *gaps, struct admin_history_state *after)
 {
-    const struct recorder_survey *survey = gaps->survey;
-    for (uint32_t vnode = 0; vnode < recorder_vnode_count(survey); vnode++) {
-        const struct recorder_vnode *from = &survey->vnodes[vnode];
+    const struct cut_snapshot *snapshot = gaps->snapshot;
+    for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++) {
+        const struct cut_vnode *from = &snapshot->vnodes[vnode];
         struct admin_history_vnode *to = &after->vnodes[vnode];
         to->gap = from->has_gap ? after->head.number : to->gap;
-        to->shard = survey->shards[from->shard_at].id;
+        to->shard = snapshot->shards[from->shard_at].id;
         to->epoch = from->epoch;
-        to->key_rows = from->sums[RECORDER_KEYS].rows;
-        to->key_hash = from->sums[RECORDER_KEYS].hash;
-        to->page_rows = from->sums[RECORDER_PAGES].rows;
-        to->page_hash = from->sums[RECORDER_PAGES].hash;
-        to->rows = to->key_rows + to->page_rows + from->overlay_rows[RECORDER_KEYS] +
-                   from->overlay_rows[RECORDER_PAGES];
+        to->key_rows = from->sums[CUT_KEYS].rows;
+        to->key_hash = from->sums[CUT_KEYS].hash;
+        to->page_rows = from->sums[CUT_PAGES].rows;
+        to->page_hash = from->sums[CUT_PAGES].hash;
+        to->rows = to->key_rows + to->page_rows + from->overlay_rows[CUT_KEYS] +
+                   from->overlay_rows[CUT_PAGES];
     }
-    size_t size = survey->shard_count * sizeof(struct admin_history_journal);
-    struct admin_history_journal *journals = base_alloc(survey->allocator, size);
-    for (size_t i = 0; i < survey->shard_count; i++)
+    size_t size = snapshot->shard_count * sizeof(struct admin_history_journal);
+    struct admin_history_journal *journals = base_alloc(snapshot->allocator, size);
+    for (size_t i = 0; i < snapshot->shard_count; i++)
         journals[i] =
-            (struct admin_history_journal){survey->shards[i].id, survey->shards[i].journal.end};
-    admin_history_state_set_journals(after, journals, survey->shard_count);
-    base_free(survey->allocator, journals, size);
+            (struct admin_history_journal){snapshot->shards[i].id, snapshot->shards[i].journal.end};
+    admin_history_state_set_journals(after, journals, snapshot->shard_count);
+    base_free(snapshot->allocator, journals, size);
 }

@@ -40,14 +40,14 @@ void recorder_images_read(struct recorder_images *images)
     bool is_new_failure = strcmp(failure, images->failure.text) != 0 && failure[0] != '\0';
     images->has_read = true;
     /* One failure is mostly a node that has restarted, and the next try will do. */
-    if (context->now_us - images->began_us > base_earlier(SHORT_BURST_US, rest_us) ||
+    if (context->client.now_us - images->began_us > base_earlier(SHORT_BURST_US, rest_us) ||
         (failure[0] != '\0' && images->failure.text[0] != '\0'))
-        images->rest_until_us = context->now_us + rest_us;
+        images->rest_until_us = context->client.now_us + rest_us;
     if (is_new_failure)
         recorder_note(context, "history_images_failed", true, "some images will be read again: %s",
                       failure);
-    images->failure = (struct recorder_failure){.text = ""};
-    (void)recorder_fail(&images->failure, "%s", failure);
+    images->failure = (struct cut_failure){.text = ""};
+    (void)cut_fail(&images->failure, "%s", failure);
 }
 
 static void debt_add(struct recorder_images *images, const struct admin_history_state *before,
@@ -62,7 +62,7 @@ static void debt_add(struct recorder_images *images, const struct admin_history_
     images->owed_ms = before->head.number == 0 ? 0 : base_earlier(owed_ms, config->round_ms);
 }
 
-void recorder_images_list(struct recorder_images *images, const struct recorder_survey *survey,
+void recorder_images_list(struct recorder_images *images, const struct cut_snapshot *snapshot,
                           const struct admin_history_state *before,
                           struct admin_history_state *after, uint64_t changes_size)
 {
@@ -78,7 +78,7 @@ void recorder_images_list(struct recorder_images *images, const struct recorder_
     for (uint32_t vnode = 0; vnode < after->vnode_count; vnode++) {
         const struct admin_history_vnode *state = &after->vnodes[vnode];
         if (!admin_history_vnode_is_complete(state) && state->key_rows + state->page_rows == 0 &&
-            !survey->vnodes[vnode].has_mismatch)
+            !snapshot->vnodes[vnode].has_mismatch)
             admin_history_state_set_image(after, vnode, &empty,
                                           &(struct admin_history_objects){.at = NULL});
     }
@@ -108,7 +108,7 @@ static void oldest_choose(const struct admin_history_state *state, uint64_t coun
     base_free(state->allocator, ages, size);
 }
 
-void recorder_images_plan(struct recorder_images *images, struct recorder_survey *survey,
+void recorder_images_plan(struct recorder_images *images, struct cut_snapshot *snapshot,
                           const struct admin_history_state *state)
 {
     struct recorder_context *context = images->context;
@@ -121,24 +121,24 @@ void recorder_images_plan(struct recorder_images *images, struct recorder_survey
         recorder_burst_cut_short(images->burst);
     /* While each point has a gap, every image would be outdated before a point lists it. So bursts then rest too. */
     if (state->head.last_gap == state->head.number && images->last_gap + 1 == state->head.number &&
-        images->last_gap != 0 && context->now_us >= images->rest_until_us)
+        images->last_gap != 0 && context->client.now_us >= images->rest_until_us)
         images->rest_until_us = images->began_us + context->config.sizes.rest_ms * 1000;
     images->last_gap = state->head.last_gap;
-    if (images->burst != NULL || context->config.is_for_switch || survey->views.count == 0 ||
-        context->now_us < images->rest_until_us ||
+    if (images->burst != NULL || context->config.is_for_switch || snapshot->views.count == 0 ||
+        context->client.now_us < images->rest_until_us ||
         (!is_urgent && (due_count == 0 || images->owed_ms < round_ms / BURSTS_PER_ROUND)))
         return;
     bool *wanted = base_alloc_zero(context->allocator, state->vnode_count);
-    TORC_ASSERT(survey->views.cut == state->head.cut);
+    TORC_ASSERT(snapshot->views.cut == state->head.cut);
     if (!is_urgent)
         oldest_choose(state, due_count, wanted);
     /* The changes of a point go on top of its images. After a mismatch they may be wrong, so that vnode waits. */
     for (uint32_t vnode = 0; vnode < state->vnode_count; vnode++)
         wanted[vnode] |= (!admin_history_vnode_is_complete(&state->vnodes[vnode]) ||
                           recorder_damage_harms(images->damage, state, vnode)) &&
-                         !survey->vnodes[vnode].has_mismatch;
+                         !snapshot->vnodes[vnode].has_mismatch;
     images->point = state->head.number;
-    images->began_us = survey->views.taken_us;
-    images->burst = recorder_burst_new(context, survey, images->point, wanted);
+    images->began_us = snapshot->views.taken_us;
+    images->burst = recorder_burst_new(context, snapshot, images->point, wanted);
     base_free(context->allocator, wanted, state->vnode_count);
 }

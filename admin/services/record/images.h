@@ -17,8 +17,8 @@ struct recorder_images { /* Set `context`, `damage` and `owed_ms`, and all else 
     uint64_t point, began_us;     /* The burst's point, and the time of its cut. */
     bool has_read;
     uint64_t rest_until_us;
-    uint64_t last_gap;               /* That of the point before. */
-    struct recorder_failure failure; /* That of the last burst. */
+    uint64_t last_gap;          /* That of the point before. */
+    struct cut_failure failure; /* That of the last burst. */
 };
 
 void recorder_images_fini(struct recorder_images *images);
@@ -28,11 +28,11 @@ void recorder_images_check(const struct recorder_images *images, uint64_t newest
 /* Lets the burst go on. Call it in each tick. */
 void recorder_images_read(struct recorder_images *images);
 /* Gives the new point its images. Its vnodes and its time are set, and its changes have `changes_size` bytes. */
-void recorder_images_list(struct recorder_images *images, const struct recorder_survey *survey,
+void recorder_images_list(struct recorder_images *images, const struct cut_snapshot *snapshot,
                           const struct admin_history_state *before,
                           struct admin_history_state *after, uint64_t changes_size);
-/* Takes over the survey's views if a burst is due. The point is durable. */
-void recorder_images_plan(struct recorder_images *images, struct recorder_survey *survey,
+/* Takes over the snapshot's views if a burst is due. The point is durable. */
+void recorder_images_plan(struct recorder_images *images, struct cut_snapshot *snapshot,
                           const struct admin_history_state *state);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_IMAGES_H */

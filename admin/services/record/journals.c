@@ -10,36 +10,35 @@ enum { ROW_SIZE = SHARD_JOURNAL_ROW_SIZE };
 /* Part 0 of a journal is its head, and the others are its full rows. */
 void recorder_journals_ask(struct recorder_changes *changes, struct recorder_lane *lane)
 {
-    const struct recorder_survey *survey = changes->try.survey;
+    const struct cut_snapshot *snapshot = changes->try.snapshot;
     struct recorder_lane_progress *progress = &lane->progress;
-    struct recorder_reader *reader = &lane->reader;
-    for (; progress->asked_at < survey->shard_count;
+    struct cut_reader *reader = &lane->reader;
+    for (; progress->asked_at < snapshot->shard_count;
          progress->asked_at++, progress->asked_part = 0) {
-        const struct recorder_shard *shard = &survey->shards[progress->asked_at];
+        const struct cut_shard *shard = &snapshot->shards[progress->asked_at];
         uint64_t first_row = shard->position / ROW_SIZE;
         if (shard->node_at != lane->node_at || !shard->is_covered ||
             shard->position == shard->journal.end)
             continue;
         for (; first_row + progress->asked_part <= shard->journal.end / ROW_SIZE;
              progress->asked_part++) {
-            if (recorder_reader_is_full(reader))
+            if (cut_reader_is_full(reader))
                 return;
             if (progress->asked_part == 0)
-                (void)shard_journal_head_key(recorder_reader_add_key(reader, SHARD_KEY_STATE_SIZE),
+                (void)shard_journal_head_key(cut_reader_add_key(reader, SHARD_KEY_STATE_SIZE),
                                              shard->id);
             else
-                (void)shard_journal_row_key(
-                    recorder_reader_add_key(reader, SHARD_JOURNAL_ROW_KEY_SIZE), shard->id,
-                    first_row + progress->asked_part - 1);
+                (void)shard_journal_row_key(cut_reader_add_key(reader, SHARD_JOURNAL_ROW_KEY_SIZE),
+                                            shard->id, first_row + progress->asked_part - 1);
         }
     }
 }
 
 /* Takes the bytes of the row with this number. False: they are damaged. */
 static bool records_take(struct recorder_changes *changes, struct recorder_lane *lane,
-                         const struct recorder_shard *shard, uint64_t row, struct base_bytes bytes)
+                         const struct cut_shard *shard, uint64_t row, struct base_bytes bytes)
 {
-    const struct recorder_survey *survey = changes->try.survey;
+    const struct cut_snapshot *snapshot = changes->try.snapshot;
     size_t skipped = row == shard->position / ROW_SIZE ? shard->position % ROW_SIZE : 0, cursor = 0;
     struct shard_journal_record record;
     enum torc_status status;
@@ -48,10 +47,10 @@ static bool records_take(struct recorder_changes *changes, struct recorder_lane 
                             base_bytes_of(bytes.data + skipped, bytes.size - skipped));
     while ((status = shard_journal_record_next(base_builder_bytes(&lane->begun), &cursor,
                                                &record)) == TORC_OK) {
-        if (!recorder_name_is_valid(record.name))
+        if (!cut_name_is_valid(record.name))
             return false;
-        uint64_t token = ring_token(record.name, survey->vnode_bits);
-        const struct recorder_vnode *vnode = &survey->vnodes[ring_vnode(token, survey->vnode_bits)];
+        uint64_t token = ring_token(record.name, snapshot->vnode_bits);
+        const struct cut_vnode *vnode = &snapshot->vnodes[ring_vnode(token, snapshot->vnode_bits)];
         if (!vnode->has_gap)
             recorder_names_add(&changes->names, record.name, token, &record.replaced);
     }
@@ -62,8 +61,7 @@ static bool records_take(struct recorder_changes *changes, struct recorder_lane 
 
 /* False: the row is missing or damaged. */
 static bool row_take(struct recorder_changes *changes, struct recorder_lane *lane,
-                     const struct recorder_shard *shard, struct base_bytes key,
-                     struct base_bytes value)
+                     const struct cut_shard *shard, struct base_bytes key, struct base_bytes value)
 {
     uint64_t next_row = shard->position / ROW_SIZE;
     if (key.size == SHARD_KEY_STATE_SIZE) {
@@ -86,12 +84,10 @@ static bool row_take(struct recorder_changes *changes, struct recorder_lane *lan
 }
 
 /* A journal that cannot be read would fail every try. As a gap it costs only new images. */
-enum recorder_step recorder_journals_take(struct recorder_changes *changes,
-                                          struct recorder_lane *lane, struct base_bytes key,
-                                          struct base_bytes value)
+enum admin_step recorder_journals_take(struct recorder_changes *changes, struct recorder_lane *lane,
+                                       struct base_bytes key, struct base_bytes value)
 {
-    struct recorder_shard *shard =
-        recorder_survey_find(changes->try.survey, base_get_be32(key.data + 1));
+    struct cut_shard *shard = cut_snapshot_find(changes->try.snapshot, base_get_be32(key.data + 1));
     if (shard->is_covered && !row_take(changes, lane, shard, key, value)) {
         shard->is_covered = false;
         shard->is_unreadable = true;
@@ -99,5 +95,5 @@ enum recorder_step recorder_journals_take(struct recorder_changes *changes,
                       "the journal of shard %u on node %u cannot be read; run `torc-admin verify`",
                       shard->id, lane->reader.node);
     }
-    return RECORDER_GOES_ON;
+    return ADMIN_GOES_ON;
 }

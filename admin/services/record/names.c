@@ -15,19 +15,20 @@ enum {
 
 _Static_assert((int)CLUSTER_GROUPS_MAX <= (int)RANK_KEYS, "a rank has room for each shard");
 
-void recorder_names_init(struct recorder_names *names, const struct recorder_survey *survey,
+void recorder_names_init(struct recorder_names *names, const struct cut_snapshot *snapshot,
                          size_t size_max)
 {
-    *names = (struct recorder_names){.survey = survey,
+    *names = (struct recorder_names){.snapshot = snapshot,
                                      .size_max = size_max,
                                      .last = UINT64_MAX,
-                                     .bytes = base_builder_empty(survey->allocator),
-                                     .table = base_hash_table_empty(survey->allocator)};
+                                     .bytes = base_builder_empty(snapshot->allocator),
+                                     .table = base_hash_table_empty(snapshot->allocator)};
 }
 
 void recorder_names_fini(struct recorder_names *names)
 {
-    base_array_free(names->survey->allocator, names->list, &names->capacity, sizeof(*names->list));
+    base_array_free(names->snapshot->allocator, names->list, &names->capacity,
+                    sizeof(*names->list));
     base_builder_fini(&names->bytes);
     base_hash_table_fini(&names->table);
 }
@@ -64,21 +65,21 @@ static void range_narrow(struct recorder_names *names)
 static struct recorder_name *find_or_add(struct recorder_names *names, struct base_bytes name,
                                          uint64_t token, uint64_t position)
 {
-    const struct recorder_survey *survey = names->survey;
+    const struct cut_snapshot *snapshot = names->snapshot;
     struct base_hash_search search = base_hash_table_search(&names->table, position);
     while (base_hash_search_next(&search)) {
         struct recorder_name *found = &names->list[search.item.number];
         if (base_bytes_equal(name, base_bytes_of(names->bytes.data + found->at, found->size)))
             return found;
     }
-    uint32_t shard_at = survey->vnodes[ring_vnode(token, survey->vnode_bits)].shard_at;
-    names->list = base_array_reserve(survey->allocator, names->list, &names->capacity,
+    uint32_t shard_at = snapshot->vnodes[ring_vnode(token, snapshot->vnode_bits)].shard_at;
+    names->list = base_array_reserve(snapshot->allocator, names->list, &names->capacity,
                                      names->count + 1, sizeof(*names->list));
     names->list[names->count] =
         (struct recorder_name){.position = position,
                                .token = token,
                                .at = names->bytes.size,
-                               .rank = survey->shards[shard_at].node_at << RANK_NODE_SHIFT |
+                               .rank = snapshot->shards[shard_at].node_at << RANK_NODE_SHIFT |
                                        (base_key_is_page(name) ? 0U : RANK_KEYS) | shard_at,
                                .size = (uint16_t)name.size};
     base_builder_append(&names->bytes, name);
@@ -89,10 +90,10 @@ static struct recorder_name *find_or_add(struct recorder_names *names, struct ba
 void recorder_names_add(struct recorder_names *names, struct base_bytes name, uint64_t token,
                         const struct shard_sum *replaced)
 {
-    unsigned bits = names->survey->vnode_bits;
+    unsigned bits = names->snapshot->vnode_bits;
     /* The seed is random, so that clients cannot choose keys that collide. */
-    uint64_t position =
-        (token & ~(UINT64_MAX >> bits)) | base_hash_seeded(name, names->survey->views.cut) >> bits;
+    uint64_t position = (token & ~(UINT64_MAX >> bits)) |
+                        base_hash_seeded(name, names->snapshot->views.cut) >> bits;
     /* A standby and the feed rely on a vnode's marks of flushes coming before its keys, also with several passes. */
     if (base_key_is_flush(name))
         position = token;

@@ -8,9 +8,8 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_NAMES_H
 #define TORC_ADMIN_SERVICES_RECORD_NAMES_H
 
-#include "admin/services/record/survey.h"
+#include "admin/data/cut/snapshot.h"
 #include "lib/base/hash_table.h"
-#include "lib/base/key.h"
 
 struct recorder_name {
     uint64_t position, token;
@@ -25,7 +24,7 @@ struct recorder_name {
 };
 
 struct recorder_names {
-    const struct recorder_survey *survey;
+    const struct cut_snapshot *snapshot;
     size_t size_max;
     uint64_t first, last; /* The range of positions, with both ends. */
     struct recorder_name *list;
@@ -34,16 +33,10 @@ struct recorder_names {
     struct base_hash_table table;
 };
 
-/* Borrows the survey. The range has all positions. */
-void recorder_names_init(struct recorder_names *names, const struct recorder_survey *survey,
+/* Borrows the snapshot. The range has all positions. */
+void recorder_names_init(struct recorder_names *names, const struct cut_snapshot *snapshot,
                          size_t size_max);
 void recorder_names_fini(struct recorder_names *names);
-
-/* Whether a row with this name may be in an archive. */
-static inline bool recorder_name_is_valid(struct base_bytes name)
-{
-    return base_key_kind_is_stored(base_key_read(name).kind);
-}
 
 /* `replaced` is from a journal's record, or NULL for a change that is not applied yet. The first record counts. */
 void recorder_names_add(struct recorder_names *names, struct base_bytes name, uint64_t token,

@@ -16,11 +16,11 @@ enum {
 static bool is_in_trouble(const struct recorder_progress *progress)
 {
     return progress->failing_us != BASE_NEVER &&
-           progress->context->now_us - progress->failing_us >= TROUBLE_US;
+           progress->context->client.now_us - progress->failing_us >= TROUBLE_US;
 }
 
-void recorder_progress_failed(struct recorder_progress *progress,
-                              const struct recorder_failure *failure, uint64_t began_us)
+void recorder_progress_failed(struct recorder_progress *progress, const struct cut_failure *failure,
+                              uint64_t began_us)
 {
     struct recorder_context *context = progress->context;
     memcpy(context->status.failure, failure->text, sizeof(failure->text));
@@ -30,13 +30,13 @@ void recorder_progress_failed(struct recorder_progress *progress,
     progress->failing_us = base_earlier(progress->failing_us, began_us);
     uint64_t pause_us = strcmp(progress->warned, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
     if (!is_in_trouble(progress) || context->status.end != ADMIN_RECORDER_RUNS ||
-        (progress->warned_us != 0 && context->now_us - progress->warned_us < pause_us))
+        (progress->warned_us != 0 && context->client.now_us - progress->warned_us < pause_us))
         return;
-    progress->warned_us = context->now_us;
+    progress->warned_us = context->client.now_us;
     progress->report_at_us = 0;
     memcpy(progress->warned, failure->text, sizeof(failure->text));
     recorder_note(context, "history_waits", true, "no point for %" PRIu64 " s: %s",
-                  (context->now_us - progress->failing_us) / 1000000, failure->text);
+                  (context->client.now_us - progress->failing_us) / 1000000, failure->text);
 }
 
 /* Journals that are too small for the load make a gap in each point, and the log must not get a line for each. */
@@ -55,9 +55,9 @@ static void gaps_tell(struct recorder_progress *progress, const struct admin_his
         return;
     context->status.gaps += gaps->count;
     context->status.mismatches += gaps->mismatch_count;
-    if (!progress->is_known_complete && context->now_us < progress->tell_gap_at_us)
+    if (!progress->is_known_complete && context->client.now_us < progress->tell_gap_at_us)
         return;
-    progress->tell_gap_at_us = context->now_us + GAP_WARN_US;
+    progress->tell_gap_at_us = context->client.now_us + GAP_WARN_US;
     progress->is_known_complete = false;
     recorder_note(context, "history_gap", true,
                   "at point %" PRIu64 ", %u vnodes need a new image: %s", head->number, gaps->count,
@@ -94,7 +94,7 @@ static void pause_tell(struct recorder_progress *progress, const struct admin_hi
                       "point %" PRIu64 " is recorded, after %" PRIu64 " s without one: %s",
                       head->number,
                       is_gap ? (head->time_ms - before->time_ms) / 1000
-                             : (context->now_us - progress->failing_us) / 1000000,
+                             : (context->client.now_us - progress->failing_us) / 1000000,
                       is_gap ? progress->cause : context->status.failure);
 }
 
@@ -145,11 +145,11 @@ void recorder_progress_report(struct recorder_progress *progress,
                               const struct recorder_images *images)
 {
     struct recorder_context *context = progress->context;
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     /* A recorder that the cluster will refuse must not replace the report of the right one. */
     if (context->config.is_for_switch || !context->status.has_history)
         return;
-    if (context->now_us >= progress->report_at_us) {
+    if (context->client.now_us >= progress->report_at_us) {
         Torc__Wire__ToolReport report =
             admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__RECORDER,
                                  phase_of(progress, images), trouble_of(progress, head, images));
@@ -164,8 +164,8 @@ void recorder_progress_report(struct recorder_progress *progress,
         report.is_superseded = context->status.is_superseded;
         Torc__Wire__Backup step = admin_service_report_step(&report);
         for (uint32_t i = 0; i < map->node_count; i++)
-            recorder_tell(context, map->nodes[i].id, &step);
-        progress->report_at_us = context->now_us + REPORT_US;
+            cut_tell(&context->client, map->nodes[i].id, &step);
+        progress->report_at_us = context->client.now_us + REPORT_US;
     }
-    recorder_wake_at(context, progress->report_at_us);
+    cut_wake_at(&context->client, progress->report_at_us);
 }

@@ -29,8 +29,8 @@ struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all 
 };
 
 /* The try has begun at `began_us`. A store may take long to give up, and that time counts as trouble too. */
-void recorder_progress_failed(struct recorder_progress *progress,
-                              const struct recorder_failure *failure, uint64_t began_us);
+void recorder_progress_failed(struct recorder_progress *progress, const struct cut_failure *failure,
+                              uint64_t began_us);
 /* Call it when a point is made. Returns why a gap lies between `before` and that point, or "" if none does. */
 const char *recorder_progress_cause(struct recorder_progress *progress,
                                     const struct admin_history_head *before,

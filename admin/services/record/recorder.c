@@ -9,7 +9,6 @@
 #include "admin/services/record/commit.h"
 #include "admin/services/record/forks.h"
 #include "admin/services/record/progress.h"
-#include "admin/services/record/reader.h"
 #include "admin/services/record/times.h"
 #include "admin/services/record/users.h"
 #include "lib/base/assert.h"
@@ -33,9 +32,6 @@ enum {
     NOTES_SIZE = ADMIN_HISTORY_SETTINGS_AT,
 };
 
-/* The questions of admin/data/cut/instant count from 1 on. */
-#define FIRST_QUESTION (UINT64_C(1) << 63)
-
 enum stage { RESTS, LOOKS, CUTS, READS, COMMITS };
 
 struct admin_recorder {
@@ -54,7 +50,7 @@ struct admin_recorder {
     /* The try: */
     uint64_t cut, time_ms;
     bool skips_budget;
-    struct recorder_failure failure;
+    struct cut_failure failure;
     struct recorder_changes *changes;
     struct admin_history_state after;
     struct recorder_gaps gaps;
@@ -62,7 +58,7 @@ struct admin_recorder {
 
     struct recorder_claim claim;
     struct recorder_forks forks;
-    struct recorder_survey survey;
+    struct cut_snapshot snapshot;
     uint64_t flushed_rows; /* At the last point that this recorder has made. */
     bool knows_flushed_rows;
     struct recorder_times times;
@@ -84,22 +80,23 @@ static void retry_later(struct admin_recorder *recorder)
 {
     uint64_t most_us = recorder->failure.is_of_archive ? ARCHIVE_RETRY_US_MAX : RETRY_US_MAX;
     recorder->retry_us = base_earlier(2 * recorder->retry_us + RETRY_US_MIN, most_us);
-    recorder->retry_at_us = recorder->context.now_us + recorder->retry_us;
+    recorder->retry_at_us = recorder->context.client.now_us + recorder->retry_us;
 }
 
 /* The budget of cuts protects clients. During a switch the cluster serves none, and all wait for this point. */
 static bool is_urgent(const struct admin_recorder *recorder)
 {
     return recorder->context.config.is_for_switch &&
-           recorder->context.map->settings.mark == WIRE_MARK_STANDBY;
+           recorder->context.client.map->settings.mark == WIRE_MARK_STANDBY;
 }
 
 static void failure_tell(struct admin_recorder *recorder)
 {
     bool has_cut = recorder->stage == READS || recorder->stage == COMMITS;
     recorder_progress_failed(&recorder->progress, &recorder->failure,
-                             has_cut ? recorder->survey.views.taken_us : recorder->context.now_us);
-    recorder->failure = (struct recorder_failure){.text = ""};
+                             has_cut ? recorder->snapshot.views.taken_us
+                                     : recorder->context.client.now_us);
+    recorder->failure = (struct cut_failure){.text = ""};
 }
 
 /* The next point covers more. */
@@ -108,7 +105,7 @@ static enum stage try_drop(struct admin_recorder *recorder)
     TORC_ASSERT(recorder->stage == CUTS || recorder->stage == READS);
     recorder_changes_free(recorder->changes, true /* discards */);
     recorder->changes = NULL;
-    recorder_views_end(&recorder->context, &recorder->survey.views);
+    cut_views_end(&recorder->context.client, &recorder->snapshot.views);
     admin_budget_hurry(&recorder->budget);
     if (recorder->stage == READS)
         recorder_delays_dropped(&recorder->progress.delays);
@@ -122,7 +119,7 @@ static enum stage try_drop(struct admin_recorder *recorder)
 
 static enum stage look_begin(struct admin_recorder *recorder)
 {
-    admin_instant_look(recorder->instant, recorder->context.now_us);
+    admin_instant_look(recorder->instant, recorder->context.client.now_us);
     return LOOKS;
 }
 
@@ -131,36 +128,36 @@ static enum stage rest(struct admin_recorder *recorder)
     struct recorder_context *context = &recorder->context;
     uint64_t due_us = recorder->budget.due_us > recorder->retry_at_us ? recorder->budget.due_us
                                                                       : recorder->retry_at_us;
-    if (context->now_us < due_us) {
-        recorder_wake_at(context, base_earlier(due_us, recorder->look_at_us));
-        return context->now_us < recorder->look_at_us ? RESTS : look_begin(recorder);
+    if (context->client.now_us < due_us) {
+        cut_wake_at(&context->client, base_earlier(due_us, recorder->look_at_us));
+        return context->client.now_us < recorder->look_at_us ? RESTS : look_begin(recorder);
     }
     if (recorder->waits_for_map)
         return look_begin(recorder);
     recorder->skips_budget = is_urgent(recorder);
-    struct admin_cut_wish wish = recorder->skips_budget
-                                     ? (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX}
-                                     : admin_budget_begin(&recorder->budget, context->now_us);
+    struct admin_cut_wish wish =
+        recorder->skips_budget ? (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX}
+                               : admin_budget_begin(&recorder->budget, context->client.now_us);
     wish.history = recorder->claim.history;
     recorder->cut = base_prng_next(&recorder->prng);
-    admin_instant_begin(recorder->instant, recorder->cut, wish, context->now_us);
+    admin_instant_begin(recorder->instant, recorder->cut, wish, context->client.now_us);
     return CUTS;
 }
 
 static bool instant_waits(struct admin_recorder *recorder)
 {
-    uint64_t at_us = admin_instant_tick(recorder->instant, recorder->context.now_us);
-    recorder_wake_at(&recorder->context, at_us);
+    uint64_t at_us = admin_instant_tick(recorder->instant, recorder->context.client.now_us);
+    cut_wake_at(&recorder->context.client, at_us);
     return at_us != BASE_NEVER;
 }
 
 /* Judges the map that a look or a cut has brought. False: `failure` says why the cluster cannot be recorded now. */
 static bool map_admits(struct admin_recorder *recorder)
 {
-    recorder->look_at_us = recorder->context.now_us + LOOK_US;
+    recorder->look_at_us = recorder->context.client.now_us + LOOK_US;
     recorder->waits_for_map =
         recorder_claim_check(&recorder->claim, &recorder->context, last_head(recorder),
-                             &recorder->failure) != RECORDER_DONE;
+                             &recorder->failure) != ADMIN_DONE;
     if (recorder->waits_for_map)
         retry_later(recorder);
     return !recorder->waits_for_map;
@@ -181,7 +178,7 @@ static enum stage look(struct admin_recorder *recorder)
     if (instant_waits(recorder))
         return LOOKS;
     /* That shard waits for a point, but not for all of a long interval. */
-    if (removes_shard(recorder->context.map))
+    if (removes_shard(recorder->context.client.map))
         admin_budget_skip_interval(&recorder->budget);
     if (map_admits(recorder))
         return RESTS;
@@ -202,10 +199,10 @@ static enum stage cut(struct admin_recorder *recorder)
         admin_budget_end(&recorder->budget, result->outcome, result->paused_us);
     if (result->outcome == ADMIN_CUT_TAKEN) {
         admin_instant_hand_over(recorder->instant);
-        recorder_survey_begin(&recorder->survey, recorder->cut, result, context->now_us);
+        cut_snapshot_begin(&recorder->snapshot, recorder->cut, result);
     }
     if (!map_admits(recorder) || result->outcome != ADMIN_CUT_TAKEN) {
-        (void)recorder_fail(&recorder->failure, "%s", result->failure);
+        (void)cut_fail(&recorder->failure, "%s", result->failure);
         return try_drop(recorder);
     }
     recorder_delays_cut(&recorder->progress.delays);
@@ -213,7 +210,7 @@ static enum stage cut(struct admin_recorder *recorder)
                                                last_head(recorder)->time_ms);
     recorder->changes =
         recorder_changes_new(&(struct recorder_try){.context = context,
-                                                    .survey = &recorder->survey,
+                                                    .snapshot = &recorder->snapshot,
                                                     .before = &recorder->state,
                                                     .number = recorder->newest + 1,
                                                     .next_group = recorder->next_group,
@@ -223,7 +220,7 @@ static enum stage cut(struct admin_recorder *recorder)
 
 static struct admin_history_head head_make(const struct admin_recorder *recorder)
 {
-    const struct cluster_map *map = recorder->context.map;
+    const struct cluster_map *map = recorder->context.client.map;
     const struct admin_history_packer *packer = recorder_changes_packer(recorder->changes);
     /* Readers search by time, so the time must not fall behind an unreadable point either. */
     uint64_t last_ms = recorder->newest != 0 ? last_head(recorder)->time_ms : 0;
@@ -233,11 +230,11 @@ static struct admin_history_head head_make(const struct admin_recorder *recorder
                                       .time_ms =
                                           recorder->time_ms > last_ms ? recorder->time_ms : last_ms,
                                       .interval_ms = recorder->context.config.interval_ms,
-                                      .clock = recorder->survey.clock,
+                                      .clock = recorder->snapshot.clock,
                                       .feature_level = map->feature_level,
                                       .vnode_bits = map->vnode_bits,
                                       .limits = map->limits,
-                                      .keys = recorder_survey_key_count(&recorder->survey),
+                                      .keys = cut_snapshot_key_count(&recorder->snapshot),
                                       .changed_keys = packer->changed_keys,
                                       .deleted_keys = packer->deleted_keys};
     memcpy(head.cluster, map->cluster.bytes, sizeof(head.cluster));
@@ -248,7 +245,7 @@ static struct admin_history_head head_make(const struct admin_recorder *recorder
  * `history list` would advise a point after the flush. */
 static void flushed_keys_count(struct admin_recorder *recorder, struct admin_history_head *head)
 {
-    uint64_t rows = recorder_survey_flushed_rows(&recorder->survey);
+    uint64_t rows = cut_snapshot_flushed_rows(&recorder->snapshot);
     uint64_t before = recorder->knows_flushed_rows ? recorder->flushed_rows : rows;
     uint64_t deleted = head->deleted_keys + rows > before ? head->deleted_keys + rows - before : 0;
     head->changed_keys += deleted - head->deleted_keys;
@@ -264,7 +261,7 @@ static void point_make(struct admin_recorder *recorder)
     struct admin_history_state *after = &recorder->after;
     admin_history_state_copy(after, before);
     if (after->vnodes == NULL)
-        admin_history_state_begin(after, recorder->context.map->vnode_bits);
+        admin_history_state_begin(after, recorder->context.client.map->vnode_bits);
     after->head = head_make(recorder);
     flushed_keys_count(recorder, &after->head);
     if (recorder_damage_breaks(&recorder->damage, &before->head))
@@ -272,30 +269,30 @@ static void point_make(struct admin_recorder *recorder)
     recorder->gaps = *recorder_changes_gaps(recorder->changes);
     after->head.recovery = recorder_forks_lineage(&recorder->forks, &recorder->context,
                                                   last_head(recorder), &recorder->gaps);
-    recorder->forks.cut_us = recorder->survey.views.taken_us;
+    recorder->forks.cut_us = recorder->snapshot.views.taken_us;
     recorder_gaps_apply(&recorder->gaps, after);
-    recorder_images_list(&recorder->images, &recorder->survey, before, after, packer->size);
+    recorder_images_list(&recorder->images, &recorder->snapshot, before, after, packer->size);
     after->users.size = 0;
     base_builder_append(&after->users, base_builder_bytes(&recorder->users.encoded));
     uint8_t *notes = base_builder_resize(&after->notes, NOTES_SIZE);
-    base_put_le64(notes, recorder->context.map->next_group);
+    base_put_le64(notes, recorder->context.client.map->next_group);
     base_put_le64(notes + 8, recorder->images.owed_ms);
-    base_put_le64(notes + 16, recorder->context.map->settings.version);
-    admin_history_settings_write(recorder->context.map, &after->notes);
-    recorder_gaps_note_closed(&recorder->survey, &after->notes);
+    base_put_le64(notes + 16, recorder->context.client.map->settings.version);
+    admin_history_settings_write(recorder->context.client.map, &after->notes);
+    recorder_gaps_note_closed(&recorder->snapshot, &after->notes);
     admin_history_notes_end(
-        recorder->context.map,
+        recorder->context.client.map,
         recorder_progress_cause(&recorder->progress, &before->head, &after->head), &after->notes);
     admin_history_point_write(before, after, packer, &recorder->commit.bytes);
 }
 
 static enum stage changes_read(struct admin_recorder *recorder)
 {
-    enum recorder_step step = recorder_changes_read(recorder->changes);
-    if (step == RECORDER_DONE)
+    enum admin_step step = recorder_changes_read(recorder->changes);
+    if (step == ADMIN_DONE)
         step = recorder_users_fetch(&recorder->users, &recorder->context, &recorder->failure);
-    if (step != RECORDER_DONE)
-        return step == RECORDER_FAILED ? try_drop(recorder) : READS;
+    if (step != ADMIN_DONE)
+        return step == ADMIN_FAILED ? try_drop(recorder) : READS;
     point_make(recorder);
     recorder_changes_free(recorder->changes, false /* discards */);
     recorder->changes = NULL;
@@ -304,16 +301,16 @@ static enum stage changes_read(struct admin_recorder *recorder)
 }
 
 /* A shard keeps its open row, so one that has filled no row gets no message, unless it has closed. */
-static void journals_trim(struct admin_recorder *recorder, const struct recorder_views *views)
+static void journals_trim(struct admin_recorder *recorder, const struct cut_views *views)
 {
     TORC_ASSERT(recorder->state.head.cut == recorder->cut); /* The point is durable. */
-    const struct recorder_survey *survey = &recorder->survey;
-    struct base_builder arguments = base_builder_empty(survey->allocator);
+    const struct cut_snapshot *snapshot = &recorder->snapshot;
+    struct base_builder arguments = base_builder_empty(snapshot->allocator);
     for (uint32_t node_at = 0; node_at < views->count; node_at++) {
         Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
         base_put_le64(base_builder_resize(&arguments, 8), recorder->claim.history);
-        for (size_t i = 0; i < survey->shard_count; i++) {
-            const struct recorder_shard *shard = &survey->shards[i];
+        for (size_t i = 0; i < snapshot->shard_count; i++) {
+            const struct cut_shard *shard = &snapshot->shards[i];
             if (shard->node_at != node_at)
                 continue;
             if (shard->is_closed)
@@ -327,7 +324,7 @@ static void journals_trim(struct admin_recorder *recorder, const struct recorder
         step.step = TORC__WIRE__BACKUP__STEP__TRIM;
         step.arguments = (ProtobufCBinaryData){arguments.size, arguments.data};
         if (arguments.size > 8)
-            recorder_tell(&recorder->context, views->nodes[node_at], &step);
+            cut_tell(&recorder->context.client, views->nodes[node_at], &step);
     }
     base_builder_fini(&arguments);
 }
@@ -347,21 +344,21 @@ static void notes_read(struct admin_recorder *recorder)
 static enum stage commit(struct admin_recorder *recorder)
 {
     struct recorder_context *context = &recorder->context;
-    struct recorder_views *views = &recorder->survey.views;
-    if (context->now_us < recorder->retry_at_us) {
-        recorder_wake_at(context, recorder->retry_at_us);
+    struct cut_views *views = &recorder->snapshot.views;
+    if (context->client.now_us < recorder->retry_at_us) {
+        cut_wake_at(&context->client, recorder->retry_at_us);
         return COMMITS;
     }
-    enum recorder_step step =
+    enum admin_step step =
         recorder_commit_store(&recorder->commit, context, recorder->newest + 1, &recorder->failure);
-    if (step == RECORDER_FAILED) {
+    if (step == ADMIN_FAILED) {
         /* The archive may stay away for long, and nodes free no space while they keep a view. */
-        recorder_views_end(context, views);
+        cut_views_end(&context->client, views);
         retry_later(recorder);
         failure_tell(recorder);
-        recorder_wake_at(context, recorder->retry_at_us);
+        cut_wake_at(&context->client, recorder->retry_at_us);
     }
-    if (step != RECORDER_DONE)
+    if (step != ADMIN_DONE)
         return COMMITS;
     TORC_ASSERT(recorder->after.head.previous == recorder->state.checksum);
     recorder_damage_recorded(&recorder->damage, &recorder->after);
@@ -376,8 +373,8 @@ static enum stage commit(struct admin_recorder *recorder)
     notes_read(recorder);
     base_builder_clear(&recorder->commit.bytes);
     journals_trim(recorder, views);
-    recorder_images_plan(&recorder->images, &recorder->survey, &recorder->state);
-    recorder_views_end(context, views);
+    recorder_images_plan(&recorder->images, &recorder->snapshot, &recorder->state);
+    cut_views_end(&context->client, views);
     if (context->config.recorded != NULL)
         context->config.recorded(context->config.context, &recorder->state);
     return RESTS;
@@ -407,13 +404,13 @@ static void stage_set(struct admin_recorder *recorder, enum stage next)
         TORC_ASSERT(recorder->commit.job == NULL);
     if (next != READS &&
         next != COMMITS) /* A forgotten view would keep a node from freeing space. */
-        TORC_ASSERT(recorder->survey.views.count == 0);
+        TORC_ASSERT(recorder->snapshot.views.count == 0);
     if (next != RESTS && next != LOOKS) {
         TORC_ASSERT(!recorder->waits_for_map);
         TORC_ASSERT(recorder->context.status.has_history);
     }
     if (next == READS)
-        TORC_ASSERT(recorder->survey.views.cut == recorder->cut);
+        TORC_ASSERT(recorder->snapshot.views.cut == recorder->cut);
     if (next == COMMITS) {
         TORC_ASSERT(recorder->after.head.cut == recorder->cut);
         TORC_ASSERT(recorder->after.head.history == recorder->claim.history);
@@ -426,7 +423,7 @@ static void stage_set(struct admin_recorder *recorder, enum stage next)
 
 static const char *slow_phase(const struct admin_recorder *recorder)
 {
-    if (recorder->context.now_us - recorder->survey.views.taken_us < SLOW_TRY_US)
+    if (recorder->context.client.now_us - recorder->snapshot.views.taken_us < SLOW_TRY_US)
         return NULL;
     return recorder->stage == READS     ? "reading a backlog of changes"
            : recorder->stage == COMMITS ? "waiting for the archive"
@@ -445,8 +442,8 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     static enum stage (*const stages[])(struct admin_recorder *) = {
         [RESTS] = rest, [LOOKS] = look, [CUTS] = cut, [READS] = changes_read, [COMMITS] = commit};
     struct recorder_context *context = &recorder->context;
-    context->now_us = now_us;
-    context->due_us = BASE_NEVER;
+    context->client.now_us = now_us;
+    context->client.due_us = BASE_NEVER;
     recorder->times.ahead_us = unix_us - now_us;
     recorder_delays_count(&recorder->progress.delays, now_us);
     while (context->status.end == ADMIN_RECORDER_RUNS) {
@@ -461,11 +458,11 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
     if (!admin_instant_holds(recorder->instant)) {
         recorder_images_read(&recorder->images);
         recorder_forks_watch(&recorder->forks, context, recorder->claim.history);
-        recorder_views_keep(context, &recorder->survey.views);
+        cut_views_keep(&context->client, &recorder->snapshot.views);
         recorder->progress.slow_phase = slow_phase(recorder);
         recorder_progress_report(&recorder->progress, &recorder->state.head, &recorder->images);
     }
-    uint64_t due_us = base_earlier(context->due_us, now_us + LOOK_US);
+    uint64_t due_us = base_earlier(context->client.due_us, now_us + LOOK_US);
     recorder_delays_wait(&recorder->progress.delays, delay_of(recorder), now_us, due_us);
     return due_us;
 }
@@ -475,8 +472,8 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
 {
     struct recorder_context *context = &recorder->context;
     const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
-    context->now_us = now_us;
-    if (memcmp(&envelope->cluster, &context->map->cluster, WIRE_ID_SIZE) != 0 ||
+    context->client.now_us = now_us;
+    if (memcmp(&envelope->cluster, &context->client.map->cluster, WIRE_ID_SIZE) != 0 ||
         context->status.end != ADMIN_RECORDER_RUNS)
         return;
     if (envelope->type == WIRE_TYPE_DENIED) {
@@ -484,8 +481,8 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
         snprintf(context->status.failure, sizeof(context->status.failure), "%s", result->text);
     } else if (envelope->type == WIRE_TYPE_ACCESS) {
         recorder_users_take(&recorder->users, envelope->payload);
-    } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= FIRST_QUESTION) {
-        recorder_readers_receive(context, result, envelope->payload);
+    } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= CUT_FIRST_QUESTION) {
+        cut_readers_receive(&context->client, result, envelope->payload);
     } else {
         if (envelope->type == WIRE_TYPE_RESULT)
             recorder_forks_receive(&recorder->forks, result);
@@ -502,13 +499,13 @@ void admin_recorder_job_done(struct admin_recorder *recorder, struct admin_recor
 void admin_recorder_leave(struct admin_recorder *recorder)
 {
     struct recorder_context *context = &recorder->context;
-    struct recorder_views *views = &recorder->survey.views;
+    struct cut_views *views = &recorder->snapshot.views;
     if (recorder->stage == CUTS) { /* Any node may hold. */
-        *views = (struct recorder_views){.cut = recorder->cut};
-        for (; views->count < context->map->node_count; views->count++)
-            views->nodes[views->count] = context->map->nodes[views->count].id;
+        *views = (struct cut_views){.cut = recorder->cut};
+        for (; views->count < context->client.map->node_count; views->count++)
+            views->nodes[views->count] = context->client.map->nodes[views->count].id;
     }
-    recorder_views_end(context, views);
+    cut_views_end(&context->client, views);
     if (recorder->images.burst != NULL)
         recorder_burst_leave(recorder->images.burst);
 }
@@ -555,7 +552,7 @@ void admin_recorder_found(struct admin_recorder *recorder,
     TORC_ASSERT(recorder->context.status.has_history);
     TORC_ASSERT(!recorder->context.config.is_for_switch);
     bool was_healing = recorder->damage.is_healing;
-    recorder->context.now_us = now_us;
+    recorder->context.client.now_us = now_us;
     recorder_damage_take(&recorder->damage, &recorder->state, finding);
     if (finding->kind != ADMIN_FOUND_DAMAGE || recorder->damage.is_healing != was_healing)
         recorder->progress.report_at_us = 0;
@@ -600,7 +597,7 @@ bool admin_recorder_point_replaces(const struct admin_history_state *stored,
 
 const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder)
 {
-    return recorder->context.map;
+    return recorder->context.client.map;
 }
 
 /* ---- Life ---- */
@@ -623,19 +620,19 @@ struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *co
     TORC_ASSERT(config->state->head.number == 0 || config->state->head.number == config->newest);
     struct admin_recorder *recorder = base_alloc_zero(allocator, sizeof(*recorder));
     struct recorder_context *context = &recorder->context;
-    recorder->instant = admin_instant_new(
-        &(struct admin_instant_config){allocator, config->map, config->send, config->context});
-    *context = (struct recorder_context){.config = *config,
-                                         .allocator = allocator,
-                                         .map = admin_instant_map(recorder->instant),
-                                         .now_us = now_us,
-                                         .question = FIRST_QUESTION};
+    const struct admin_instant_config nodes = {allocator, config->map, config->send,
+                                               config->context};
+    recorder->instant = admin_instant_new(&nodes);
+    *context = (struct recorder_context){
+        .config = *config,
+        .allocator = allocator,
+        .client = cut_client_of(&nodes, admin_instant_map(recorder->instant), now_us)};
     snprintf(recorder->archive, sizeof(recorder->archive), "%s", config->archive);
     context->config.archive = recorder->archive;
     context->config.sizes = sizes_complete(config->sizes);
     recorder->prng = base_prng_seeded(config->seed);
     /* A late answer to an earlier recorder on the same connections must not match a question. */
-    context->question += base_prng_next(&recorder->prng) >> 2;
+    context->client.question += base_prng_next(&recorder->prng) >> 2;
     admin_budget_init(&recorder->budget, config->interval_ms, now_us);
     admin_history_state_init(&recorder->state, allocator);
     admin_history_state_init(&recorder->after, allocator);
@@ -643,7 +640,7 @@ struct admin_recorder *admin_recorder_new(const struct admin_recorder_config *co
     recorder->newest = config->newest;
     recorder->waits_for_map = true;
     recorder->claim = recorder_claim_of(config->map, base_prng_next(&recorder->prng));
-    recorder_survey_init(&recorder->survey, allocator, config->map->vnode_bits);
+    cut_snapshot_init(&recorder->snapshot, &context->client);
     recorder->users.encoded = recorder->commit.bytes = base_builder_empty(allocator);
     recorder->images.context = recorder->damage.context = context;
     recorder->images.damage = &recorder->damage;
@@ -663,7 +660,7 @@ void admin_recorder_free(struct admin_recorder *recorder)
     recorder_images_fini(&recorder->images);
     recorder_damage_fini(&recorder->damage);
     recorder_jobs_free(&recorder->context);
-    recorder_survey_fini(&recorder->survey);
+    cut_snapshot_fini(&recorder->snapshot);
     base_builder_fini(&recorder->users.encoded);
     base_builder_fini(&recorder->commit.bytes);
     admin_history_state_fini(&recorder->state);

@@ -7,13 +7,16 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 #define TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 
-#include "admin/data/cut/instant.h"
+#include "admin/data/cut/client.h"
 #include "admin/data/history/check/finding.h"
 #include "admin/data/points/names.h"
 #include "admin/data/points/point.h"
 #include "admin/data/objects/objects.h"
 
-enum { ADMIN_RECORDER_TEXT_SIZE = 400, ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000 };
+enum {
+    ADMIN_RECORDER_TEXT_SIZE = CUT_FAILURE_SIZE,
+    ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000
+};
 
 /* A call of admin/data/objects/objects.h. The driver may run jobs side by side, and finish them in any order. */
 struct admin_record_job {

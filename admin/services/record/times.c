@@ -13,12 +13,13 @@ enum {
 void recorder_times_hear(struct recorder_times *times, const struct recorder_context *context,
                          const struct wire_envelope *envelope)
 {
-    const struct cluster_map_node *node = cluster_map_find_node(context->map, envelope->node);
+    const struct cluster_map_node *node =
+        cluster_map_find_node(context->client.map, envelope->node);
     if (node == NULL || envelope->wall_ms == 0 || envelope->wall_ms > BASE_HLC_MS_MAX)
         return;
-    times->has_answered[node - context->map->nodes] = true;
-    times->node_ahead_ms[node - context->map->nodes] =
-        (int64_t)envelope->wall_ms - (int64_t)((context->now_us + times->ahead_us) / 1000);
+    times->has_answered[node - context->client.map->nodes] = true;
+    times->node_ahead_ms[node - context->client.map->nodes] =
+        (int64_t)envelope->wall_ms - (int64_t)((context->client.now_us + times->ahead_us) / 1000);
 }
 
 static int compare(const void *first, const void *second)
@@ -57,7 +58,7 @@ uint64_t recorder_times_unix_ms(struct recorder_times *times,
 {
     int64_t up_ms = (int64_t)(at_us / 1000) + times->suspended_ms;
     int64_t own_ms = (int64_t)((at_us + times->ahead_us) / 1000);
-    int64_t nodes_ms = own_ms + difference_ms(times, context->map->node_count);
+    int64_t nodes_ms = own_ms + difference_ms(times, context->client.map->node_count);
     int64_t unix_ms = up_ms + times->steady_ahead_ms,
             floor_ms = (int64_t)last_ms - DIFFERENCE_MS_MAX;
     if (!times->has_steady || unix_ms < floor_ms) {

@@ -45,9 +45,21 @@ void recorder_upload_fini(struct recorder_upload *upload, uint64_t used_size)
     admin_history_packer_fini(&upload->packer);
 }
 
-/* RECORDER_GOES_ON: the packer holds at most `keep_size` bytes. */
-static enum recorder_step store(struct recorder_upload *upload, size_t keep_size,
-                                struct recorder_failure *failure)
+static bool row_take(void *packer, uint32_t vnode, const struct move_row *row)
+{
+    (void)vnode;
+    admin_history_packer_add(packer, row);
+    return true;
+}
+
+struct cut_taker recorder_upload_taker(struct recorder_upload *upload)
+{
+    return (struct cut_taker){.take = row_take, .context = &upload->packer};
+}
+
+/* ADMIN_GOES_ON: the packer holds at most `keep_size` bytes. */
+static enum admin_step store(struct recorder_upload *upload, size_t keep_size,
+                             struct cut_failure *failure)
 {
     TORC_ASSERT(upload->job_count <= upload->jobs_max);
     TORC_ASSERT(upload->job_count <= upload->packer.objects.count);
@@ -70,18 +82,18 @@ static enum recorder_step store(struct recorder_upload *upload, size_t keep_size
         object_size_choose(upload);
     }
     TORC_ASSERT(upload->durable_size <= packer->taken_size);
-    return packer->size - packer->taken_size <= keep_size ? RECORDER_GOES_ON : RECORDER_WAITS;
+    return packer->size - packer->taken_size <= keep_size ? ADMIN_GOES_ON : ADMIN_WAITS;
 }
 
-enum recorder_step recorder_upload_make_room(struct recorder_upload *upload,
-                                             struct recorder_failure *failure)
+enum admin_step recorder_upload_make_room(struct recorder_upload *upload,
+                                          struct cut_failure *failure)
 {
     return store(upload, upload->packer.object_size, failure);
 }
 
-enum recorder_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
-                                          struct recorder_failure *failure)
+enum admin_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
+                                       struct cut_failure *failure)
 {
-    enum recorder_step step = store(upload, keep_size, failure);
-    return step != RECORDER_GOES_ON ? step : upload->job_count > 0 ? RECORDER_WAITS : RECORDER_DONE;
+    enum admin_step step = store(upload, keep_size, failure);
+    return step != ADMIN_GOES_ON ? step : upload->job_count > 0 ? ADMIN_WAITS : ADMIN_DONE;
 }

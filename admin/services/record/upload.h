@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_UPLOAD_H
 #define TORC_ADMIN_SERVICES_RECORD_UPLOAD_H
 
+#include "admin/data/cut/values.h"
 #include "admin/services/record/context.h"
 
 enum { RECORDER_UPLOAD_JOBS_MAX = 4 };
@@ -23,11 +24,14 @@ void recorder_upload_init(struct recorder_upload *upload, struct recorder_contex
 /* Deletes the objects that have only bytes from `used_size` on. UINT64_MAX: it begins no job. */
 void recorder_upload_fini(struct recorder_upload *upload, uint64_t used_size);
 
-/* Stores full objects. RECORDER_GOES_ON: the packer may take another row. */
-enum recorder_step recorder_upload_make_room(struct recorder_upload *upload,
-                                             struct recorder_failure *failure);
-/* RECORDER_DONE: all is durable, but for at most `keep_size` bytes that stay in the packer. */
-enum recorder_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
-                                          struct recorder_failure *failure);
+/* Gives rows to the packer. */
+struct cut_taker recorder_upload_taker(struct recorder_upload *upload);
+
+/* Stores full objects. ADMIN_GOES_ON: the packer may take another row. */
+enum admin_step recorder_upload_make_room(struct recorder_upload *upload,
+                                          struct cut_failure *failure);
+/* ADMIN_DONE: all is durable, but for at most `keep_size` bytes that stay in the packer. */
+enum admin_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
+                                       struct cut_failure *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_UPLOAD_H */

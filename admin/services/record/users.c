@@ -4,24 +4,23 @@
 
 enum { ASK_INTERVAL_US = 200000, ASKS_PER_TRY = 16 };
 
-enum recorder_step recorder_users_fetch(struct recorder_users *users,
-                                        struct recorder_context *context,
-                                        struct recorder_failure *failure)
+enum admin_step recorder_users_fetch(struct recorder_users *users, struct recorder_context *context,
+                                     struct cut_failure *failure)
 {
-    const struct cluster_map *map = context->map;
+    const struct cluster_map *map = context->client.map;
     if (users->version >= map->access_version)
-        return RECORDER_DONE;
-    if (context->now_us >= users->ask_at_us) {
+        return ADMIN_DONE;
+    if (context->client.now_us >= users->ask_at_us) {
         Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
         request.known_version = users->version;
         if (++users->ask_count % ASKS_PER_TRY == 0)
-            return recorder_fail(failure, "no node has sent the users");
-        (void)recorder_send(context, map->nodes[users->ask_count % map->node_count].id,
-                            WIRE_TYPE_ACCESS_REQUEST, &request.base);
-        users->ask_at_us = context->now_us + ASK_INTERVAL_US;
+            return cut_fail(failure, "no node has sent the users");
+        (void)cut_send(&context->client, map->nodes[users->ask_count % map->node_count].id,
+                       WIRE_TYPE_ACCESS_REQUEST, &request.base);
+        users->ask_at_us = context->client.now_us + ASK_INTERVAL_US;
     }
-    recorder_wake_at(context, users->ask_at_us);
-    return RECORDER_WAITS;
+    cut_wake_at(&context->client, users->ask_at_us);
+    return ADMIN_WAITS;
 }
 
 void recorder_users_take(struct recorder_users *users, struct base_bytes payload)

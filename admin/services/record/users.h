@@ -13,10 +13,9 @@ struct recorder_users { /* Give `encoded` its allocator, and set all else to zer
     uint32_t ask_count;
 };
 
-/* Asks one node after the other while the map names a newer version. RECORDER_DONE: it does not. */
-enum recorder_step recorder_users_fetch(struct recorder_users *users,
-                                        struct recorder_context *context,
-                                        struct recorder_failure *failure);
+/* Asks one node after the other while the map names a newer version. ADMIN_DONE: it does not. */
+enum admin_step recorder_users_fetch(struct recorder_users *users, struct recorder_context *context,
+                                     struct cut_failure *failure);
 /* Takes the payload of an ACCESS message. */
 void recorder_users_take(struct recorder_users *users, struct base_bytes payload);
 

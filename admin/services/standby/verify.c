@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "admin/cli/interrupt.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/data/cut/cut.h"
@@ -11,8 +12,6 @@
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
 #include "lib/base/hash.h"
-#include "ring/token.h"
-#include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
 
 enum { CUT_PATIENCE_MS = 30000, CUT_RETRY_MS = 30, LISTED_MAX = 10 };
@@ -21,74 +20,33 @@ struct verification {
     struct admin_site site;
     unsigned vnode_bits;
     struct shard_sum *stored, *recorded; /* For each vnode. */
-    struct base_builder key, value;      /* The split value whose pieces are coming. */
     struct admin_progress progress;
-    bool is_damaged;
+    uint64_t shards_done;
 };
 
-/* ---- Sums. A row's value counts apart from the rest, since its pieces come later. ---- */
+/* ---- Sums ---- */
 
-static uint32_t vnode_of(const struct verification *run, struct base_bytes key)
+static bool row_add(struct shard_sum *sum, const struct move_row *row)
 {
-    return ring_vnode(ring_token(key, run->vnode_bits), run->vnode_bits);
-}
-
-static void row_add(struct shard_sum *sum, struct base_bytes key, uint64_t expiry_ms, bool is_head)
-{
-    shard_sum_add(sum, (struct shard_sum){1, base_hash_seeded(key, expiry_ms << 1 | is_head)});
-}
-
-static void value_add(struct shard_sum *sum, struct base_bytes key, struct base_bytes value)
-{
-    sum->hash += base_hash_seeded(value, base_hash(key));
+    uint64_t seed = base_hash_seeded(row->key, row->expiry_ms << 1 | row->is_head);
+    shard_sum_add(sum, (struct shard_sum){1, base_hash_seeded(row->value, seed)});
+    return true;
 }
 
 static bool on_recorded_row(void *context, uint32_t vnode, const struct move_row *row)
 {
-    struct verification *run = context;
-    row_add(&run->recorded[vnode], row->key, row->expiry_ms, row->is_head);
-    value_add(&run->recorded[vnode], row->key, row->value);
-    return true;
+    return row_add(&((struct verification *)context)->recorded[vnode], row);
 }
 
-static bool on_stored_row(void *context, struct base_bytes state_key, struct base_bytes value)
+static bool on_stored_row(void *context, uint32_t vnode, const struct move_row *row)
 {
-    struct verification *run = context;
-    struct shard_data data;
-    struct base_bytes key;
-    uint64_t token;
-    run->is_damaged = shard_key_data_read(state_key, &token, &key) != TORC_OK ||
-                      shard_data_read(value, &data) != TORC_OK;
-    if (run->is_damaged)
-        return false;
-    struct shard_sum *sum = &run->stored[vnode_of(run, key)];
-    row_add(sum, key, data.expiry_ms, data.is_head);
-    if (data.piece_size == 0)
-        value_add(sum, key, data.value);
-    return true;
+    return row_add(&((struct verification *)context)->stored[vnode], row);
 }
 
-static void pieces_end(struct verification *run)
-{
-    struct base_bytes key = base_builder_bytes(&run->key);
-    if (key.size > 0)
-        value_add(&run->stored[vnode_of(run, key)], key, base_builder_bytes(&run->value));
-    run->key.size = run->value.size = 0;
-}
-
-static bool on_piece(void *context, struct base_bytes state_key, struct base_bytes piece)
+static void on_shard(void *context)
 {
     struct verification *run = context;
-    struct shard_piece_name name;
-    run->is_damaged = shard_piece_key_read(state_key, &name) != TORC_OK;
-    if (run->is_damaged)
-        return false;
-    if (name.index == 0) {
-        pieces_end(run);
-        base_builder_append(&run->key, name.key);
-    }
-    base_builder_append(&run->value, piece);
-    return true;
+    admin_progress_show(&run->progress, run->shards_done++);
 }
 
 /* ---- The standby ---- */
@@ -127,28 +85,16 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
 
 static int stored_read(struct verification *run, struct admin_cut *cut)
 {
-    static const char spaces[] = {SHARD_PIECE_SPACE, SHARD_PAGE_SPACE, 'd'};
+    struct cut_failure failure;
     const struct admin_cut_result *result = NULL;
     if (cut_take(&run->site, cut, &result) != 0 || result == NULL)
         return 1;
     admin_progress_start(&run->progress, stderr, "reading the standby", "shards",
                          result->shard_count);
-    for (size_t at = 0; at < result->shard_count; at++) {
-        for (size_t i = 0; i < sizeof(spaces); i++) {
-            uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
-            shard_key_space_write(first, spaces[i], result->shards[at]);
-            shard_key_space_end_write(end, spaces[i], result->shards[at]);
-            const struct admin_row_range range = {
-                at, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)),
-                spaces[i] == SHARD_PIECE_SPACE ? on_piece : on_stored_row, run};
-            if (!admin_cut_read(cut, &range))
-                return admin_fail("the standby cannot be read: %s", run->is_damaged
-                                                                        ? "a row does not decode"
-                                                                        : admin_cut_failure(cut));
-            pieces_end(run);
-        }
-        admin_progress_show(&run->progress, at + 1);
-    }
+    if (!admin_cut_read(cut, (struct cut_taker){on_stored_row, on_shard, run}, 0 /* no limit */,
+                        &failure))
+        return admin_fail("the standby cannot be read: %s",
+                          admin_is_interrupted() ? "interrupted" : failure.text);
     admin_progress_end(&run->progress, result->shard_count);
     return 0;
 }
@@ -227,13 +173,10 @@ static int verify(struct verification *run, const char *archive, bool json)
     run->vnode_bits = site->view.map.vnode_bits;
     run->stored = base_alloc_zero(allocator, size);
     run->recorded = base_alloc_zero(allocator, size);
-    run->key = run->value = base_builder_empty(allocator);
     code = stored_read(run, cut);
     admin_cut_free(cut);
     if (code == 0 && (code = recorded_read(run, site->spool_name)) == 0)
         code = compare(run, json);
-    base_builder_fini(&run->key);
-    base_builder_fini(&run->value);
     base_free(allocator, run->stored, size);
     base_free(allocator, run->recorded, size);
     return code;

@@ -1,14 +1,14 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# The bytes of a recorder's steps. Pure.
+# The bytes of the steps of backups and recorders. Pure.
 cc_library(
     name = "steps",
     srcs = ["steps.c"],
     hdrs = ["steps.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/services/record:__pkg__",
+        "//admin/data/cut:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

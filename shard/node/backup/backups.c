@@ -124,21 +124,26 @@ static bool make_room(struct node_backups *backups, bool is_of_recorder)
     return count < NODE_BACKUPS_MAX || is_of_recorder;
 }
 
-static struct base_builder summaries_note(struct node_core *node, bool is_of_recorder)
+static struct base_builder summaries_note(struct node_core *node)
 {
     struct base_builder summaries = base_builder_empty(node->allocator);
-    for (size_t i = 0; is_of_recorder && i < node->replica_count; i++) {
+    for (size_t i = 0; i < node->replica_count; i++) {
         if (leads(node->replicas[i]))
             node_summary_note(node->replicas[i], &summaries);
     }
     return summaries;
 }
 
+static bool names_history(const Torc__Wire__Backup *hold)
+{
+    return hold->arguments.len == 8 && base_get_le64(hold->arguments.data) != 0;
+}
+
 /* Returns a refusal. */
 static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *request)
 {
     struct node_core *node = backups->node;
-    bool is_of_recorder = request->arguments.len > 0;
+    bool is_of_recorder = names_history(request);
     /* The tool's map may be older than the mark. */
     if (cluster_map_is_loading(&node->map) && !node_mark_allows_holds(node->map.settings.mark))
         return "has only a part of the keys: a restore or an import has not ended";
@@ -161,16 +166,15 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
     struct store_snapshot *view = store_kv_snapshot(node->kv);
     uint32_t hold_ms =
         request->hold_ms == 0 || request->hold_ms > HOLD_MS_MAX ? HOLD_MS_MAX : request->hold_ms;
-    backups->list[backups->count++] =
-        (struct node_backup){.cut = request->cut,
-                             .view = view,
-                             .range = range_new(node, view),
-                             .began_ms = node->now_ms,
-                             .holds_until_ms = node->now_ms + hold_ms,
-                             .drains_stages = !request->yields,
-                             .is_of_recorder = is_of_recorder,
-                             .summaries = summaries_note(node, is_of_recorder),
-                             .used_ms = node->now_ms};
+    backups->list[backups->count++] = (struct node_backup){.cut = request->cut,
+                                                           .view = view,
+                                                           .range = range_new(node, view),
+                                                           .began_ms = node->now_ms,
+                                                           .holds_until_ms = node->now_ms + hold_ms,
+                                                           .drains_stages = !request->yields,
+                                                           .is_of_recorder = is_of_recorder,
+                                                           .summaries = summaries_note(node),
+                                                           .used_ms = node->now_ms};
     if (!TORC_MUTANT(HISTORY_NO_HOLD))
         node_hold_applying(node);
     return NULL;
@@ -199,8 +203,9 @@ static bool take_read(struct node_core *node, struct node_backup *backup,
 /* Answers the parked READ or GET, unless its rows are still on their way. */
 static void read_rows(struct node_core *node, struct node_backup *backup)
 {
-    struct base_bytes rows = {0}, first = backup->reading.first;
+    struct base_bytes rows = {0};
     bool gets = backup->get.iterator != NULL;
+    struct base_bytes first = gets ? backup->get.space : backup->reading.first;
     enum torc_status status = gets ? node_get_continue(&backup->get, &rows)
                                    : snapshot_range_read(backup->range, &backup->reading, &rows);
     if (status == TORC_IO)
@@ -208,8 +213,7 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
     const char *refusal = status == TORC_OK        ? NULL
                           : status == TORC_DAMAGED ? "has damaged rows"
                                                    : "was asked for a piece beyond its row";
-    /* A GET may span shards, so it does not tell which one is damaged. */
-    if (status == TORC_DAMAGED && !gets && first.size >= SHARD_KEY_SPACE_SIZE)
+    if (status == TORC_DAMAGED && first.size >= SHARD_KEY_SPACE_SIZE)
         node_mark_damaged(node, base_get_be32(first.data + 1));
     backup->parked.is_set = false;
     answer(node, backup->parked.route, backup->parked.id, refusal, rows);
@@ -258,7 +262,7 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         return NULL;
     case TORC__WIRE__BACKUP__STEP__SUMMARY:
         node_summary_answer(base_builder_bytes(&backup->summaries), arguments, payload);
-        return backup->is_of_recorder ? NULL : "does not expect this step";
+        return NULL;
     case TORC__WIRE__BACKUP__STEP__GET:
         if (backup->get.iterator != NULL && backup->parked.id == request->id)
             return still_reading;
@@ -288,7 +292,7 @@ static void audit_hold(struct node_backups *backups, uint64_t route,
                        bool is_held)
 {
     struct node_core *node = backups->node;
-    bool is_of_series = request->yields || request->arguments.len > 0;
+    bool is_of_series = request->yields || names_history(request);
     if (is_of_series && route == backups->series_route &&
         node->now_ms - backups->series_audited_ms < SERIES_AUDIT_MS)
         return;

@@ -26,6 +26,8 @@ struct node_get { /* A GET that has not been answered. All zero: there is none. 
     struct store_iterator *iterator;
     struct base_builder keys, answer;
     struct base_bytes rest; /* The keys behind the `count` that the answer covers. */
+    /* The key space and the shard of all keys. Empty: they have several, so damage has no known shard. */
+    struct base_bytes space;
     uint32_t count;
     size_t row_offset;
 };
@@ -39,8 +41,7 @@ struct node_backup {
     uint32_t held_ms; /* Once the hold has ended. The answer to RELEASE has it as its payload. */
     bool drains_stages;
     bool is_of_recorder;
-    /* Only for a recorder: the shards that the node led at the HOLD. */
-    struct base_builder summaries;
+    struct base_builder summaries; /* The shards that the node led at the HOLD. */
     uint64_t used_ms;
     struct node_parked parked; /* It is `get`, if that is set, or else `reading`. */
     struct node_get get;

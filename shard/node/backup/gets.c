@@ -1,4 +1,5 @@
 /* Looks up the keys of a GET in a view. The store's reader threads do the work, so the loop only copies rows. */
+#include "shard/machine/format/keys.h"
 #include "shard/node/backup/backups_int.h"
 #include "shard/node/backup/steps.h"
 
@@ -31,6 +32,9 @@ bool node_get_begin(struct node_get *get, struct node_core *node, const struct s
                              .answer = base_builder_empty(node->allocator),
                              .row_offset = row_offset};
     base_builder_append(&get->keys, keys);
+    if (first.size >= SHARD_KEY_SPACE_SIZE && last.size >= SHARD_KEY_SPACE_SIZE &&
+        memcmp(first.data, last.data, SHARD_KEY_SPACE_SIZE) == 0)
+        get->space = base_bytes_of(get->keys.data + STORE_ROW_HEAD_SIZE, SHARD_KEY_SPACE_SIZE);
     /* The answer's memory holds the end of the range for a moment. */
     base_builder_append(&get->answer, last);
     *base_builder_grow(&get->answer, 1) = 0;

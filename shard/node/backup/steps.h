@@ -1,10 +1,9 @@
 /*
- * shard/node/backup/steps -- the arguments and the answers of the steps of Backup (lib/wire/torc.proto) that a recorder
- * takes. Nodes and recorder share this file. Numbers are little-endian.
+ * shard/node/backup/steps -- the arguments and the answers of the steps of Backup (lib/wire/torc.proto) that backups and
+ * recorders take. Nodes and tools share this file. Numbers are little-endian.
  *
- * HOLD     Arguments: the u64 id of the history. The node then keeps a summary with the view.
- * READ     Arguments: u8 1, from each tool that knows heads with pending bytes (shard/machine/format/pending_bytes.h).
- * SUMMARY  Arguments: for each shard whose vnodes the recorder knows, ascending, u32 shard and u64 digest.
+ * HOLD     Arguments: the u64 id of the recorder's history, or 0 for any other tool. The node keeps a summary with the view.
+ * SUMMARY  Arguments: for each shard whose vnodes the tool knows, ascending, u32 shard and u64 digest.
  *          Answer: for each shard that the node led at the HOLD, ascending:
  *              u32 shard, u32 flags, u32 vnodes, u32 prepared, u32 committed, u64 digest, u64 clock,
  *              u64 history, u64 first, u64 end of the journal; then these vnodes and attempts
@@ -70,7 +69,7 @@ struct node_summary { /* One shard. */
     bool is_loading; /* A restore or an import has not ended. */
     bool has_tables; /* Each vnode has a row with the table of databases among its keys. */
     bool is_closed;  /* Its journal gets no further change. */
-    bool is_known;   /* The recorder has named this digest, so `vnodes` is empty. */
+    bool is_known;   /* The tool has named this digest, so `vnodes` is empty. */
     uint64_t digest; /* The hash of all vnodes. */
     uint64_t clock;
     struct shard_journal_span journal; /* Without `oldest_row`. */

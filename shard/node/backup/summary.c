@@ -1,5 +1,5 @@
 /*
- * Tells a recorder the state of the shards in a view, and trims their journals. Nothing here reads the store: an
+ * Tells a tool the state of the shards in a view, and trims their journals. Nothing here reads the store: an
  * iteration over the rows of transactions would step over all that were deleted lately.
  */
 #include "lib/base/hash.h"

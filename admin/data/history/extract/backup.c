@@ -6,16 +6,13 @@
 #include "admin/data/backup/extract_keys.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
-#include "shard/machine/format/flush_marks.h"
 
 /* The spool is emptied between two vnodes once it has so many pages, so that its searches stay short. */
 enum { SPOOLED_PAGES_MAX = 1024 };
 
 struct writing {
-    struct admin_spool spool;
     uint32_t vnode;
     struct admin_extracted_keys keys;
-    struct shard_flush_marks marks;
     struct admin_archive *backup;
     struct admin_history_losses *losses;
     bool is_trial;  /* The parts of a collection are only checked, unless it has just one. */
@@ -46,7 +43,7 @@ static bool row_doubt(void *context, uint32_t vnode, const struct move_row *row)
     struct writing *writing = context;
     /* A mark hides only rows that it has really flushed, even if a lost point has removed it. */
     if (base_key_is_flush(row->key))
-        return shard_flush_marks_take(&writing->marks, vnode, row->key, row->version);
+        return shard_flush_marks_take(&writing->keys.marks, vnode, row->key, row->version);
     return key_lose(writing, row->key, "may have changed in a lost point");
 }
 
@@ -66,24 +63,12 @@ static bool key_take(struct writing *writing, const struct move_row *row)
 static bool row_take(void *context, uint32_t vnode, const struct move_row *row)
 {
     struct writing *writing = context;
-    struct base_bytes key = row->key;
-    if (vnode != writing->vnode && writing->spool.count >= SPOOLED_PAGES_MAX)
-        admin_spool_clear(&writing->spool);
+    bool is_key;
+    if (vnode != writing->vnode && writing->keys.spool.count >= SPOOLED_PAGES_MAX)
+        admin_spool_clear(&writing->keys.spool);
     writing->vnode = vnode;
-    if (shard_flush_marks_take(&writing->marks, vnode, key, row->version))
-        return true;
-    if (base_key_is_page(key))
-        return admin_spool_add(&writing->spool,
-                               (struct admin_page_name){base_key_token(key), base_key_page_id(key),
-                                                        base_key_page_number(key)},
-                               row->value);
-    /* All vnodes have the same table, and that of vnode 0 comes before any key. */
-    if (vnode == 0 && base_key_read(key).kind == BASE_KEY_TABLE &&
-        shard_database_table_read(row->value, &writing->keys.databases) != TORC_OK) {
-        writing->keys.flaw = "the table of databases does not decode";
-        return false;
-    }
-    return key_take(writing, row);
+    return admin_extract_row(&writing->keys, vnode, row, &is_key) &&
+           (!is_key || key_take(writing, row));
 }
 
 static bool users_write(const struct admin_history_state *state, struct admin_archive *backup)
@@ -125,12 +110,11 @@ enum torc_status admin_history_backup_write(struct admin_history_reader *reader,
     if (!users_write(state, backup))
         return TORC_CLOSED;
     struct writing *writing = base_alloc_zero(space->allocator, sizeof(*writing));
-    writing->spool.dir = space->dir;
+    writing->keys.spool.dir = space->dir;
     writing->keys.vnode_bits = state->head.vnode_bits;
-    writing->keys.spool = &writing->spool;
     writing->keys.take = record_add;
     writing->keys.context = writing;
-    writing->marks.allocator = space->allocator;
+    writing->keys.marks.allocator = space->allocator;
     writing->backup = backup;
     writing->losses = losses;
     const struct admin_history_merging how = {.space = space,
@@ -145,8 +129,7 @@ enum torc_status admin_history_backup_write(struct admin_history_reader *reader,
         admin_fail("point %" PRIu64 " cannot be extracted, since at that time %s, and choose a "
                    "later point",
                    state->head.number, writing->keys.flaw);
-    admin_spool_clear(&writing->spool);
-    shard_flush_marks_fini(&writing->marks);
+    admin_extract_forget(&writing->keys);
     base_free(space->allocator, writing, sizeof(*writing));
     return status != TORC_OK || backup == NULL || admin_archive_finish(backup) ? status
                                                                                : TORC_CLOSED;

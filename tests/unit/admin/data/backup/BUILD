@@ -12,20 +12,8 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "extract_test",
-    srcs = [
-        "extract_keys_test.c",
-        "extract_test.c",
-    ],
-    deps = [
-        "//admin/data/backup",
-        "//lib/collection",
-        "//ring",
-        "//shard/machine",
-        "//tests/lib:scratch",
-        "//tests/lib:trio_map",
-        "//tests/lib:trio_txn",
-    ],
+    name = "extract_keys_test",
+    deps = ["//admin/data/backup"],
 )
 
 torc_unit_test(

@@ -13,3 +13,22 @@ torc_unit_test(
         "//tests/lib:trio_map",
     ],
 )
+
+torc_unit_test(
+    name = "unix_time_test",
+    deps = ["//admin/data/cut:reader"],
+)
+
+torc_unit_test(
+    name = "walk_test",
+    deps = [
+        "//admin/data/backup",
+        "//admin/data/cut:reader",
+        "//lib/collection",
+        "//ring",
+        "//shard/machine",
+        "//tests/lib:scratch",
+        "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
+    ],
+)

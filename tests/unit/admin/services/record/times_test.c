@@ -9,19 +9,19 @@
 static struct recorder_times times;
 static struct cluster_map_node members[] = {{.id = 1}, {.id = 2}, {.id = 3}};
 static struct cluster_map map = {.nodes = members, .node_count = 3};
-static struct recorder_context context = {.map = &map};
+static struct recorder_context context = {.client.map = &map};
 static uint64_t last_ms;
 
 /* Takes a point a minute after the last one, and returns by how many days its time is off. */
 static int64_t point(int own_days, int node_days)
 {
-    context.now_us += 60000000;
-    int64_t true_ms = START_MS + (int64_t)context.now_us / 1000;
+    context.client.now_us += 60000000;
+    int64_t true_ms = START_MS + (int64_t)context.client.now_us / 1000;
     times.ahead_us = (uint64_t)(START_MS + own_days * DAY_MS) * 1000;
     recorder_times_hear(
         &times, &context,
         &(struct wire_envelope){.node = 1, .wall_ms = (uint64_t)(true_ms + node_days * DAY_MS)});
-    last_ms = recorder_times_unix_ms(&times, &context, context.now_us, last_ms);
+    last_ms = recorder_times_unix_ms(&times, &context, context.client.now_us, last_ms);
     cr_assert_eq(((int64_t)last_ms - true_ms) % DAY_MS, 0);
     return ((int64_t)last_ms - true_ms) / DAY_MS;
 }

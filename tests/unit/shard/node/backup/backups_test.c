@@ -31,6 +31,7 @@ static bool take_step(uint64_t cut, Torc__Wire__Backup__Step step)
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
     request.hold_ms = hold_ms;
     request.yields = yields;
+    request.takes_long_strings = true;
     request.id = trio_result(trio)->count + 1;
     request.cut = cut;
     request.step = step;

@@ -1,4 +1,4 @@
-/* The steps of a recorder, as a node answers them. */
+/* The steps of backups and recorders, as a node answers them. */
 #include "shard/node/backup/steps.h"
 
 #include <criterion/criterion.h>
@@ -57,8 +57,7 @@ static Torc__Wire__Backup step_of(uint64_t cut, Torc__Wire__Backup__Step step)
 
 static void view_take(uint64_t cut, bool is_of_recorder)
 {
-    base_put_le64(base_builder_resize(&arguments, 8), 1);
-    arguments.size = is_of_recorder ? 8 : 0;
+    base_put_le64(base_builder_resize(&arguments, 8), is_of_recorder /* history */);
     cr_assert(STEP(cut, HOLD) == TORC_OK && STEP(cut, RELEASE) == TORC_OK);
     arguments.size = 0;
 }
@@ -93,7 +92,7 @@ Test(node_steps, a_summary_describes_the_view)
     struct node_summary_vnode vnode;
     uint64_t rows = 0, count = 0;
     put("before", "1");
-    view_take(1, true);
+    view_take(1, false);
     put("after", "1");
     cr_assert(STEP(1, SUMMARY) == TORC_OK && node_summary_next(&payload, &summary));
     for (; node_summary_vnode_next(&summary.vnodes, &vnode); count++)
@@ -135,7 +134,6 @@ Test(node_steps, bad_arguments_are_refused)
     Torc__Wire__Backup beyond = STEP_OF(1, GET);
     put("key", "value");
     view_take(1, true);
-    view_take(2, false);
     cr_assert(STEP(1, GET) == TORC_CONDITION && STEP(2, SUMMARY) == TORC_CONDITION);
     cr_assert(STEP(0, TRIM) == TORC_CONDITION && STEP(0, REPORT) == TORC_CONDITION);
     name_add("key");
@@ -148,6 +146,20 @@ Test(node_steps, bad_arguments_are_refused)
     arguments.size = 0;
     key_add(base_bytes_of(NULL, 0));
     cr_assert_eq(STEP(1, GET), TORC_CONDITION);
+}
+
+/* Such a tool would copy flushed keys. */
+Test(node_steps, a_tool_before_0_23_gets_no_rows)
+{
+    uint8_t first = 'd', end = 'e';
+    Torc__Wire__Backup read = STEP_OF(1, READ);
+    read.first = (ProtobufCBinaryData){1, &first};
+    read.end = (ProtobufCBinaryData){1, &end};
+    put("key", "value");
+    view_take(1, false);
+    cr_assert_eq(ask(read), TORC_CONDITION);
+    read.takes_long_strings = true;
+    cr_assert(ask(read) == TORC_OK && payload.size > 0);
 }
 
 /* Backups and recorders cannot keep each other out, and a dead recorder's views go soon. */

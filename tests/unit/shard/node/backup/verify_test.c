@@ -101,6 +101,7 @@ static enum torc_status take_step(uint32_t node, Torc__Wire__Backup__Step step, 
 {
     static uint8_t first[] = {'d', 0, 0, 0, GROUP}, end[] = {'d', 0, 0, 0, GROUP + 1};
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    request.takes_long_strings = true;
     request.id = trio_result(trio)->count + 1;
     request.cut = CUT;
     request.step = step;

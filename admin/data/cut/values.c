@@ -1,7 +1,7 @@
-#include "admin/services/record/values.h"
+#include "admin/data/cut/values.h"
 
-#include "admin/data/points/unix_time.h"
-#include "lib/base/key.h"
+#include "admin/data/cut/unix_time.h"
+#include "ring/token.h"
 
 enum { VALUE_SIZE_MAX = 64 << 20 }; /* Above every limit that an operator can set. */
 
@@ -13,30 +13,29 @@ struct head { /* In `heads`, its key in the state and its stored row follow. */
     size_t key_size, row_size;
 };
 
-void recorder_values_init(struct recorder_values *values, struct recorder_reader *reader,
-                          struct admin_history_packer *packer)
+void cut_values_init(struct cut_values *values, struct cut_reader *reader, struct cut_taker taker)
 {
-    struct base_builder empty = base_builder_empty(reader->context->allocator);
-    *values = (struct recorder_values){
-        .reader = reader, .packer = packer, .heads = empty, .changed = empty, .shifted = empty};
+    struct base_builder empty = base_builder_empty(reader->client->allocator);
+    *values = (struct cut_values){
+        .reader = reader, .taker = taker, .heads = empty, .changed = empty, .shifted = empty};
 }
 
-void recorder_values_fini(struct recorder_values *values)
+void cut_values_fini(struct cut_values *values)
 {
     if (values->is_joining)
         store_value_release(&values->join.whole);
     base_builder_fini(&values->heads);
     base_builder_fini(&values->changed);
     base_builder_fini(&values->shifted);
-    recorder_values_init(values, values->reader, values->packer);
+    cut_values_init(values, values->reader, values->taker);
 }
 
-static enum recorder_step fail_damaged(const struct recorder_values *values)
+static enum admin_step fail_damaged(const struct cut_values *values)
 {
-    return recorder_fail(values->reader->failure,
-                         "node %u has a row that is damaged, or lacks pieces of a large value; run "
-                         "`torc-admin verify`",
-                         values->reader->node);
+    return cut_fail(values->reader->failure,
+                    "node %u has a row that is damaged, or lacks pieces of a large value; run "
+                    "`torc-admin verify`",
+                    values->reader->node);
 }
 
 static struct base_bytes name_of(struct base_bytes state_key)
@@ -45,8 +44,16 @@ static struct base_bytes name_of(struct base_bytes state_key)
                          state_key.size - SHARD_KEY_DATA_SIZE);
 }
 
-static void pack(struct recorder_values *values, const struct head *head,
-                 struct base_bytes state_key, struct base_bytes value)
+static enum admin_step give(const struct cut_values *values, struct base_bytes state_key,
+                            const struct move_row *row)
+{
+    uint32_t vnode = ring_vnode(base_get_be64(state_key.data + SHARD_KEY_SPACE_SIZE),
+                                values->reader->client->map->vnode_bits);
+    return values->taker.take(values->taker.context, vnode, row) ? ADMIN_GOES_ON : ADMIN_FAILED;
+}
+
+static enum admin_step value_give(struct cut_values *values, const struct head *head,
+                                  struct base_bytes state_key, struct base_bytes value)
 {
     const struct shard_data *data = head->has_change ? &head->change.data : &head->stored;
     struct move_row row = {.key = name_of(state_key),
@@ -56,11 +63,10 @@ static void pack(struct recorder_values *values, const struct head *head,
                            .expiry_ms = data->expiry_ms,
                            .value = value};
     admin_row_to_unix(&head->clock, !head->has_change, &row, &values->shifted);
-    admin_history_packer_add(values->packer, &row);
+    return give(values, state_key, &row);
 }
 
-enum recorder_step recorder_values_add(struct recorder_values *values,
-                                       const struct recorder_row *row)
+enum admin_step cut_values_add(struct cut_values *values, const struct cut_row *row)
 {
     struct head head = {.has_change = row->change != NULL,
                         .clock = row->clock,
@@ -68,20 +74,15 @@ enum recorder_step recorder_values_add(struct recorder_values *values,
                         .row_size = row->stored.size};
     if (row->stored.data != NULL && shard_data_read(row->stored, &head.stored) != TORC_OK)
         return fail_damaged(values);
-    if (head.has_change ? row->change->deleted : row->stored.data == NULL) {
-        admin_history_packer_add(values->packer,
-                                 &(struct move_row){.key = name_of(row->state_key)});
-        return RECORDER_GOES_ON;
-    }
+    if (head.has_change ? row->change->deleted : row->stored.data == NULL)
+        return give(values, row->state_key, &(struct move_row){.key = name_of(row->state_key)});
     if (head.has_change)
         head.change = *row->change;
     const struct shard_data *data = head.has_change ? &head.change.data : &head.stored;
     if (data->version == 0 || data->value.size > VALUE_SIZE_MAX)
         return fail_damaged(values);
-    if (data->piece_size == 0) {
-        pack(values, &head, row->state_key, data->value);
-        return RECORDER_GOES_ON;
-    }
+    if (data->piece_size == 0)
+        return value_give(values, &head, row->state_key, data->value);
     /* The key's lock keeps the stored pieces as the change has seen them. */
     if (row->state_key.data[0] != 'd' || shard_piece_count(&head.stored) == 0 ||
         head.stored.value.size > data->value.size ||
@@ -90,23 +91,22 @@ enum recorder_step recorder_values_add(struct recorder_values *values,
     base_builder_append(&values->heads, base_bytes_of(&head, sizeof(head)));
     base_builder_append(&values->heads, row->state_key);
     base_builder_append(&values->heads, row->stored);
-    return RECORDER_GOES_ON;
+    return ADMIN_GOES_ON;
 }
 
 /* Returns the head's key. */
-static struct base_bytes head_at(const struct recorder_values *values, size_t at,
-                                 struct head *ret_head)
+static struct base_bytes head_at(const struct cut_values *values, size_t at, struct head *ret_head)
 {
     memcpy(ret_head, values->heads.data + at, sizeof(*ret_head));
     return base_bytes_of(values->heads.data + at + sizeof(*ret_head), ret_head->key_size);
 }
 
 /* The pieces of two keys with one token may be in another order than their heads. So a question ends there. */
-static void pieces_ask(struct recorder_values *values)
+static void pieces_ask(struct cut_values *values)
 {
-    struct recorder_reader *reader = values->reader;
+    struct cut_reader *reader = values->reader;
     struct base_bytes last = {0};
-    while (values->asked_at < values->heads.size && !recorder_reader_is_full(reader)) {
+    while (values->asked_at < values->heads.size && !cut_reader_is_full(reader)) {
         struct head head;
         struct base_bytes key = head_at(values, values->asked_at, &head);
         if (last.size > 0 && memcmp(last.data, key.data, SHARD_KEY_DATA_SIZE) >= 0)
@@ -114,8 +114,8 @@ static void pieces_ask(struct recorder_values *values)
         last = key;
         struct shard_piece_keys keys = shard_piece_keys_new(values->heads.allocator, key);
         uint32_t count = shard_piece_count(&head.stored);
-        while (values->asked_index < count && !recorder_reader_is_full(reader))
-            memcpy(recorder_reader_add_key(reader, keys.size),
+        while (values->asked_index < count && !cut_reader_is_full(reader))
+            memcpy(cut_reader_add_key(reader, keys.size),
                    shard_piece_key(&keys, values->asked_index++).data, keys.size);
         shard_piece_keys_free(&keys);
         if (values->asked_index == count) {
@@ -145,8 +145,8 @@ static bool change_apply(const struct shard_change *change, struct base_bytes st
     return value->size == change->data.value.size;
 }
 
-static enum recorder_step piece_take(struct recorder_values *values, struct base_bytes piece_key,
-                                     struct base_bytes piece)
+static enum admin_step piece_take(struct cut_values *values, struct base_bytes piece_key,
+                                  struct base_bytes piece)
 {
     struct head head;
     struct base_bytes key = head_at(values, values->joined_at, &head);
@@ -158,31 +158,32 @@ static enum recorder_step piece_take(struct recorder_values *values, struct base
     if (piece.data == NULL || !shard_join_add(&values->join, piece_key, piece))
         return fail_damaged(values);
     if (values->join.count < shard_piece_count(&head.stored))
-        return RECORDER_GOES_ON;
+        return ADMIN_GOES_ON;
     struct base_bytes stored = values->join.whole.bytes;
     if (!shard_join_is_whole(&values->join) ||
         (head.has_change && !change_apply(&head.change, stored, &values->changed)))
         return fail_damaged(values);
-    pack(values, &head, key, head.has_change ? base_builder_bytes(&values->changed) : stored);
+    enum admin_step step = value_give(
+        values, &head, key, head.has_change ? base_builder_bytes(&values->changed) : stored);
     base_builder_clear(&values->changed);
     store_value_release(&values->join.whole);
     values->is_joining = false;
     values->joined_at += sizeof(head) + key.size + head.row_size;
-    return RECORDER_GOES_ON;
+    return step;
 }
 
-enum recorder_step recorder_values_join(struct recorder_values *values)
+enum admin_step cut_values_join(struct cut_values *values)
 {
     struct base_bytes key, piece;
-    enum recorder_step step = recorder_reader_next(values->reader, &key, &piece);
-    if (step == RECORDER_GOES_ON)
+    enum admin_step step = cut_reader_next(values->reader, &key, &piece);
+    if (step == ADMIN_GOES_ON)
         return piece_take(values, key, piece);
-    if (step != RECORDER_DONE)
+    if (step != ADMIN_DONE)
         return step;
     if (values->joined_at == values->heads.size) {
         values->heads.size = values->joined_at = values->asked_at = 0;
-        return RECORDER_DONE;
+        return ADMIN_DONE;
     }
     pieces_ask(values);
-    return RECORDER_GOES_ON;
+    return ADMIN_GOES_ON;
 }

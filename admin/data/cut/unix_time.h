@@ -1,11 +1,11 @@
 /*
- * admin/data/points/unix_time -- converts the expiries of a shard's row to Unix time, as archives and backups
+ * admin/data/cut/unix_time -- converts the expiries of a shard's row to Unix time, as archives and backups
  * have them. Pure.
  */
-#ifndef TORC_ADMIN_DATA_POINTS_UNIX_TIME_H
-#define TORC_ADMIN_DATA_POINTS_UNIX_TIME_H
+#ifndef TORC_ADMIN_DATA_CUT_UNIX_TIME_H
+#define TORC_ADMIN_DATA_CUT_UNIX_TIME_H
 
-#include "admin/data/cut/rows.h"
+#include "admin/data/cut/instant.h"
 #include "lib/base/builder.h"
 #include "shard/move/entry.h"
 
@@ -14,4 +14,4 @@
 void admin_row_to_unix(const struct admin_shard_clock *clock, bool is_stored, struct move_row *row,
                        struct base_builder *room);
 
-#endif /* TORC_ADMIN_DATA_POINTS_UNIX_TIME_H */
+#endif /* TORC_ADMIN_DATA_CUT_UNIX_TIME_H */

@@ -1,4 +1,4 @@
-#include "admin/data/points/unix_time.h"
+#include "admin/data/cut/unix_time.h"
 
 #include "lib/base/hlc.h"
 #include "lib/collection/head.h"

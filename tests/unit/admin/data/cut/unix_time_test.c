@@ -1,4 +1,4 @@
-#include "admin/data/points/unix_time.h"
+#include "admin/data/cut/unix_time.h"
 
 #include <criterion/criterion.h>
 
@@ -28,7 +28,7 @@ static uint64_t expiry_of(uint64_t written_ms, uint64_t expiry_ms, bool is_store
 }
 
 /* A row from before the clock went ahead has Unix time already, unless clients may have seen it expire. */
-Test(admin_history_unix_time, keys_and_fields_keep_their_time_to_live)
+Test(cut_unix_time, keys_and_fields_keep_their_time_to_live)
 {
     cr_assert_eq(expiry_of(90000, 150000, true), 120000);
     cr_assert_eq(expiry_of(60000, 150000, true), 150000);

@@ -1,4 +1,4 @@
-#include "admin/services/record/reader.h"
+#include "admin/data/cut/reader.h"
 
 #include "lib/base/assert.h"
 #include "shard/node/backup/steps.h"
@@ -12,21 +12,21 @@ enum {
     ROW_SIZE_MAX = 256 << 20, /* Far more than the largest row, which is a prepared transaction. */
 };
 
-void recorder_reader_init(struct recorder_reader *reader, struct recorder_context *context,
-                          struct recorder_failure *failure)
+void cut_reader_init(struct cut_reader *reader, struct cut_client *client,
+                     struct cut_failure *failure)
 {
-    *reader = (struct recorder_reader){.context = context,
-                                       .next = context->readers,
-                                       .failure = failure,
-                                       .arguments = base_builder_empty(context->allocator),
-                                       .answer = base_builder_empty(context->allocator),
-                                       .window = KEYS_MAX};
-    context->readers = reader;
+    *reader = (struct cut_reader){.client = client,
+                                  .next = client->readers,
+                                  .failure = failure,
+                                  .arguments = base_builder_empty(client->allocator),
+                                  .answer = base_builder_empty(client->allocator),
+                                  .window = KEYS_MAX};
+    client->readers = reader;
 }
 
-void recorder_reader_fini(struct recorder_reader *reader)
+void cut_reader_fini(struct cut_reader *reader)
 {
-    struct recorder_reader **link = &reader->context->readers;
+    struct cut_reader **link = &reader->client->readers;
     while (*link != reader)
         link = &(*link)->next;
     *link = reader->next;
@@ -34,41 +34,41 @@ void recorder_reader_fini(struct recorder_reader *reader)
     base_builder_fini(&reader->answer);
 }
 
-static enum recorder_step rest(struct recorder_reader *reader)
+static enum admin_step rest(struct cut_reader *reader)
 {
-    reader->state = RECORDER_READER_IDLE;
+    reader->state = CUT_READER_IDLE;
     reader->arguments.size = reader->at = reader->key_count = 0;
-    return RECORDER_DONE;
+    return ADMIN_DONE;
 }
 
-void recorder_reader_turn_to(struct recorder_reader *reader, uint64_t cut, uint32_t node)
+void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node)
 {
     reader->cut = cut;
     reader->node = node;
     (void)rest(reader);
 }
 
-enum recorder_step recorder_reader_reject(struct recorder_reader *reader)
+enum admin_step cut_reader_reject(struct cut_reader *reader)
 {
-    return recorder_fail(reader->failure,
-                         "an answer of node %u cannot be read; use the torc-admin of the nodes' "
-                         "version",
-                         reader->node);
+    return cut_fail(reader->failure,
+                    "an answer of node %u cannot be read; use the torc-admin of the nodes' "
+                    "version",
+                    reader->node);
 }
 
 /* ---- Asking ---- */
 
 /* If `answer` is not empty, it is the beginning of a large row, and the question is for the next piece. */
-static void ask(struct recorder_reader *reader, Torc__Wire__Backup__Step step)
+static void ask(struct cut_reader *reader, Torc__Wire__Backup__Step step)
 {
-    reader->state = RECORDER_READER_ASKS;
+    reader->state = CUT_READER_ASKS;
     reader->step = step;
-    reader->id = ++reader->context->question;
+    reader->id = ++reader->client->question;
     reader->send_at_us = 0;
     reader->resend_us = RESEND_US;
 }
 
-void recorder_reader_ask_summary(struct recorder_reader *reader, struct base_bytes known)
+void cut_reader_ask_summary(struct cut_reader *reader, struct base_bytes known)
 {
     TORC_ASSERT(reader->arguments.size == 0);
     base_builder_append(&reader->arguments, known);
@@ -76,8 +76,7 @@ void recorder_reader_ask_summary(struct recorder_reader *reader, struct base_byt
     ask(reader, TORC__WIRE__BACKUP__STEP__SUMMARY);
 }
 
-void recorder_reader_ask_range(struct recorder_reader *reader, struct base_bytes first,
-                               struct base_bytes end)
+void cut_reader_ask_range(struct cut_reader *reader, struct base_bytes first, struct base_bytes end)
 {
     TORC_ASSERT(reader->arguments.size == 0);
     base_builder_append(&reader->arguments, first);
@@ -87,9 +86,9 @@ void recorder_reader_ask_range(struct recorder_reader *reader, struct base_bytes
     ask(reader, TORC__WIRE__BACKUP__STEP__READ);
 }
 
-uint8_t *recorder_reader_add_key(struct recorder_reader *reader, size_t size)
+uint8_t *cut_reader_add_key(struct cut_reader *reader, size_t size)
 {
-    TORC_ASSERT(reader->state == RECORDER_READER_IDLE);
+    TORC_ASSERT(reader->state == CUT_READER_IDLE);
     uint8_t *at = base_builder_grow(&reader->arguments, STORE_ROW_HEAD_SIZE + size);
     base_put_le32(at, (uint32_t)size);
     base_put_le32(at + 4, 0);
@@ -97,12 +96,12 @@ uint8_t *recorder_reader_add_key(struct recorder_reader *reader, size_t size)
     return at + STORE_ROW_HEAD_SIZE;
 }
 
-bool recorder_reader_is_full(const struct recorder_reader *reader)
+bool cut_reader_is_full(const struct cut_reader *reader)
 {
     return reader->key_count >= KEYS_MAX || reader->arguments.size >= KEYS_SIZE;
 }
 
-static void keys_ask(struct recorder_reader *reader)
+static void keys_ask(struct cut_reader *reader)
 {
     reader->asked_count = reader->key_count < reader->window ? reader->key_count : reader->window;
     reader->asked_size = 0;
@@ -113,18 +112,25 @@ static void keys_ask(struct recorder_reader *reader)
     ask(reader, TORC__WIRE__BACKUP__STEP__GET);
 }
 
-static bool question_send(const struct recorder_reader *reader)
+/* Without them, such a node converts the rows of a READ for an older tool. */
+static void signs_for_previous_release(Torc__Wire__Backup *step)
+{
+    static uint8_t knows_pending = 1;
+    step->takes_pieces = true;
+    step->arguments = (ProtobufCBinaryData){sizeof(knows_pending), &knows_pending};
+}
+
+static bool question_send(const struct cut_reader *reader)
 {
     Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
     uint8_t *arguments = reader->arguments.data;
     step.id = reader->id;
     step.cut = reader->cut;
     step.step = reader->step;
-    step.takes_pieces = step.takes_long_strings = true;
+    step.takes_long_strings = true;
     step.row_offset = reader->answer.size;
     if (step.step == TORC__WIRE__BACKUP__STEP__READ) {
-        static uint8_t knows_pending = 1;
-        step.arguments = (ProtobufCBinaryData){sizeof(knows_pending), &knows_pending};
+        signs_for_previous_release(&step);
         step.first = (ProtobufCBinaryData){reader->at, arguments};
         step.end =
             (ProtobufCBinaryData){reader->arguments.size - reader->at, arguments + reader->at};
@@ -133,31 +139,30 @@ static bool question_send(const struct recorder_reader *reader)
     } else {
         step.arguments = (ProtobufCBinaryData){reader->arguments.size, arguments};
     }
-    return recorder_send(reader->context, reader->node, WIRE_TYPE_BACKUP, &step.base);
+    return cut_send(reader->client, reader->node, WIRE_TYPE_BACKUP, &step.base);
 }
 
-static enum recorder_step answer_await(struct recorder_reader *reader)
+static enum admin_step answer_await(struct cut_reader *reader)
 {
-    struct recorder_context *context = reader->context;
+    struct cut_client *client = reader->client;
     if (reader->send_at_us == 0) /* The question may have waited for a slow archive. */
-        reader->heard_us = context->now_us;
-    if (context->now_us - reader->heard_us >= reader->patience_us)
-        return recorder_fail(reader->failure, "node %u does not answer", reader->node);
-    if (context->now_us >= reader->send_at_us) {
+        reader->heard_us = client->now_us;
+    if (client->now_us - reader->heard_us >= reader->patience_us)
+        return cut_fail(reader->failure, "node %u does not answer", reader->node);
+    if (client->now_us >= reader->send_at_us) {
         bool is_sent = question_send(reader);
-        reader->send_at_us = context->now_us + (is_sent ? reader->resend_us : UNCONNECTED_US);
+        reader->send_at_us = client->now_us + (is_sent ? reader->resend_us : UNCONNECTED_US);
         if (is_sent)
             reader->resend_us = base_earlier(2 * reader->resend_us, RESEND_US_MAX);
     }
-    recorder_wake_at(context,
-                     base_earlier(reader->send_at_us, reader->heard_us + reader->patience_us));
-    return RECORDER_WAITS;
+    cut_wake_at(client, base_earlier(reader->send_at_us, reader->heard_us + reader->patience_us));
+    return ADMIN_WAITS;
 }
 
 /* ---- Answers ---- */
 
 /* False: the payload is no answer to the question. */
-static bool answer_take(struct recorder_reader *reader, struct base_bytes payload)
+static bool answer_take(struct cut_reader *reader, struct base_bytes payload)
 {
     bool gets = reader->step == TORC__WIRE__BACKUP__STEP__GET, was_cut = reader->answer.size > 0;
     uint64_t count = 0;
@@ -175,7 +180,7 @@ static bool answer_take(struct recorder_reader *reader, struct base_bytes payloa
         ask(reader, reader->step);
         return payload.size > 0 && rows.size < ROW_SIZE_MAX;
     }
-    reader->state = RECORDER_READER_HAS_ANSWER;
+    reader->state = CUT_READER_HAS_ANSWER;
     if (!gets)
         return true;
     if (count == 0 || count > reader->asked_count)
@@ -186,23 +191,23 @@ static bool answer_take(struct recorder_reader *reader, struct base_bytes payloa
     return true;
 }
 
-void recorder_readers_receive(struct recorder_context *context, const Torc__Wire__Result *result,
-                              struct base_bytes payload)
+void cut_readers_receive(struct cut_client *client, const Torc__Wire__Result *result,
+                         struct base_bytes payload)
 {
-    struct recorder_reader *reader = context->readers;
-    while (reader != NULL && (reader->state != RECORDER_READER_ASKS || reader->id != result->id))
+    struct cut_reader *reader = client->readers;
+    while (reader != NULL && (reader->state != CUT_READER_ASKS || reader->id != result->id))
         reader = reader->next;
     if (reader == NULL)
         return;
-    reader->heard_us = context->now_us;
+    reader->heard_us = client->now_us;
     if (result->status == TORC_OK && !answer_take(reader, payload))
-        (void)recorder_reader_reject(reader);
+        (void)cut_reader_reject(reader);
     else if (result->status != TORC_OK && result->status != TORC_BUSY)
-        (void)recorder_fail(reader->failure, "node %u %s", reader->node, result->text);
+        (void)cut_fail(reader->failure, "node %u %s", reader->node, result->text);
 }
 
 /* Gives out the next key of a GET, with the first row of the answer if that is its row. */
-static void key_next(struct recorder_reader *reader, struct base_bytes *ret_key,
+static void key_next(struct cut_reader *reader, struct base_bytes *ret_key,
                      struct base_bytes *ret_value)
 {
     const uint8_t *at = reader->arguments.data + reader->at;
@@ -217,31 +222,31 @@ static void key_next(struct recorder_reader *reader, struct base_bytes *ret_key,
         *ret_value = base_bytes_of(NULL, 0);
 }
 
-enum recorder_step recorder_reader_next(struct recorder_reader *reader, struct base_bytes *ret_key,
-                                        struct base_bytes *ret_value)
+enum admin_step cut_reader_next(struct cut_reader *reader, struct base_bytes *ret_key,
+                                struct base_bytes *ret_value)
 {
     if (reader->failure->text[0] != '\0')
-        return RECORDER_FAILED;
-    if (reader->state == RECORDER_READER_HAS_ANSWER) {
+        return ADMIN_FAILED;
+    if (reader->state == CUT_READER_HAS_ANSWER) {
         if (reader->step == TORC__WIRE__BACKUP__STEP__SUMMARY) {
             *ret_key = base_bytes_of(NULL, 0);
             *ret_value = reader->rows;
             (void)rest(reader);
-            return RECORDER_GOES_ON;
+            return ADMIN_GOES_ON;
         }
         if (reader->step == TORC__WIRE__BACKUP__STEP__GET && reader->answered_count > 0) {
             key_next(reader, ret_key, ret_value);
-            return RECORDER_GOES_ON;
+            return ADMIN_GOES_ON;
         }
         if (reader->step == TORC__WIRE__BACKUP__STEP__READ &&
             store_rows_next(&reader->rows, ret_key, ret_value))
-            return RECORDER_GOES_ON;
+            return ADMIN_GOES_ON;
         if (reader->rows.size > 0)
-            return recorder_reader_reject(reader);
+            return cut_reader_reject(reader);
     }
-    if (reader->state != RECORDER_READER_ASKS && reader->key_count == 0)
+    if (reader->state != CUT_READER_ASKS && reader->key_count == 0)
         return rest(reader);
-    if (reader->state != RECORDER_READER_ASKS)
+    if (reader->state != CUT_READER_ASKS)
         keys_ask(reader);
     return answer_await(reader);
 }

@@ -86,6 +86,14 @@ static void drain_plan(struct router_window *window, const struct router_window_
     window->drain_at_us = answer->now_us + period_us - answer->clock_us % period_us;
 }
 
+/* Whether the window may have held work back. A small one need not be full for that, since it limits the size of a
+ * pipeline's only batch (router_lane_batch_max). Without drains it would never learn that the distance has grown. */
+static bool has_limited(const struct router_window *window,
+                        const struct router_window_answer *answer)
+{
+    return answer->sent_us <= window->full_us || window->limit < ROUTER_WINDOW_FIRST / 2;
+}
+
 static void drain_advance(struct router_window *window, const struct router_window_answer *answer)
 {
     if (window->drain_trips > 0) {
@@ -94,7 +102,7 @@ static void drain_advance(struct router_window *window, const struct router_wind
         window->drain_trips =
             answer->now_us - answer->sent_us > DRAIN_TRIP_US_MAX ? 0 : window->drain_trips - 1;
         window->drain_at_us = window->drain_trips > 0 ? answer->now_us : 0;
-    } else if (answer->sent_us > window->drain_at_us || answer->sent_us > window->full_us ||
+    } else if (answer->sent_us > window->drain_at_us || !has_limited(window, answer) ||
                window->limit == ROUTER_WINDOW_MAX) {
         window->drain_at_us = 0; /* The overload has ended before the planned time. */
     } else {
@@ -142,8 +150,8 @@ void router_window_answer(struct router_window *window, const struct router_wind
     uint64_t target_us = router_window_target_us(window, answer->timeout_us);
     swing_note(window, answer, target_us);
     /* A window whose base includes a queue gets no late answers, and needs the drain most. */
-    if (window->drain_at_us == 0 && answer->sent_us <= window->full_us &&
-        took_us > window->queue_us && window->limit < ROUTER_WINDOW_MAX)
+    if (window->drain_at_us == 0 && has_limited(window, answer) && took_us > window->queue_us &&
+        window->limit < ROUTER_WINDOW_MAX)
         drain_plan(window, answer);
     /* A request that is larger than the window still is only one round trip. */
     size_t counted = answer->work < window->limit ? answer->work : window->limit;

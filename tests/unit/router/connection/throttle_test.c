@@ -204,6 +204,18 @@ Test(throttle, the_rate_returns_after_the_distance_has_grown)
     slow_end();
 }
 
+/* A connection has one batch under way, of half the small window. So that window is never full. */
+Test(throttle, the_rate_of_a_strict_pipeline_returns_too)
+{
+    slow_begin(slow);
+    const struct slow_load *load = add("set K V", 1, 500);
+    slow_run(1000);
+    slow_shards[1] = (struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200};
+    slow_run(8000);
+    expect_rate(load, 2, 1000);
+    slow_end();
+}
+
 Test(throttle, the_rate_follows_the_shard)
 {
     slow_begin((struct slow_shard){.kb_per_s = 15000, .trip_ms = 1});

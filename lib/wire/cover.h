@@ -19,9 +19,9 @@
 #include "lib/base/bytes.h"
 #include "lib/base/status.h"
 
-enum { WIRE_OP_COVER = 16 /* One of enum wire_op_flags; from the map's feature level 2 on. */ };
+enum { WIRE_OP_COVER = 16 /* One of enum wire_op_flags. */ };
 
-/* As `b` of a COUNT with a cover, from level 23 on: the shard may answer from the counts that it keeps, and then
+/* As `b` of a COUNT with a cover: the shard may answer from the counts that it keeps, and then
  * tells nothing about expiries. */
 #define WIRE_COUNT_KEPT UINT32_MAX
 

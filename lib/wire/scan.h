@@ -2,8 +2,8 @@
  * lib/wire/scan -- the value of a SCAN says which keys it lists, and its result says what that has cost.
  *
  *      0  u8   database
- *      1  u8   type (lib/base/type.h), or WIRE_SCAN_ANY_TYPE     from feature level 11 on
- *      2  u64  the token before which the walk ends              from feature level 23 on
+ *      1  u8   type (lib/base/type.h), or WIRE_SCAN_ANY_TYPE
+ *      2  u64  the token before which the walk ends
  *     10  the prefix of the names
  *
  * The value may end before each of the first three fields. That of COUNT and CLEAR has only the first.

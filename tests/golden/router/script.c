@@ -571,15 +571,19 @@ static char *with_cover(const struct player *player, uint64_t number, char *text
              next = read_token(text + 5 + counts, bits, &(char *){NULL});
     uint32_t begin = ring_vnode(first, bits),
              end = next == 0 ? 1U << bits : ring_vnode(next - 1, bits) + 1;
-    int size = sprintf(out, "covers %" PRIu64 " %u", first, begin), others = 0;
+    struct base_builder made = base_builder_empty(player->allocator);
+    unsigned others = 0;
+    base_builder_format(&made, "covers %" PRIu64 " %u", first, begin);
     for (uint32_t vnode = begin + 1; vnode < end; vnode++) {
         others += player->owners[vnode] == player->owners[begin];
         if (player->owners[vnode] == player->owners[begin])
-            size += sprintf(out + size, ",%u", vnode);
+            base_builder_format(&made, ",%u", vnode);
     }
-    size += sprintf(out + size, " %s%s", counts ? "counts" : "keys ", text + 5);
+    base_builder_format(&made, " %s%s", counts ? "counts" : "keys ", text + 5);
     while (counts && others-- > 0)
-        size += sprintf(out + size, ",0");
+        base_builder_text(&made, ",0");
+    (void)snprintf(out, LINE_SIZE_MAX, "%.*s", (int)made.size, (const char *)made.data);
+    base_builder_fini(&made);
     return out;
 }
 

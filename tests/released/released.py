@@ -6,8 +6,14 @@ released.py removed ARCHIVE -      prints the shards whose removal had begun, on
 released.py keys ARCHIVE -         prints the access keys, as lines of `torc-admin access list`
 released.py unpack ARCHIVE DIR     unpacks the cluster's data to DIR, the folder of a development cluster
 released.py check ARCHIVE -        compares the replies of the router on that port with the manifest
-released.py points ARCHIVE DIR     reads the history of the cluster that runs in DIR
 released.py history ARCHIVE DIR    reads, continues and stops the history of the cluster that runs in DIR
+
+These start the old cluster in DIR without `torc-admin dev`, see it refuse clients, raise it, and kill it:
+
+released.py upgrade ARCHIVE DIR
+released.py upgrade-after-crash ARCHIVE DIR        all nodes are killed between the marks and the raise
+released.py upgrade-with-late-node ARCHIVE DIR     one node is down during the upgrade, and returns afterwards
+released.py upgrade-at-new-addresses ARCHIVE DIR   no node is at the address that the map has
 
 README.md beside this file describes the manifest.
 """
@@ -22,10 +28,16 @@ import subprocess
 import sys
 import tarfile
 import time
-from collections.abc import Iterator
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Iterator
+from pathlib import Path
 
 BATCH = 500  # Commands that are sent before their replies are read.
 ZEROS = bytes(1 << 16)
+ADMIN = "admin/torc-admin"
+HTTP_OFFSET = 20  # From the port of a node to that of its /readyz.
+MOVED_OFFSET = 10  # From the port of a node to its new one.
 
 
 class SparseTarFile(tarfile.TarFile):
@@ -161,19 +173,19 @@ def check(archive):
 
 
 @contextlib.contextmanager
-def record(admin: str, directory: str) -> Iterator[None]:
+def record(directory: str) -> Iterator[None]:
     """Records the cluster's history. Before and after the block it waits for a new complete point."""
     def wait_for_point() -> None:
         start = time.time()
         while time.time() < start + 120 and recorder.poll() is None:
-            listed = subprocess.run([admin, "history", "list", archive, "--json"], capture_output=True).stdout
+            listed = subprocess.run([ADMIN, "history", "list", archive, "--json"], capture_output=True).stdout
             if (json.loads(listed).get("newest") or {"time_ms": 0})["time_ms"] > 1000 * start:
                 return
             time.sleep(0.2)
         sys.exit("the recorder has made no complete point")
 
     archive = f"{directory}/archive"
-    recorder = subprocess.Popen([admin, "history", "record", archive, "--keep", "forever", "--dir", directory])
+    recorder = subprocess.Popen([ADMIN, "history", "record", archive, "--keep", "forever", "--dir", directory])
     try:
         wait_for_point()
         yield
@@ -185,18 +197,163 @@ def record(admin: str, directory: str) -> Iterator[None]:
 
 def read_history(directory: str) -> None:
     """The archive's own history must be readable."""
-    admin, archive = "admin/torc-admin", f"{directory}/archive"
-    subprocess.run([admin, "history", "extract", archive, "--at", "latest", f"{directory}/extract"], check=True)
-    subprocess.run([admin, "history", "check", archive], check=True)
+    archive = f"{directory}/archive"
+    subprocess.run([ADMIN, "history", "extract", archive, "--at", "latest", f"{directory}/extract"], check=True)
+    subprocess.run([ADMIN, "history", "check", archive], check=True)
 
 
 def continue_history(directory: str) -> None:
     """A recorder must continue the archive's history from the stored journals."""
-    admin, archive = "admin/torc-admin", f"{directory}/archive"
-    with record(admin, directory):
+    archive = f"{directory}/archive"
+    with record(directory):
         pass
-    subprocess.run([admin, "history", "check", archive], check=True)
-    subprocess.run([admin, "history", "stop", "--yes", "--dir", directory], check=True)
+    subprocess.run([ADMIN, "history", "check", archive], check=True)
+    subprocess.run([ADMIN, "history", "stop", "--yes", "--dir", directory], check=True)
+
+
+def wait_for(what: str, condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out: {what}"
+        time.sleep(0.05)
+
+
+class OldCluster:
+    """The processes of an unpacked archive. Its nodes are named 1 to 3, as their folders are."""
+
+    NODES = (1, 2, 3)
+
+    def __init__(self, directory: str) -> None:
+        self.folder = Path(directory)
+        self.file = json.loads((self.folder / "cluster.json").read_text())
+        self.ports = {node: self.file["port"] + node for node in self.NODES}
+        self.processes: dict[str, subprocess.Popen] = {}
+
+    def id_of(self, node: int) -> str:
+        return str(self.file["nodes"][node - 1]["node"])
+
+    def address(self, node: int) -> str:
+        return f"tcp://127.0.0.1:{self.ports[node]}"
+
+    def launch(self, name: str, program: str, settings: dict[str, object]) -> None:
+        file = self.folder / f"{name}.yaml"
+        file.write_text(json.dumps({"cluster": self.file["cluster"], **settings}))
+        with open(self.folder / f"{name}.log", "a") as log:
+            self.processes[name] = subprocess.Popen([program, "--config", file], stdout=log, stderr=log)
+
+    def start(self, *nodes: int, **settings: object) -> None:
+        for node in nodes:
+            own = {"node": self.id_of(node), "dir": str(self.folder / f"s{node}"), "listen": self.address(node)}
+            own["http"] = {"listen": f"127.0.0.1:{self.file['port'] + node + HTTP_OFFSET}"}
+            self.launch(f"s{node}", "shard/driver/torc-shard", own | settings)
+
+    def start_router(self) -> None:
+        own = {"seeds": [self.address(node) for node in self.NODES]}
+        self.launch("r1", "router/driver/torc-router", own | {"resp": {"listen": f"127.0.0.1:{self.file['port']}"}})
+
+    def close(self) -> None:
+        for process in self.processes.values():
+            process.kill()
+        while self.processes:
+            self.processes.popitem()[1].wait()
+
+    def admin(self, *words: str) -> subprocess.CompletedProcess:
+        nodes = ",".join(self.address(node) for node in self.NODES)
+        return subprocess.run([ADMIN, *words, "--nodes", nodes], capture_output=True, text=True)
+
+    def order(self, *words: str) -> None:
+        result = self.admin(*words)
+        assert result.returncode == 0, f"{words}: {result.stdout}{result.stderr}"
+
+    def readiness(self, node: int) -> str:
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.file['port'] + node + HTTP_OFFSET}/readyz"):
+                return "ready"
+        except urllib.error.HTTPError as error:
+            return error.read().decode()
+        except OSError:
+            return "down"
+
+    def reply_to_get(self) -> bytes:
+        try:
+            client = Client(self.file["port"])
+        except ConnectionError:
+            return b""
+        client.send([[b"GET", b"key:0"]])
+        return client.file.readline()
+
+    def wait_until_waiting(self, *nodes: int) -> None:
+        for node in nodes:
+            wait_for(f"node {node} names the command", lambda: "`torc-admin upgrade`" in self.readiness(node))
+            wait_for("its log does", lambda: "event=upgrade_needed" in (self.folder / f"s{node}.log").read_text())
+
+    def wait_until_ready(self, *nodes: int) -> None:
+        for node in nodes:
+            wait_for(f"node {node} is ready", lambda: self.readiness(node) == "ready")
+
+    def see_refusal(self, *nodes: int) -> None:
+        self.wait_until_waiting(*nodes)
+        self.start_router()
+        wait_for("clients get an error that names the command", lambda: b"torc-admin upgrade" in self.reply_to_get())
+
+    def see_service(self) -> None:
+        """The router that has refused must serve without a restart."""
+        wait_for("clients are served", lambda: self.reply_to_get().startswith((b"$", b"-NOAUTH")))
+
+
+def upgrade(cluster: OldCluster) -> None:
+    cluster.start(*cluster.NODES)
+    cluster.see_refusal(*cluster.NODES)
+    cluster.order("upgrade", "--yes")
+    cluster.see_service()
+
+
+def upgrade_after_crash(cluster: OldCluster) -> None:
+    cluster.start(*cluster.NODES, election_timeout_ms=60_000)  # So shard 0 gets no leader that could take the raise.
+    cluster.wait_until_waiting(*cluster.NODES)
+    assert cluster.admin("upgrade", "--yes", "--timeout", "2s").returncode == 1
+    levels = json.loads(cluster.admin("upgrade", "--json").stdout)
+    assert all(node["level"] > levels["level"] for node in levels["nodes"] if node["answers"]), levels
+    cluster.close()
+    upgrade(cluster)
+
+
+def upgrade_with_late_node(cluster: OldCluster) -> None:
+    cluster.start(1, 2)
+    cluster.see_refusal(1, 2)
+    assert cluster.admin("upgrade", "--yes").returncode == 1
+    cluster.order("upgrade", "--yes", "--without", cluster.id_of(3))
+    cluster.start(3)
+    cluster.wait_until_ready(3)
+    cluster.see_service()
+
+
+def upgrade_at_new_addresses(cluster: OldCluster) -> None:
+    """Ends with the nodes at their first addresses again, where `torc-admin dev` starts them."""
+
+    def move_all(offset: int) -> None:
+        cluster.close()
+        cluster.ports = {node: port + offset for node, port in cluster.ports.items()}
+        cluster.start(*cluster.NODES)
+        for node in cluster.NODES:
+            wait_for(f"node {node} runs", lambda: cluster.readiness(node) != "down")
+        for node in cluster.NODES:
+            cluster.order("node", "address", cluster.id_of(node), cluster.address(node), "--detach")
+
+    move_all(MOVED_OFFSET)
+    cluster.see_refusal(*cluster.NODES)
+    cluster.order("upgrade", "--yes")
+    cluster.see_service()
+    move_all(-MOVED_OFFSET)
+    cluster.wait_until_ready(*cluster.NODES)
+
+
+UPGRADES = {
+    "upgrade": upgrade,
+    "upgrade-after-crash": upgrade_after_crash,
+    "upgrade-with-late-node": upgrade_with_late_node,
+    "upgrade-at-new-addresses": upgrade_at_new_addresses,
+}
 
 
 def main():
@@ -209,8 +366,9 @@ def main():
     elif command == "keys":
         for role, public in sorted(manifest(archive)["access_keys"]):
             print(f"{role:6}  {role:6}  {public}")
-    elif command == "points":
-        read_history(directory)
+    elif command in UPGRADES:
+        with contextlib.closing(OldCluster(directory)) as cluster:
+            UPGRADES[command](cluster)
     elif command == "history":
         read_history(directory)
         continue_history(directory)

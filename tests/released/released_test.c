@@ -1,10 +1,11 @@
 /*
- * Opens the data directories of a released version. All data must be there, both before and after
- * the feature level is raised. Once it is raised, older versions must refuse the directories.
+ * Opens the data directories of a released version. A cluster below the level of the previous release must refuse
+ * clients until it is raised. Then all its data must be there, and its unfinished work must end. Older versions must
+ * refuse the directories from then on.
  *
  * Arguments: released.py and archives. The script unpacks an archive, and compares the router's
  * replies with the archive's manifest. The cluster uses the port in the archive, because the stored
- * map contains the nodes' addresses. All archives have the same port. So each run of this test makes a
+ * map contains the nodes' addresses. Most archives have the same port. So each run of this test makes a
  * network namespace, and where it cannot, the runs take turns.
  */
 #include <stdio.h>
@@ -42,18 +43,17 @@ static void script(const struct released *released, const char *command, const c
         cluster_fail("%s %s:\n%s", command, released->archive, output);
 }
 
-/* Starts this version on a copy of the archive. */
-static void start(struct released *released, bool keep_level)
+/* Makes a copy of the archive. `dev up` keeps its level if that is one at which this version serves. */
+static void unpack(struct released *released, const char *script_path, const char *archive)
 {
     char *end;
+    *released = (struct released){.script = script_path, .archive = archive};
     script(released, "port", "");
     struct cluster_options options = {.port = (uint16_t)strtoul(output, &end, 10),
-                                      .keep_level = keep_level};
+                                      .keep_level = true};
     CLUSTER_CHECK(options.port != 0 && *end == '\n');
     cluster_prepare(&released->cluster, &options);
     script(released, "unpack", released->cluster.dir);
-    cluster_up(&released->cluster);
-    cluster_wait_converged(&released->cluster, WAIT_MS);
 }
 
 static void check(const struct released *released)
@@ -112,36 +112,26 @@ static void run(const struct released *released, const char *command, const char
         cluster_fail("%s:\n%s", command, output);
 }
 
-/* Every archive is checked at its own level. Without --long, only the oldest and the two newest ones also finish
- * their work and are upgraded. The newest ones have all the unfinished work that the others have. */
-static bool gets_all_steps(uint32_t level)
-{
-    return test_is_long() || level == TORC_LEVEL_MIN || level >= TORC_LEVEL_MAX - 1;
-}
-
 /* The archive was made while vnodes moved. These moves must end, and each key must always be in
  * exactly one shard. */
 static void end_moves(struct released *released)
 {
     const char *none[] = {NULL}, *watch[] = {"--watch", "--throttle", "off", NULL};
-    for (int i = 0; i < (test_is_long() ? 2 : 1); i++) {
-        check(released);
+    if (test_is_long()) {
         run(released, "verify", none);
         restart(released);
     }
     run(released, "rebalance", watch); /* Returns when every vnode is where it should be. */
-    run(released, "verify", none);
 }
 
 /* Shards were being removed when the archive was made. All of them must go. */
-static void end_removals(struct released *released, uint32_t level)
+static void end_removals(struct released *released)
 {
     script(released, "removed", "");
     char *end, *line = output;
     while (*line != '\0') {
         uint32_t shard = (uint32_t)strtoul(line, &end, 10);
         CLUSTER_CHECK(shard != 0 && *end == '\n');
-        CLUSTER_CHECK(level >= CLUSTER_LEVEL_CLOSES); /* Older versions remove a shard at once. */
         cluster_wait_removed(&released->cluster, shard, WAIT_MS);
         line = end + 1;
     }
@@ -213,103 +203,80 @@ static void check_recovery(const struct released *released)
         cluster_fail("recover --report:\n%s", output);
 }
 
-/* Runs `shard add` for a shard of Raft. Returns its exit status. */
-static int add_raft_shard(const struct released *released)
+/* The data of the previous release is served at its own level first. */
+static void raise_while_serving(struct released *released)
 {
-    const char *words[] = {"shard", "add", NULL},
-               *arguments[] = {"--consensus=raft", "--yes", "--detach", NULL};
-    return cluster_ask(&released->cluster, output, sizeof(output), words, arguments);
-}
-
-/* A restore of collections must write nothing, and must leave no loading mark. */
-static void refuses_collections(const struct released *released)
-{
-    const char *words[] = {"restore", "tests/released/backup-3", NULL},
-               *arguments[] = {"--overwrite", "--yes", NULL};
-    if (cluster_ask(&released->cluster, output, sizeof(output), words, arguments) != 1 ||
-        strstr(output, "level 11") == NULL)
-        cluster_fail("restore:\n%s", output);
-}
-
-/* The new version runs at the old level first. Then `torc-admin upgrade` raises it. */
-static void raise_by_command(struct released *released, uint32_t level)
-{
-    char shown[32];
-    snprintf(shown, sizeof(shown), "\"level\": %u", level);
+    cluster_up(&released->cluster);
+    check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
-    CLUSTER_CHECK(strstr(output, shown) != NULL);
-    if (level >= CLUSTER_LEVEL_MOVES &&
-        level < CLUSTER_LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
-        CLUSTER_CHECK(add_raft_shard(released) == 1 && strstr(output, "needs level 6") != NULL);
-    CLUSTER_CHECK(opens_at(released, level));
-
+    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_SERVED);
     if (upgrade(released, "--yes") != 0)
         cluster_fail("upgrade --yes:\n%s", output);
-    check(released);
-    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
-    CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
-    CLUSTER_CHECK(add_raft_shard(released) == 0);
-
-    /* Data that was written at the new level survives a restart. */
-    restart(released);
-    check(released);
-    CLUSTER_CHECK(upgrade(released, NULL) == 0);
-    CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
-    cluster_stop(&released->cluster);
 }
 
-/* `dev up` raises the level by itself. */
 static void raise_by_start(struct released *released)
 {
-    start(released, false);
-    CLUSTER_CHECK(upgrade(released, NULL) == 0);
+    CLUSTER_CHECK(cluster_try_up(&released->cluster, output, sizeof(output)) == 1);
+    CLUSTER_CHECK(strstr(output, "--keep-level") != NULL && level_of(released) < TORC_LEVEL_SERVED);
+    released->cluster.options.keep_level = false;
+    cluster_up(&released->cluster);
+}
+
+/* The ways in which released.py raises a cluster that it starts itself, and the way of `dev up`. */
+static const char *const ways[] = {"upgrade", "upgrade-after-crash", "upgrade-with-late-node",
+                                   "upgrade-at-new-addresses", "dev up"};
+enum { WAY_COUNT = sizeof(ways) / sizeof(ways[0]) };
+
+static void raise_level(struct released *released, uint32_t level, const char *way)
+{
+    if (level >= TORC_LEVEL_SERVED) {
+        raise_while_serving(released);
+    } else if (strcmp(way, "dev up") == 0) {
+        raise_by_start(released);
+    } else {
+        script(released, way, released->cluster.dir); /* It ends with `kill -9`. */
+        cluster_up(&released->cluster);
+    }
     CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
-    check(released);
-    cluster_stop(&released->cluster);
+    CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
 }
 
-static void end_work(struct released *released, uint32_t level)
+static void check_map(const struct released *released, uint32_t level)
 {
-    if (level >= CLUSTER_LEVEL_MOVES)
-        end_moves(released);
-    end_removals(released, level);
-    if (level >= CLUSTER_LEVEL_ORDERS)
-        end_order(released);
-}
-
-static void open_archive(const char *script_path, const char *archive)
-{
-    static struct released released;
-    released = (struct released){.script = script_path, .archive = archive};
-    printf("%s\n", archive);
-    start(&released, true);
-    uint32_t level = level_of(&released);
-    if (level >= CLUSTER_LEVEL_HISTORY)
-        script(&released, gets_all_steps(level) ? "history" : "points", released.cluster.dir);
-    if (gets_all_steps(level))
-        end_work(&released, level);
     if (level >= CLUSTER_LEVEL_ACCESS)
-        check_access_keys(&released);
+        check_access_keys(released);
     if (level >= CLUSTER_LEVEL_PLACES) {
-        check_zones(&released);
-        check_recovery(&released);
+        check_zones(released);
+        check_recovery(released);
     }
     if (level >= CLUSTER_LEVEL_BALANCE)
-        check_balancing(&released);
+        check_balancing(released);
     if (level >= CLUSTER_LEVEL_CONFIG)
-        check_config(&released);
-    if (level == CLUSTER_LEVEL_PLACES)
-        refuses_collections(&released);
+        check_config(released);
+}
+
+/* Each archive takes one way, and `turn` moves it on to others. Returns the archive's level. */
+static uint32_t open_archive(const char *script_path, const char *archive, uint32_t turn)
+{
+    static struct released released;
+    unpack(&released, script_path, archive);
+    uint32_t level = level_of(&released);
+    const char *way = ways[(level + turn) % WAY_COUNT];
+    printf("%s, level %u: %s\n", archive, level,
+           level < TORC_LEVEL_SERVED ? way : "upgrade while serving");
+    raise_level(&released, level, way);
+    if (level >= CLUSTER_LEVEL_HISTORY)
+        script(&released, "history", released.cluster.dir);
+    if (level >= CLUSTER_LEVEL_MOVES)
+        end_moves(&released);
+    end_removals(&released);
+    if (level >= CLUSTER_LEVEL_ORDERS)
+        end_order(&released);
+    check_map(&released, level);
     check(&released);
-    if (level == TORC_LEVEL_MAX || !gets_all_steps(level)) {
-        /* Without --yes, the command fails unless it has nothing to do. */
-        CLUSTER_CHECK(upgrade(&released, NULL) == (level == TORC_LEVEL_MAX ? 0 : 1));
-        cluster_stop(&released.cluster);
-        return;
-    }
-    raise_by_command(&released, level);
-    if (test_is_long() || level == TORC_LEVEL_MIN)
-        raise_by_start(&released);
+    run(&released, "verify", (const char *[]){NULL});
+    cluster_stop(&released.cluster);
+    return level;
 }
 
 /* The lock is the name of an abstract socket, which the kernel frees when the process exits. */
@@ -327,7 +294,10 @@ int main(int argc, char **argv)
         CLUSTER_CHECK(fd >= 0);
         cluster_wait(turn_take, &fd, TURN_MS, "the other runs of this test have ended");
     }
-    for (int i = 2; i < argc; i++)
-        open_archive(argv[1], argv[i]);
+    for (int i = 2; i < argc; i++) {
+        bool is_old = open_archive(argv[1], argv[i], 0) < TORC_LEVEL_SERVED;
+        for (uint32_t turn = 1; turn < WAY_COUNT && is_old && test_is_long(); turn++)
+            (void)open_archive(argv[1], argv[i], turn);
+    }
     return 0;
 }

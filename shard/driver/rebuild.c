@@ -35,8 +35,7 @@ struct peers {
 };
 
 /* The file DIR/peers has the birth, and then each address with its NUL, filled up with NULs to a multiple
- * of this size. Earlier versions expect this size for each. They never meet a longer address, because only
- * feature level 10 has such. */
+ * of this size. So files that have only one such slot for each address still read. */
 enum { SLOT_SIZE = CLUSTER_SHORT_ADDRESS_SIZE };
 
 static const struct store_note peers_note = {"peers", UINT64_C(0x315352454550) /* "PEERS1" */};

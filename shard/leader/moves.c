@@ -49,8 +49,7 @@ static const struct move_vnode *group_vnode(void *context, uint32_t vnode)
 /* No copy begins before the first count has settled: nothing could check the copy's rows. */
 static bool awaits_sums(const struct shard_moves *moves)
 {
-    return moves->map->feature_level >= CLUSTER_LEVEL_GUARDS &&
-           !shard_first_count_is_settled(moves->machine);
+    return !shard_first_count_is_settled(moves->machine);
 }
 
 static bool wishes_have_changed(const struct shard_moves *moves)
@@ -62,8 +61,7 @@ static struct move_wish group_wish(void *context, uint32_t vnode)
 {
     const struct shard_moves *moves = context;
     const struct cluster_map *map = moves->map;
-    if (map->version == 0 || map->feature_level < CLUSTER_LEVEL_MOVES ||
-        vnode >= UINT32_C(1) << map->vnode_bits)
+    if (map->version == 0 || vnode >= UINT32_C(1) << map->vnode_bits)
         return (struct move_wish){0};
     return (struct move_wish){awaits_sums(moves) ? 0 : map->targets[vnode], map->orders[vnode],
                               map->epochs[vnode]};
@@ -378,8 +376,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .paused = moves->map->moves.paused,
         .defers_copies = moves->window_at_ms != BASE_NEVER,
         .defers_seals = turn->defers_seals,
-        .removed_groups_answer =
-            moves->map->feature_level >= CLUSTER_LEVEL_CLOSES && moves->map->unasked_count == 0,
+        .removed_groups_answer = moves->map->unasked_count == 0,
         .bytes_max = moves->are_automatic ? balancer_moves_bytes_max(moves->map)
                                           : moves->map->moves.bytes_max,
         .processors = turn->processors,

@@ -263,8 +263,6 @@ static enum torc_status begin_transaction(struct shard_service *service,
         return TORC_BUSY;
     uint64_t last_ms = base_hlc_to_ms(request->last_time), stamp_ms = base_hlc_to_ms(stamp);
     uint64_t left_ms = last_ms > stamp_ms ? last_ms - stamp_ms : 0;
-    if (service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES)
-        shard_transactions_allow_decide(service->txns);
     shard_gap_note(shard_transactions_gap(service->txns), service->machine, request,
                    service->stamp.last);
     shard_throttle_begun(&service->throttle, request->encoded.size);

@@ -277,11 +277,6 @@ void txns_send(struct shard_transactions *txns, const struct txn_message *messag
     TORC_ASSERT(status == TORC_OK);
 }
 
-void shard_transactions_allow_decide(struct shard_transactions *txns)
-{
-    txns->may_decide = true;
-}
-
 void shard_transactions_limit_growth(struct shard_transactions *txns, enum wire_growth growth_max)
 {
     txns->growth_max = growth_max;

@@ -78,9 +78,6 @@ enum torc_status shard_transactions_begin(struct shard_transactions *txns,
 enum torc_status shard_transactions_receive(struct shard_transactions *txns,
                                             const struct txn_message *message);
 
-/* From now on, transactions may commit in the entry of their own PREPARE
- * (docs/understand/two-phase-commit.md). */
-void shard_transactions_allow_decide(struct shard_transactions *txns);
 /* While a recovery holds the leader, it prepares no attempt. Call it at the start of each run. */
 void shard_transactions_hold(struct shard_transactions *txns, bool is_held);
 /* While `drains` is set, acknowledges the commit of an attempt that the group has not prepared: the

@@ -30,7 +30,6 @@ struct shard_transactions {
     size_t scratch_capacity;
     uint64_t wake_at_ms;
     bool wants_room; /* The log had no room for a request in the last turn. */
-    bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
     struct {         /* The last attempt of a flush or swap, which wishes to lock all keys. */
         bool is_new; /* It has come since the last turn. */

@@ -39,7 +39,7 @@ static enum torc_status coordinate(struct shard_transactions *txns,
         .parts = parts,
         .part_count = shard_parts_write(request, groups, bytes, parts),
         .request = {request->encoded, groups, request->op_count},
-        .own_part_last = txns->may_decide && txns->three_phase == NULL,
+        .own_part_last = txns->three_phase == NULL,
         .locks_all = shard_request_locks_all(request),
     };
     return begin.part_count == 0 ? TORC_TOO_LARGE

@@ -115,22 +115,12 @@ static bool propose_indexing(struct shard_upkeep *upkeep, const struct shard_lea
     return slot > 0;
 }
 
-/* The sweep of the index begins with the first entry that names its level, and an idle group has none. */
-static bool has_to_name_level(const struct shard_upkeep *upkeep)
-{
-    if (upkeep->map->feature_level < CLUSTER_LEVEL_STEADY ||
-        shard_machine_level(upkeep->machine) >= CLUSTER_LEVEL_STEADY)
-        return false;
-    struct shard_machine_info machine;
-    shard_machine_info(upkeep->machine, &machine);
-    return machine.next_expiry_ms != 0;
-}
-
+/* Old data needs one of these counts in any case. So even an idle group gets an entry that names the present level,
+ * and that entry begins the sweep of the expiry index. */
 static bool has_to_count(const struct shard_upkeep *upkeep)
 {
-    uint32_t level = upkeep->map->feature_level;
-    return (level >= CLUSTER_LEVEL_GUARDS && !shard_first_count_is_settled(upkeep->machine)) ||
-           (level >= CLUSTER_LEVEL_COSTS && !shard_counts_are_filled(upkeep->machine));
+    return !shard_first_count_is_settled(upkeep->machine) ||
+           !shard_counts_are_filled(upkeep->machine);
 }
 
 static void propose_count(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
@@ -141,11 +131,6 @@ static void propose_count(struct shard_upkeep *upkeep, const struct shard_leader
                       : shard_first_count_write(upkeep->machine, request, sizeof(request));
     (void)propose(upkeep, request, size, sink);
     upkeep->count_at_ms = upkeep->now_ms + COUNT_INTERVAL_MS;
-}
-
-static bool has_to_purge(const struct shard_upkeep *upkeep)
-{
-    return shard_purge_is_due(upkeep->machine) && upkeep->map->feature_level >= CLUSTER_LEVEL_COSTS;
 }
 
 /* Call it when the last entry is applied. */
@@ -162,7 +147,7 @@ static bool propose_purge(struct shard_upkeep *upkeep, const struct shard_leader
 {
     uint8_t request[256];
     upkeep->is_purging =
-        upkeep->now_ms >= upkeep->purge_at_ms && has_to_purge(upkeep) &&
+        upkeep->now_ms >= upkeep->purge_at_ms && shard_purge_is_due(upkeep->machine) &&
         propose(upkeep, request, shard_purge_write(request, sizeof(request)), sink);
     if (upkeep->is_purging)
         upkeep->purge_at_ms = upkeep->now_ms;
@@ -173,10 +158,10 @@ uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms
 {
     const struct shard_indexer_facts facts = indexer_facts(upkeep, now_ms);
     uint64_t at_ms = shard_indexer_wake_at(&upkeep->indexer, &facts);
-    if (has_to_count(upkeep) || has_to_name_level(upkeep))
+    if (has_to_count(upkeep))
         at_ms = base_earlier(at_ms, upkeep->count_at_ms > now_ms ? upkeep->count_at_ms
                                                                  : now_ms + COUNT_INTERVAL_MS);
-    if (has_to_purge(upkeep))
+    if (shard_purge_is_due(upkeep->machine))
         at_ms = base_earlier(at_ms, upkeep->purge_at_ms > now_ms ? upkeep->purge_at_ms
                                                                  : now_ms + COUNT_INTERVAL_MS);
     return at_ms;
@@ -296,7 +281,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         return;
     if (machine.settings.version < upkeep->map->settings.version && !upkeep->is_held)
         propose_settings(upkeep, sink);
-    else if (upkeep->tick_wanted || has_to_name_level(upkeep))
+    else if (upkeep->tick_wanted)
         propose_tick(upkeep, sink);
     else if (has_to_count(upkeep) && upkeep->now_ms >= upkeep->count_at_ms)
         propose_count(upkeep, sink);

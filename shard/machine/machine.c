@@ -267,11 +267,6 @@ uint64_t shard_machine_clock(const struct shard_machine *machine)
     return machine->state.clock;
 }
 
-uint32_t shard_machine_level(const struct shard_machine *machine)
-{
-    return machine->state.level;
-}
-
 uint64_t shard_machine_records_bytes(const struct shard_machine *machine)
 {
     return machine->records.bytes;

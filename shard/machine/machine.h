@@ -183,7 +183,6 @@ struct shard_settled shard_machine_settled(const struct shard_machine *machine);
 /* Some fields of the info, for a leader's timers: these ask in each turn, for each group. */
 uint64_t shard_machine_applied_slot(const struct shard_machine *machine);
 uint64_t shard_machine_clock(const struct shard_machine *machine);
-uint32_t shard_machine_level(const struct shard_machine *machine);
 uint64_t shard_machine_records_bytes(const struct shard_machine *machine);
 /* The last applied slot whose changes are on disk. A restart replays the log after it, so those
  * entries must be kept. */

@@ -65,18 +65,36 @@ enum torc_status node_check_role(struct shard_node *node, const struct node_send
     return TORC_DENIED;
 }
 
-/* On a plain connection nothing tells an old router from an old libtorc, so both are refused. Only the
- * node's record counts: after a crash, its map may be from before the first user. */
+/* On a plain connection nothing tells such a router from libtorc, so both are refused. */
+static bool ignores_users(const struct node_sender *sender, bool knows_access)
+{
+    return !knows_access &&
+           (sender->role == ACCESS_ROLE_ROUTER || sender->caller->proof == ACCESS_PROOF_NONE);
+}
+
+/* Such a router takes no leases, so it would grant a right after the revocation was acknowledged. */
+static bool is_below_level(const struct node_core *core, const struct node_sender *sender)
+{
+    const struct node_requester *requester = node_find_requester(core, sender->route);
+    return requester != NULL && requester->router_level != 0 &&
+           requester->router_level < core->map.feature_level;
+}
+
+/* Only the node's record counts: after a crash, its map may be from before the first user. */
 bool node_refuses_old_router(struct node_core *core, const struct node_sender *sender,
                              bool knows_access)
 {
-    if (knows_access || core->access.record.user_count == 0)
+    if (core->access.record.user_count == 0)
         return false;
-    if (sender->role != ACCESS_ROLE_ROUTER && sender->caller->proof != ACCESS_PROOF_NONE)
-        return false;
-    node_audit_denial(core, sender->caller,
-                      "serve clients with a version that ignores the stored users");
-    return true;
+    const char *what = NULL;
+    if (ignores_users(sender, knows_access))
+        what = "serve clients with a version that ignores the stored users";
+    else if (is_below_level(core, sender))
+        what = "serve the stored users with a version below the feature level: install the newer "
+               "torc-router";
+    if (what != NULL)
+        node_audit_denial(core, sender->caller, what);
+    return what != NULL;
 }
 
 /* ---- The audit ---- */

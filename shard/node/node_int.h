@@ -72,7 +72,8 @@ struct node_sender {
 /* Checks the table of roles. TORC_DENIED: the message was refused, counted and answered. TORC_MALFORMED. */
 enum torc_status node_check_role(struct shard_node *node, const struct node_sender *sender,
                                  const struct wire_envelope *envelope) TORC_MUST_CHECK;
-/* Whether users are stored and the sender may be a router that ignores them. Then the refusal is counted. */
+/* Whether users are stored and the sender may be a router that does not obey them as the level promises.
+ * Then the refusal is counted. */
 bool node_refuses_old_router(struct node_core *core, const struct node_sender *sender,
                              bool knows_access);
 /* Begins the audit of a message, if it is a tool's change. Call it before the message is handled. */

@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "shard/node/core/previous_release.h"
 #include "shard/node/health/links.h"
 #include "shard/node/node_int.h"
 #include "shard/node/recover/recover.h"
@@ -82,6 +83,16 @@ static bool note_requester(struct node_core *core, const struct node_sender *sen
     return requester != NULL;
 }
 
+static bool note_greeter(struct node_core *core, const struct node_sender *sender,
+                         const Torc__Wire__Hello *hello)
+{
+    if (!note_requester(core, sender, hello->key))
+        return false;
+    node_requester_heard(core, sender->route)->router_level =
+        hello->sends_reports ? node_level_or_previous_release(hello->level_max) : 0;
+    return true;
+}
+
 /* Returns Welcome.lost_in for a sender that is shut out. A survivor may have left the map in the ordinary way. */
 static uint32_t lost_in(const struct node_core *core, const struct wire_envelope *envelope)
 {
@@ -110,7 +121,7 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         welcome.lost_in = lost_in(core, envelope);
     const struct node_replica *replica =
         hello->group == 0 ? NULL : node_find_replica(core, hello->group);
-    if (hello->group != 0 && !note_requester(core, sender, hello->key)) {
+    if (hello->group != 0 && !note_greeter(core, sender, hello)) {
         welcome.status = TORC_FULL;
     } else if (hello->group != 0 && node_refuses_old_router(core, sender, hello->knows_access)) {
         welcome.status = TORC_UNSUPPORTED;
@@ -243,7 +254,9 @@ static enum torc_status receive_relay(struct shard_node *node, const struct node
                                       const struct wire_envelope *envelope,
                                       const Torc__Wire__Relay *body)
 {
-    if (node_refuses_old_router(&node->core, sender, body->knows_access))
+    /* The routers of an old cluster must turn to a relay of their own version. */
+    if (node_awaits_upgrade(&node->core) ||
+        node_refuses_old_router(&node->core, sender, body->knows_access))
         return TORC_DENIED;
     /* A second copy of an old LISTEN could make the relay filter by topics that are out of date. */
     struct node_requester *requester = node_requester_heard(&node->core, sender->route);

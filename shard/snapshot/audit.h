@@ -1,7 +1,7 @@
 /*
  * shard/snapshot/audit -- reads all rows that a view has of one group, in bounded steps, and adds them up part
  * by part (shard/machine/format/sums.h). `torc-admin verify` compares the results of the group's replicas. An audit
- * needs no stored sums, so it works at every feature level.
+ * needs no stored sums, so it works before the first count too.
  *
  * The result has u64 rows and u64 hash, little-endian: first for the expiry index and the group's own rows
  * together, then for the keys of each vnode.

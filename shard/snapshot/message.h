@@ -38,7 +38,6 @@ struct snapshot_message {
     uint64_t slot, offset;
     uint64_t limit; /* From the sender: its replica's present size on a disk. 0: not known. */
     struct base_bytes bytes;
-    bool takes_pieces; /* WANT: false if the receiver's version knows only whole rows. */
     uint64_t row_size; /* ROWS: the chunk is a piece of a row of this size. 0: it has whole rows. */
     uint64_t row_offset; /* RESEND: the receiver has so many bytes of the row after the last key. */
     struct shard_sum sum; /* OFFER: the sum of all rows of the stream. No rows: it is not known. */

@@ -122,6 +122,7 @@ cc_library(
     deps = [
         ":trio_map",
         "//lib/base",
+        "//ring",
         "//ring/cluster",
         "//shard/machine",
     ],

@@ -6,9 +6,10 @@
 #include "lib/base/hlc.h"
 #include "lib/base/version.h"
 #include "ring/cluster/codec.h"
+#include "ring/token.h"
 #include "shard/machine/machine.h"
 
-enum { REQUEST_SIZE_MAX = 2048, VNODES_MAX = 64 };
+enum { REQUEST_SIZE_MAX = 2048, VNODES_MAX = 64, LIFE_MS = 3600000 };
 
 struct old_log {
     struct trio *trio;
@@ -51,46 +52,67 @@ static void append_birth(struct old_log *log, const struct cluster_map *map)
 
     struct shard_vnode vnodes[VNODES_MAX];
     uint8_t entry[WIRE_ENTRY_HEADER_SIZE + REQUEST_SIZE_MAX];
-    TORC_ASSERT(birth.vnode_count <= VNODES_MAX);
-    for (uint32_t i = 0; i < birth.vnode_count; i++)
-        vnodes[i] = (struct shard_vnode){.vnode = birth.vnodes[i], .epoch = 1};
-    append_entry(log, entry,
-                 shard_genesis_write(vnodes, birth.vnode_count, entry + WIRE_ENTRY_HEADER_SIZE,
-                                     REQUEST_SIZE_MAX));
+    uint32_t count = 0;
+    TORC_ASSERT(1u << map->vnode_bits <= VNODES_MAX);
+    for (uint32_t vnode = 0; vnode < 1u << map->vnode_bits; vnode++) {
+        if (map->owners[vnode] == log->last.group)
+            vnodes[count++] = (struct shard_vnode){.vnode = vnode, .epoch = map->epochs[vnode]};
+    }
+    append_entry(
+        log, entry,
+        shard_genesis_write(vnodes, count, entry + WIRE_ENTRY_HEADER_SIZE, REQUEST_SIZE_MAX));
     cluster_birth_fini(&birth);
 }
 
-static void append_keys(struct old_log *log, unsigned key_count)
+static void append_keys(struct old_log *log, const struct trio_old_logs *logs, uint64_t life_ms)
 {
-    for (unsigned i = 0; i < key_count; i++) {
+    const struct cluster_map *map = logs->map;
+    for (unsigned i = 0; i < logs->key_count; i++) {
         char key[16];
         (void)snprintf(key, sizeof(key), "key%04u", i);
-        if (trio_group_of(log->trio, key) != log->last.group)
+        uint64_t token = ring_token(base_bytes_text(key), map->vnode_bits);
+        if (map->owners[ring_vnode(token, map->vnode_bits)] != log->last.group)
             continue;
-        const struct wire_op op = {
-            .type = WIRE_OP_PUT, .key = base_bytes_text(key), .value = base_bytes_text("value")};
+        const struct wire_op op = {.type = WIRE_OP_PUT,
+                                   .key = base_bytes_text(key),
+                                   .value = base_bytes_text("value"),
+                                   .expiry_mode = life_ms != 0 ? WIRE_EXPIRY_RELATIVE : 0,
+                                   .b = life_ms};
         uint8_t entry[WIRE_ENTRY_HEADER_SIZE + REQUEST_SIZE_MAX];
         uint8_t *request = entry + WIRE_ENTRY_HEADER_SIZE;
-        size_t size =
-            wire_request_begin(request, REQUEST_SIZE_MAX, (struct wire_client_id){77, 77}, i + 1,
-                               base_hlc_from_ms(trio_wall_ms(log->trio) + 1000), 0 /* flags */);
+        size_t size = wire_request_begin(
+            request, REQUEST_SIZE_MAX, (struct wire_client_id){77, 77}, log->last.slot,
+            base_hlc_from_ms(trio_wall_ms(log->trio) + 1000), 0 /* flags */);
         size += wire_op_write(request + size, REQUEST_SIZE_MAX - size, &op);
         wire_request_end(request, size, 1 /* operation */);
         append_entry(log, entry, size);
     }
 }
 
-void trio_old_init(struct trio *trio, const struct cluster_map *first, unsigned key_count)
+static void copy_with_used_replicas(const struct cluster_map *from, struct cluster_map *ret_map)
+{
+    cluster_map_init(ret_map, base_allocator_system());
+    cluster_map_copy(ret_map, from);
+    for (uint32_t group = 1; group < ret_map->group_count; group++) {
+        for (uint32_t i = 0; i < ret_map->groups[group].replica_count; i++)
+            ret_map->groups[group].replicas[i].used = true;
+    }
+}
+
+void trio_old_init(struct trio *trio, const struct cluster_map *map, unsigned key_count)
+{
+    trio_old_init_with(trio, map, (struct trio_old_logs){.map = map, .key_count = key_count});
+}
+
+void trio_old_init_with(struct trio *trio, const struct cluster_map *first,
+                        struct trio_old_logs logs)
 {
     struct cluster_map map;
-    cluster_map_init(&map, base_allocator_system());
-    cluster_map_copy(&map, first);
-    for (uint32_t group = 1; group < map.group_count; group++) {
-        for (uint32_t i = 0; i < map.groups[group].replica_count; i++)
-            map.groups[group].replicas[i].used = true;
-    }
+    copy_with_used_replicas(first, &map);
     trio_init_with(trio, &map);
     trio_run(trio, 100);
+    cluster_map_fini(&map);
+    copy_with_used_replicas(logs.map, &map);
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
         trio_kill(trio, node);
         for (uint32_t group = 1; group < map.group_count; group++) {
@@ -101,7 +123,9 @@ void trio_old_init(struct trio *trio, const struct cluster_map *first, unsigned 
             struct old_log log = {
                 trio, node, map.feature_level, {.group = group, .replica = here->id}};
             append_birth(&log, &map);
-            append_keys(&log, key_count);
+            append_keys(&log, &logs, logs.has_expiries ? LIFE_MS : 0);
+            if (logs.has_expiries)
+                append_keys(&log, &logs, 2 * LIFE_MS);
             append(&log, STORE_RECORD_MARK, base_bytes_of(NULL, 0));
         }
         trio_start(trio, node);

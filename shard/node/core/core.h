@@ -45,7 +45,7 @@ struct node_start { /* One start of a node, as its HELLO and its WELCOME describ
 /* This node's memory of a peer's log, from any incarnation of the peer. */
 struct node_seen {
     uint64_t durable_batch; /* The last batch that the peer has called durable. */
-    /* The last such batch whose writer is known, and the id of that start. Versions before 0.21 tell no ids. */
+    /* The last such batch whose writer is known, and the id of that start. A start whose lineage was not stored has none. */
     uint64_t written_batch, writer;
 };
 
@@ -80,8 +80,10 @@ struct node_requester {
     uint64_t route;
     uint64_t heard_ms;
     bool subscribes;
-    bool takes_bundles;   /* By its last message with requests. */
-    uint32_t explain_ms;  /* From its last HELLO. */
+    bool takes_bundles;  /* By its last message with requests. */
+    uint32_t explain_ms; /* From its last HELLO. */
+    uint32_t
+        router_level; /* The highest feature level that it runs, by that HELLO. 0: it is no router. */
     uint64_t map_version; /* The newest map that a subscriber was sent. */
     struct wire_window window;
     /* From its last HELLO or subscription, for `torc-admin access list`: */

@@ -124,7 +124,7 @@ static void judge_groups(struct node_health *health)
 /* ---- Messages about disks ---- */
 
 /* Has every message of consensus tell the state of this node's disk while that is nearly full. A disk
- * that is only tight tells its free space alone, which nodes of version 0.19.0 ignore. */
+ * that is only tight tells its free space alone. */
 static void tell_peers(struct node_health *health)
 {
     Torc__Wire__Consensus fields = TORC__WIRE__CONSENSUS__INIT;

@@ -142,10 +142,7 @@ bool shard_slowness_compare(struct shard_slowness *slowness, struct shard_waits 
         slowness->since_ms = now_ms;
     }
     uint64_t held_ms = now_ms - slowness->since_ms;
-    /* A peer of an earlier version reports neither peaks nor its mark. It hands over after the whole time, and may then
-     * be fast at once, so half the time must do. But then a single stall of a second counts too. */
-    bool tells_mark = peer.longest_ms != UINT32_MAX;
-    if (slower < 0 && held_ms >= (tells_mark ? SHARD_SLOW_HOLD_MS : SHARD_SLOW_HOLD_MS / 2))
+    if (slower < 0 && held_ms >= SHARD_SLOW_HOLD_MS)
         shard_slowness_blame_peer(slowness, now_ms);
     bool was_peer_slow = now_ms < slowness->peer_slow_until_ms;
     return stalls_more(slowness, own, peer.longest_ms,

@@ -82,7 +82,7 @@ uint32_t shard_peaks_report(struct shard_peaks *peaks, uint32_t wait_ms, uint64_
 struct shard_waits {
     uint64_t usual_ms; /* The median time that the node adds to a write: a sync and a round trip. */
     /* The age of the oldest work since the last comparison. For the peer, see shard_peaks_report. */
-    uint32_t longest_ms; /* UINT32_MAX: the peer reports none. */
+    uint32_t longest_ms; /* UINT32_MAX: the peer has reported none lately. */
     bool continues;      /* That work still waits. Unused for the peer. */
 };
 

@@ -62,8 +62,8 @@ static void ask_to_remove(struct node_core *node, const struct node_replica *rep
     node_place(node, node_place_target(node), &place);
 }
 
-/* Asks the placement group to put the group back into the map. Below feature level 3, a group could
- * be removed while it still owned vnodes, and only a group in the map can give them away. */
+/* Asks the placement group to put the group back into the map. Version 0.2 could remove a group
+ * while it still owned vnodes, and only a group in the map can give them away. */
 static void ask_to_return(struct node_core *node, const struct node_replica *replica)
 {
     Torc__Wire__Replica replicas[CONSENSUS_MEMBERS_MAX], *list[CONSENSUS_MEMBERS_MAX];

@@ -181,9 +181,7 @@ void node_handle_init(struct node_lifecycle *lifecycle, uint64_t route,
     const char *flaw = "the map does not decode or breaks a rule";
     if (cluster_map_read(init->map, &map) == TORC_OK)
         flaw = init_flaw(node, &map);
-    map.birth.made_ms = init->made_ms;
-    if (map.birth.made_ms == 0)
-        map.birth.made_ms = node->wall_ms; /* Earlier versions of torc-admin do not send it. */
+    map.birth.made_ms = init->made_ms != 0 ? init->made_ms : node->wall_ms;
     if (flaw != NULL)
         node_send_result(node, route, 0, TORC_INVALID, flaw, 0);
     else

@@ -20,11 +20,6 @@ static bool can_vote(const struct consensus_progress *progress)
     return progress->answers && !progress->amnesiac && !progress->installing;
 }
 
-static bool can_swap(const struct shard_member_facts *facts)
-{
-    return facts->map->feature_level >= CLUSTER_LEVEL_JOINT;
-}
-
 /* Returns how many more voters the group has than it should have in the end. Negative: it has fewer. */
 static int surplus(const struct shard_member_facts *facts)
 {
@@ -127,17 +122,15 @@ static const char *learner_obstacle(const struct shard_member_facts *facts,
         return "a new replica gets its snapshot";
     if (learner->decided < facts->caught_up_slot)
         return "a new replica catches up";
-    /* A learner whose swap was undone must first store that. Below the level, an idle learner of an earlier version
-     * never reports the newest entry as durable. */
-    bool lacks_members = can_swap(facts) && !learner->has_members;
-    return learner->durable < facts->caught_up_slot || lacks_members ? awaits_log : NULL;
+    /* A learner whose swap was undone must first store that. */
+    return learner->durable < facts->caught_up_slot || !learner->has_members ? awaits_log : NULL;
 }
 
 /* A group that lacks voters gets one more, and keeps its predecessors for later successors. */
 static void give_vote(const struct shard_member_facts *facts,
                       const struct consensus_member *learner, struct shard_member_step *step)
 {
-    bool swaps = can_swap(facts) && surplus(facts) >= 0 && !TORC_MUTANT(JOINT_SKIPPED);
+    bool swaps = surplus(facts) >= 0 && !TORC_MUTANT(JOINT_SKIPPED);
     const struct consensus_member *predecessor = swaps ? next_to_leave(facts, learner) : NULL;
     if (predecessor == NULL)
         step->members.list[learner - facts->members->list].voter = true;

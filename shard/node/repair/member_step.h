@@ -8,10 +8,6 @@
  *
  * A successor gets its vote in exchange for a predecessor's, by joint consensus (paxos/members.h). So the group keeps
  * its number of voters, and no host or zone ever has more of them than it has before or afterwards.
- *
- * Below CLUSTER_LEVEL_JOINT the successor is promoted, and the predecessor is removed in the next step. The voters are
- * {A, B, C, D} in between, and the loss of C and D then stops the group. Removing C first would be worse: if B then
- * loses its disk, {A, B} never has a majority again, even if C returns.
  */
 #ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 #define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
@@ -21,8 +17,7 @@
 
 struct shard_member_facts { /* The leader's knowledge. */
     uint64_t leader;
-    const struct cluster_map
-        *map; /* For the feature level, and for the hosts and zones of nodes. */
+    const struct cluster_map *map; /* For the hosts and zones of nodes. */
     const struct cluster_map_group *wanted;
     const struct consensus_members *members;
     const struct consensus_progress *progress; /* One for each member, in their order. */

@@ -54,7 +54,6 @@ static struct snapshot_message message_of(const Torc__Wire__Snapshot *body,
                                      .offset = body->offset,
                                      .limit = body->limit,
                                      .bytes = payload,
-                                     .takes_pieces = body->takes_pieces,
                                      .row_size = body->row_size,
                                      .row_offset = body->row_offset,
                                      .sum = {body->rows, body->hash}};

@@ -152,7 +152,7 @@ static inline uint64_t node_beyond(uint64_t amount, uint64_t part)
     return amount > part ? amount - part : 0;
 }
 
-/* Returns the message that carries a `progress` or a `backlog`. No snapshot has slot 0, so earlier versions ignore it. */
+/* Returns the message that carries a `progress` or a `backlog`. It is a PULL of slot 0, which no snapshot has. */
 static inline Torc__Wire__Snapshot node_rebuild_message(const struct node_replica *from,
                                                         struct node_remote to)
 {
@@ -165,7 +165,7 @@ static inline Torc__Wire__Snapshot node_rebuild_message(const struct node_replic
 }
 
 /* backlogs.c */
-/* Notes that the member takes a snapshot of `slot` from this node. Earlier versions report nothing else. */
+/* Notes that the member takes a snapshot of `slot` from this node. */
 void node_backlogs_note_copy(struct node_repair *repair, struct node_replica *replica,
                              struct node_remote member, uint64_t slot, bool has_advanced);
 void node_backlogs_take_progress(struct node_repair *repair, struct node_replica *replica,

@@ -188,8 +188,7 @@ static bool ask_leader(struct node_repair *repair, struct node_replica *replica)
     rebuild->asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms +
                               node_present_delay_ms(node, node->own_delay);
     node_send_snapshot(node, replica, rebuild->sender,
-                       &(struct snapshot_message){
-                           .type = SNAPSHOT_WANT, .slot = info.applied + 1, .takes_pieces = true});
+                       &(struct snapshot_message){.type = SNAPSHOT_WANT, .slot = info.applied + 1});
     return true;
 }
 

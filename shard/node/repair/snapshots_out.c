@@ -9,6 +9,7 @@
 #include "lib/base/assert.h"
 #include "ring/plan/nodes/repair.h"
 #include "shard/leader/moves.h"
+#include "shard/node/core/previous_release.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {
@@ -33,7 +34,7 @@ void node_send_snapshot(struct node_core *node, const struct node_replica *from,
     body.slot = message->slot;
     body.offset = message->offset;
     body.limit = message->limit;
-    body.takes_pieces = message->takes_pieces;
+    node_sign_snapshot_for_previous_release(&body);
     body.row_size = message->row_size;
     body.row_offset = message->row_offset;
     body.rows = message->sum.rows;
@@ -104,9 +105,9 @@ static struct node_sending *begin_sending(struct node_repair *repair, struct nod
         start.state.slot < want->slot)
         return NULL;
     start.members = *shard_group_applied_members(from->consensus);
-    struct snapshot_sender *sender = snapshot_sender_new(
-        node->allocator, node->kv, from->group, &start,
-        want->takes_pieces ? WHOLE_ROW_CHUNKS * node->config.snapshot_chunk_bytes : SIZE_MAX);
+    struct snapshot_sender *sender =
+        snapshot_sender_new(node->allocator, node->kv, from->group, &start,
+                            WHOLE_ROW_CHUNKS * node->config.snapshot_chunk_bytes);
     if (sender == NULL) {
         node_mark_damaged(node, from->group);
         return NULL;

@@ -16,7 +16,7 @@ static struct node {
     bool is_away;
 } nodes[NODES_MAX];
 static struct cluster_map_node listed[NODES_MAX];
-static struct cluster_map map = {.nodes = listed, .feature_level = CLUSTER_LEVEL_MEMBERS};
+static struct cluster_map map = {.nodes = listed};
 static uint64_t true_ms;
 static bool moves_wall = true, is_judged = true;
 

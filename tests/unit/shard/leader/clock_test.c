@@ -160,13 +160,6 @@ Test(clock, two_clocks_that_nearly_agree_give_their_middle)
     cr_assert_eq(stamp_error_ms(), -SHARD_CLOCK_ERROR_MS / 2);
 }
 
-Test(clock, without_pulses_any_message_compares_two_clocks)
-{
-    clocks.has_no_pulses = true;
-    RUN(STEP_MS, 0, 0, AWAY);
-    cr_assert_not(shard_clocks_lack_time(&clocks, now_ms));
-}
-
 Test(clock, the_newest_entry_proves_a_slow_clock_wrong)
 {
     shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);

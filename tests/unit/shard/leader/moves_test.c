@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "shard/machine/vnodes/vnodes.h"
 #include "tests/lib/machine_fixture.h"
@@ -105,6 +106,7 @@ static void group_begin(struct world *world, uint32_t id)
     uint8_t request[1024];
     fixture_init_bare(&group->fixture);
     group->fixture.config.group = id;
+    group->fixture.level = TORC_LEVEL_MAX;
     fixture_reopen(&group->fixture);
     for (uint32_t i = 0; i < VNODES; i++)
         vnodes[i] = (struct shard_vnode){i, 1};
@@ -112,6 +114,7 @@ static void group_begin(struct world *world, uint32_t id)
     fixture_request_encoded(&group->fixture, base_bytes_of(request, size));
     fixture_apply(&group->fixture);
     fixture_write(&group->fixture);
+    fixture_count_rows(&group->fixture);
     moves_begin(world, id, 0 /* usual chunks */);
 }
 
@@ -122,7 +125,6 @@ static void world_begin(struct world *world)
     cluster_map_init(&world->map, base_allocator_system());
     cluster_map_reserve(&world->map, 1, GROUPS + 1, FIXTURE_VNODE_BITS);
     world->map.version = 1;
-    world->map.feature_level = CLUSTER_LEVEL_MOVES;
     for (uint32_t i = 0; i < VNODES; i++) {
         world->map.owners[i] = world->map.targets[i] = A;
         world->map.epochs[i] = 1;

@@ -4,14 +4,13 @@
 
 enum { KEYS_PER_REQUEST = 4096, RECORDS_SIZE = 64 << 20, KEY_SIZE = 16 };
 
-static struct bench *begin_at(uint32_t level)
+static struct bench *begin(void)
 {
     static struct bench bench;
     records_bytes_max = RECORDS_SIZE;
     bench_init(&bench, 16 << 20, 1 << 21, 0 /* lease */);
-    bench.map.feature_level = level;
     rig_lead(&bench.rig);
-    rig_run(&bench.rig, 10);
+    rig_run(&bench.rig, BEGIN_MS);
     return &bench;
 }
 
@@ -66,7 +65,7 @@ static uint64_t fall_behind(struct bench *bench)
 /* Other writes pass the one that waits, and it runs when the leader has caught up. */
 Test(service_backlog, only_the_cause_of_a_backlog_waits)
 {
-    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    struct bench *bench = begin();
     uint64_t slowed = fall_behind(bench), plain = add(bench, put("other", "v"));
     send(bench);
     await_answer(bench, plain);
@@ -85,29 +84,11 @@ Test(service_backlog, only_the_cause_of_a_backlog_waits)
 /* The write was in no entry, so its router may send it to the next leader. */
 Test(service_backlog, a_deposed_leader_refuses_the_writes_that_wait)
 {
-    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    struct bench *bench = begin();
     uint64_t slowed = fall_behind(bench);
     rig_depose(&bench->rig);
     rig_run(&bench->rig, 1);
     cr_assert_eq(status_of(bench, slowed), WIRE_NOT_LEADER);
-    bench_end(bench);
-}
-
-/* No client writes after the upgrade, and the outdated index rows go all the same. */
-Test(service_backlog, an_idle_group_sweeps_after_the_upgrade)
-{
-    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY - 1);
-    for (unsigned i = 0; i < 2; i++) {
-        add_many(bench, 0 /* series */, 86400000);
-        send(bench);
-        rig_run(&bench->rig, 100);
-    }
-    cr_assert_eq(backlog_of(bench).expiries, 2 * (uint64_t)KEYS_PER_REQUEST);
-    bench->map.feature_level = CLUSTER_LEVEL_STEADY;
-    rig_run(&bench->rig, 50);
-    cr_assert_eq(backlog_of(bench).sweeps, 1);
-    rig_run(&bench->rig, 2000);
-    cr_assert(backlog_of(bench).sweeps == 0 && backlog_of(bench).expiries == KEYS_PER_REQUEST);
     bench_end(bench);
 }
 
@@ -124,7 +105,7 @@ static struct wire_op put_of_size(size_t size)
 static struct bench *begin_in_debt(void)
 {
     pending_max = 64;
-    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    struct bench *bench = begin();
     shard_service_limit(bench->service, (struct shard_limit){0}, SHARD_LIMIT_RATE_MIN);
     for (int i = 0; i < 2; i++) {
         add(bench, put_of_size(100000));
@@ -181,7 +162,7 @@ Test(service_backlog, a_write_that_waits_too_long_is_refused_in_time)
 /* No rate holds, and the window has room. */
 Test(service_backlog, a_write_with_less_time_than_the_log_needs_is_refused)
 {
-    struct bench *bench = begin_at(CLUSTER_LEVEL_STEADY);
+    struct bench *bench = begin();
     const struct wire_op op = put_of_size(20000);
     bench->rig.cut = true;
     add(bench, op);

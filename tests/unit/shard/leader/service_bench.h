@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 #include "shard/leader/service.h"
 #include "shard/store/state/fetcher.h"
@@ -20,7 +21,8 @@ enum {
     PENDING_MAX = 6,
     READ_BATCHES_MAX = 3,
     VALUE_SIZE_MAX = 1 << 20,
-    LEASE_MS = 150
+    LEASE_MS = 150,
+    BEGIN_MS = 100, /* For GENESIS, and for the counts of a new group. */
 };
 
 static const struct wire_limits limits = {.key_size_max = 64,
@@ -33,7 +35,7 @@ struct bench {
     struct store_kv *disk; /* If not NULL, rig.kv is a fetcher in front of it. */
     struct shard_service *service;
     struct cluster_birth birth;
-    struct cluster_map map; /* Empty, as on a node that has none yet. */
+    struct cluster_map map; /* It has only a feature level. */
     uint32_t vnodes[1 << VNODE_BITS];
     uint64_t number, sequence;
     uint8_t *message;
@@ -68,6 +70,7 @@ static inline void bench_init(struct bench *bench, size_t pool_size, size_t entr
                               uint32_t lease_ms)
 {
     memset(bench, 0, sizeof(*bench));
+    bench->map.feature_level = TORC_LEVEL_MAX;
     rig_init(&bench->rig, pool_size, lease_ms);
     if (has_fetcher) {
         bench->disk = bench->rig.kv;
@@ -110,7 +113,7 @@ static inline struct bench *bench_begin(void)
     static struct bench bench; /* Each test is a process. */
     bench_init(&bench, 8 << 20, 1 << 21, 0 /* lease */);
     rig_lead(&bench.rig);
-    rig_run(&bench.rig, 10); /* Genesis. */
+    rig_run(&bench.rig, BEGIN_MS);
     return &bench;
 }
 

@@ -68,13 +68,10 @@ static struct bench *bench_begin_with_pieces(void)
     static char value[VALUE_SIZE_MAX + 1];
     struct bench *bench = bench_begin_cold();
     memset(value, 'v', VALUE_SIZE_MAX);
-    bench->map.feature_level = CLUSTER_LEVEL_PIECES;
     set_cold(bench, false);
-    for (int i = 0; i < 2; i++) { /* The first entry at this level begins the count of rows. */
-        add(bench, put("large", value));
-        send(bench);
-        rig_run(&bench->rig, 500);
-    }
+    add(bench, put("large", value));
+    send(bench);
+    rig_run(&bench->rig, 500);
     set_cold(bench, true);
     return bench;
 }
@@ -160,7 +157,6 @@ Test(service, an_entry_waits_for_its_rows)
 Test(service, deletions_name_all_their_rows)
 {
     struct bench *bench = bench_begin_cold();
-    bench->map.feature_level = CLUSTER_LEVEL_PIECES;
     for (int i = 0; i < 20; i++) {
         char key[] = {'k', (char)('a' + i), '\0'};
         set_cold(bench, false);

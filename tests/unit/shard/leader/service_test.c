@@ -875,7 +875,6 @@ Test(service, an_expiry_is_converted_only_once)
     static uint8_t value[3000];
     work_max = 4096;
     struct bench *bench = bench_begin();
-    bench->map.feature_level = CLUSTER_LEVEL_GUARDS;
     hear_peers(bench, AHEAD_MS);
     add(bench, put("ahead", "one"));
     send(bench);

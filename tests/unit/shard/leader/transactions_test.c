@@ -467,7 +467,6 @@ Test(txns, a_check_that_fails_at_the_coordinator_waits_for_no_other_group)
     static struct world world;
     world_begin(&world);
     struct group *home = group_of(&world, A);
-    shard_transactions_allow_decide(home->txns);
     ask(&world, (struct wire_op[]){put(A, 1, "1"), put(B, 1, "1")}, 2);
     run(&world, 20);
     group_of(&world, B)->turns_parts_away = home->sees_failing_check = true;

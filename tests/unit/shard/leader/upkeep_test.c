@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
+#include "shard/machine/state/counts.h"
 #include "tests/lib/machine_fixture.h"
 
 /* Upkeep for one machine, with a log that applies entries when the test says so. */
@@ -54,6 +56,7 @@ static void turn_applies(struct keeper *keeper, enum wire_op_type type)
 static void begin(struct keeper *keeper)
 {
     fixture_init_bare(&keeper->fixture);
+    keeper->fixture.level = TORC_LEVEL_MAX;
     keeper->upkeep = (struct shard_upkeep){.allocator = keeper->fixture.allocator,
                                            .birth = &keeper->birth,
                                            .map = &keeper->map,
@@ -63,13 +66,26 @@ static void begin(struct keeper *keeper)
                                                     .request_size_max = 1 << 20};
 }
 
-/* The first entry gives a new group its vnodes. Then nothing more is due. */
+/* Applies GENESIS, and the counts that each new group needs. Only the first adds to `proposed`. */
+static void create(struct keeper *keeper)
+{
+    turn_applies(keeper, WIRE_OP_GENESIS);
+    while (!shard_counts_are_filled(keeper->fixture.machine)) {
+        keeper->upkeep.now_ms += 100;
+        turn(keeper);
+        fixture_apply(&keeper->fixture);
+        fixture_write(&keeper->fixture);
+    }
+    keeper->proposed = 1;
+}
+
+/* The first entry gives a new group its vnodes. After the counts nothing more is due. */
 Test(upkeep, the_first_entry_is_genesis)
 {
     uint32_t vnodes[] = {3, 7};
     struct keeper keeper = {.birth = {.vnode_count = 2, .vnodes = vnodes}};
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
     cr_assert_eq(fixture_info(&keeper.fixture).vnodes_owned, 2);
     cr_assert(shard_machine_owns(keeper.fixture.machine, 7));
     turn(&keeper);
@@ -82,7 +98,7 @@ Test(upkeep, a_group_without_vnodes_begins)
 {
     struct keeper keeper = {0};
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
     cr_assert(fixture_info(&keeper.fixture).genesis);
     cr_assert_eq(fixture_info(&keeper.fixture).vnodes_owned, 0);
     fixture_fini(&keeper.fixture);
@@ -94,14 +110,14 @@ Test(upkeep, a_closing_group_ends)
     uint32_t vnodes[] = {3};
     struct keeper keeper = {.birth = {.vnode_count = 1, .vnodes = vnodes}};
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
     keeper.upkeep.closes = true;
     turn(&keeper);
     cr_assert_eq(keeper.proposed, 1); /* The group still owns a vnode. */
     fixture_fini(&keeper.fixture);
     struct keeper empty = {0};
     begin(&empty);
-    turn_applies(&empty, WIRE_OP_GENESIS);
+    create(&empty);
     turn(&empty);
     cr_assert_eq(empty.proposed, 1);
     empty.upkeep.closes = true;
@@ -121,7 +137,7 @@ Test(upkeep, expired_keys_go_one_entry_at_a_time)
     for (uint32_t i = 0; i < 16; i++)
         vnodes[i] = i;
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
     fixture_do_op(&keeper.fixture, op_put_for("k", "v", 100));
     turn(&keeper);
     cr_assert_eq(keeper.proposed, 1);
@@ -148,7 +164,7 @@ Test(upkeep, a_read_can_have_the_clock_moved)
 {
     struct keeper keeper = {0};
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
     keeper.upkeep.tick_wanted = true;
     turn_applies(&keeper, WIRE_OP_TICK);
     cr_assert_not(keeper.upkeep.tick_wanted);
@@ -170,7 +186,8 @@ Test(upkeep, an_idle_group_frees_its_records)
     for (uint32_t i = 0; i < 16; i++)
         vnodes[i] = i;
     begin(&keeper);
-    turn_applies(&keeper, WIRE_OP_GENESIS);
+    create(&keeper);
+    fixture->config.records_bytes_max = 64 << 20; /* The entries name this limit. */
     while (fixture_info(fixture).records_bytes < 4 << 20) {
         const struct wire_op put = op_put("k", "v");
         for (int i = 0; i < 500; i++)

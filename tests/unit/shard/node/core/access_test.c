@@ -315,6 +315,49 @@ Test(node_access_level, the_file_alone_keeps_old_routers_out, .fini = tear_down)
     cr_assert_eq(trio_hello(trio, 1, &hello)->status, TORC_UNSUPPORTED);
 }
 
+static enum torc_status greet(uint32_t node, bool is_router, uint32_t level_max)
+{
+    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.group = 1;
+    hello.knows_access = true;
+    hello.sends_reports = is_router;
+    hello.level_max = level_max;
+    return (enum torc_status)trio_hello(trio, node, &hello)->status;
+}
+
+static bool takes_requests(uint32_t node)
+{
+    uint8_t body[32];
+    uint64_t before = shard_node_counters(trio_node(trio, node))->request_messages;
+    Torc__Wire__Request request = TORC__WIRE__REQUEST__INIT;
+    request.group = 1;
+    request.knows_access = true;
+    size_t size = torc__wire__request__pack(&request, body);
+    cr_assert_eq(give(node, 0, WIRE_TYPE_REQUEST, base_bytes_of(body, size)), TORC_OK);
+    return shard_node_counters(trio_node(trio, node))->request_messages > before;
+}
+
+/* A router of the previous release names no level, and takes no leases. Users do not apply to libtorc. */
+Test(node_access_level, a_router_below_the_level_is_refused_once_users_are_stored,
+     .fini = tear_down)
+{
+    serve_at(TORC_LEVEL_MAX);
+    cr_assert(greet(1, true /* router */, 0) == TORC_OK && takes_requests(1));
+    cr_assert_eq(set_user("ann"), TORC_OK);
+    cr_assert_not(takes_requests(1));
+    cr_assert_eq(greet(1, true /* router */, 0), TORC_UNSUPPORTED);
+    cr_assert(greet(1, false /* router */, 0) == TORC_OK && takes_requests(1));
+    cr_assert(greet(1, true /* router */, TORC_LEVEL_MAX) == TORC_OK && takes_requests(1));
+}
+
+Test(node_access_level, a_router_of_the_previous_release_serves_users_at_its_level,
+     .fini = tear_down)
+{
+    serve_at(TORC_LEVEL_SERVED);
+    cr_assert_eq(set_user("ann"), TORC_OK);
+    cr_assert(greet(1, true /* router */, 0) == TORC_OK && takes_requests(1));
+}
+
 /* ---- Leases ---- */
 
 /* Returns whether the node grants a lease on this version. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/version.h"
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_old.h"
 
 enum { OLD = TORC_LEVEL_SERVED - 1, GROUPS = 2, KEYS = 50, LONE_GROUP = 2, LONE_NODE = 1 };
@@ -164,4 +165,32 @@ Test(node_gates, a_node_without_a_map_is_not_old)
     trio_start(trio, 1);
     cr_assert_not(shard_node_awaits_upgrade(trio_node(trio, 1)));
     cr_assert(strstr(shard_node_why_not_ready(trio_node(trio, 1)), "no cluster map"));
+}
+
+static size_t expiry_rows(void)
+{
+    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
+    struct base_bytes key, value;
+    size_t count = 0;
+    shard_key_space_write(first, 'e', 1);
+    shard_key_space_end_write(end, 'e', 1);
+    struct store_iterator *rows =
+        store_kv_iterate(trio_kv(trio, 1), NULL, base_bytes_of(first, sizeof(first)),
+                         base_bytes_of(end, sizeof(end)));
+    while (store_iterator_next(rows, &key, &value) == TORC_OK)
+        count++;
+    store_iterator_free(rows);
+    return count;
+}
+
+/* No client writes after the upgrade, and the outdated rows of the expiry index go all the same. */
+Test(node_upgrade, an_idle_group_sweeps, .fini = finish)
+{
+    trio = trio_new_at(1, CLUSTER_LEVEL_STEADY - 1);
+    trio_old_init_with(trio, trio_map(trio),
+                       (struct trio_old_logs){trio_map(trio), KEYS, .has_expiries = true});
+    cr_assert_eq(expiry_rows(), 2 * (size_t)KEYS);
+    trio_old_upgrade(trio);
+    trio_run(trio, 3000);
+    cr_assert_eq(expiry_rows(), KEYS);
 }

@@ -55,14 +55,6 @@ Test(slowness, a_peer_that_has_stalled_once_still_takes_over)
     cr_assert(gives_way(100, 1, 2200));
 }
 
-Test(slowness, a_peer_of_an_earlier_version_is_remembered_before_it_hands_over)
-{
-    const struct shard_waits peer = {.usual_ms = 100, .longest_ms = UINT32_MAX};
-    for (; now_ms < 1500; now_ms += 100)
-        (void)shard_slowness_compare(&slowness, (struct shard_waits){.usual_ms = 1}, peer, now_ms);
-    cr_assert_not(gives_way(100, 1, 10000));
-}
-
 /* Two outliers among five measurements change nothing, and of two peers the nearer one counts. */
 Test(slowness, the_median_ignores_outliers)
 {

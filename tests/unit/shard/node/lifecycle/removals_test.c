@@ -2,10 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/node.h"
 #include "tests/lib/long.h"
-#include "tests/lib/trio_map.h"
+#include "tests/lib/trio_old.h"
 
 /* A group is removed only once it has closed, and the nodes delete all its data. */
 
@@ -229,6 +230,38 @@ Test(node_removals, a_node_that_was_down_deletes_later)
     trio_run(trio, 4000);
     expect_nothing_left();
     add_to_keys(2);
+    trio_free(trio);
+}
+
+/* Below feature level 3 a group was removed although it might own vnodes. After the upgrade it returns to
+ * the map, gives its vnodes away, and is removed for good. */
+Test(node_removals, a_group_that_had_not_closed_returns)
+{
+    struct cluster_map first, of_logs;
+    trio = trio_new_at(ADDED, CLUSTER_LEVEL_MOVES);
+    cluster_map_init(&first, base_allocator_system());
+    cluster_map_init(&of_logs, base_allocator_system());
+    cluster_map_copy(&first, trio_map(trio));
+    cluster_map_copy(&of_logs, trio_map(trio));
+    for (uint32_t vnode = 0; vnode < 1u << first.vnode_bits; vnode++) {
+        if (first.owners[vnode] != ADDED)
+            continue;
+        first.owners[vnode] = first.targets[vnode] = 1;
+        of_logs.epochs[vnode] = 3;
+    }
+    cluster_map_remove_group(&first, ADDED);
+    trio_old_init_with(trio, &first, (struct trio_old_logs){.map = &of_logs, .key_count = KEYS});
+    cluster_map_fini(&first);
+    cluster_map_fini(&of_logs);
+    cr_assert_gt(rows_in_space(1, ADDED, 'd'), 0);
+    for (uint32_t node = 1; node <= TRIO_NODES; node++)
+        trio_old_mark(trio, node);
+    trio_raise_level(trio, TORC_LEVEL_MAX);
+    trio_run(trio, 10000);
+    cr_assert(cluster_map_has_closed(trio_newest_map(trio), ADDED));
+    expect_nothing_left();
+    cr_assert_eq(rows_in_space(1, 1, 'd') + rows_in_space(1, 2, 'd'), KEYS);
+    add_to_keys(1);
     trio_free(trio);
 }
 

@@ -16,8 +16,7 @@ static struct consensus_members members = {.count = 3,
                                            .list = {{1, 1, true}, {2, 2, true}, {3, 3, true}}};
 static struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
 static struct cluster_map_node nodes[] = {{.id = 1}, {.id = 2}, {.id = 3}, {.id = 4}, {.id = 5}};
-static struct cluster_map map = {
-    .feature_level = CLUSTER_LEVEL_JOINT, .nodes = nodes, .node_count = 5};
+static struct cluster_map map = {.nodes = nodes, .node_count = 5};
 static struct shard_member_facts facts = {.leader = 1,
                                           .map = &map,
                                           .wanted = &wanted,
@@ -133,18 +132,6 @@ Test(member_step, without_a_nearest_voter_the_one_that_does_not_answer_leaves_fi
     nodes[3].zone[0] = 'b';
     progress[2].answers = false;
     cr_assert_str_eq(step(), "1234e 4 for 3");
-}
-
-/* Without swaps, a predecessor leaves in the next step, although another copy is still under way. */
-Test(member_step, below_the_level_a_predecessor_leaves_right_after_the_promotion)
-{
-    map.feature_level = CLUSTER_LEVEL_JOINT - 1;
-    begin_two_copies();
-    progress[3].has_members = false;
-    cr_assert_str_eq(step(), "1234e");
-    cr_assert_str_eq(step(), "124e");
-    progress[3].installing = true;
-    cr_assert_str_eq(step(), "a new replica gets its snapshot");
 }
 
 /* After a recovery or a rebuild in place, a new voter is worth more than the departure of an old one. */

@@ -15,7 +15,7 @@ struct admin_caller;
 struct admin_birth {
     /* Unix time of `init`. 0: the version that made the cluster did not store it. */
     uint64_t made_ms;
-    uint64_t hash; /* 0 if unknown. Earlier versions do not report it. */
+    uint64_t hash; /* 0 if unknown. */
 };
 
 /* A sentence for each message that shows a birth. */

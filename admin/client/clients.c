@@ -15,12 +15,10 @@ static const struct {
 
 /* ---- Sources ---- */
 
-/* NULL: the router does not serve, or is older than 0.23.0. */
+/* NULL: the router does not serve, or has sent no figures. */
 static const Torc__Wire__ClientReport *report_of(const struct admin_router *router)
 {
-    return router->state == WIRE_ROUTER_SERVING && router->report != NULL
-               ? router->report->client_report
-               : NULL;
+    return router->state == WIRE_ROUTER_SERVING ? router->report->client_report : NULL;
 }
 
 static struct admin_client_source source_of(enum admin_client_kind kind, uint64_t run,

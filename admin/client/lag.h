@@ -11,8 +11,7 @@
 #include "lib/wire/torc.pb-c.h"
 
 struct admin_lag {
-    bool
-        is_known; /* False without a leader, for a leader of an earlier version, and for a replica that is no member. */
+    bool is_known;  /* False without a leader, and for a replica that is no member. */
     bool is_behind; /* The replica votes, and needs MONITOR_BEHIND_MS or more. */
     uint64_t catch_up_ms;
 };

@@ -121,8 +121,7 @@ const char *admin_loop_router_remedy(const struct admin_routers *routers,
     size_t present = 0;
     for (const struct admin_router *other = routers->list; other < routers->list + routers->count;
          other++) {
-        if (other->state != WIRE_ROUTER_SERVING || other->report == NULL ||
-            strcmp(other->address, router->address) != 0 ||
+        if (other->state != WIRE_ROUTER_SERVING || strcmp(other->address, router->address) != 0 ||
             strcmp(other->report->host, report->host) != 0)
             continue;
         if (other->report->paced_ms == 0 &&

@@ -100,7 +100,7 @@ static struct draft *only_machine_at(const struct search *search, const char *ho
 static struct draft *router_add(struct search *search, const struct admin_router *router)
 {
     char address[CLUSTER_HOST_SIZE];
-    const char *own = router->report != NULL ? router->report->host : "";
+    const char *own = router->report->host;
     /* A node sees the router of its own machine come from loopback, which names no machine. */
     const bool is_local = net_address_is_loopback(router->peer);
     const char *hosts[] = {net_address_host(router->address, address), own,

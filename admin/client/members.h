@@ -11,7 +11,7 @@
 #include "paxos/members.h"
 
 /* Takes the members of the leader, or else of the replica that has decided most. False: no replica has reported
- * members, as followers of versions before 0.21.0 never do. */
+ * members. */
 bool admin_members_logged(const struct admin_status *status, uint32_t group,
                           struct consensus_members *ret_members);
 /* Says which part the replica has in a swap of voters that is under way, or returns "". */

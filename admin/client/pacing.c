@@ -86,8 +86,7 @@ json_t *admin_pacing_json(const struct admin_status *status)
     admin_routers_join(status, &routers);
     for (size_t i = 0; i < routers.count; i++) {
         const struct admin_router *router = &routers.list[i];
-        if (router->state == WIRE_ROUTER_SERVING && router->report != NULL &&
-            router->report->paced_ms > 0)
+        if (router->state == WIRE_ROUTER_SERVING && router->report->paced_ms > 0)
             json_array_append_new(list, router_json(&routers, router));
     }
     admin_routers_free(&routers);

@@ -52,17 +52,15 @@ static void list_candidates(const struct admin_proxy_search *search, const Torc_
     }
 }
 
-/* An earlier version would count a FORWARD as a damaged message. It has no counter of forwarded messages. */
 static bool can_forward(const Torc__Wire__StatusReply *reply, const struct admin_path *path)
 {
-    bool forwards = false;
     if (reply == NULL || reply->node != path->proxy)
         return false;
-    for (size_t i = 0; i < reply->n_counters; i++)
-        forwards |= strcmp(reply->counters[i]->name, "forwarded_messages") == 0;
-    for (size_t i = 0; i < reply->n_silent_peers; i++)
-        forwards &= reply->silent_peers[i]->node != path->node;
-    return forwards;
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        if (reply->silent_peers[i]->node == path->node)
+            return false;
+    }
+    return true;
 }
 
 bool admin_proxy_search(const struct admin_proxy_search *search, struct admin_path *ret_path)

@@ -66,8 +66,3 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
     base_free(base_allocator_system(), bytes, capacity);
     return status == TORC_OK ? answer_read(&envelope, ret_answer) : "the leader does not answer";
 }
-
-uint8_t admin_read_all_databases(const Torc__Wire__Map *map)
-{
-    return map->feature_level >= CLUSTER_LEVEL_DATABASES ? WIRE_OP_ALL_DATABASES : 0;
-}

@@ -29,7 +29,4 @@ struct admin_reading {
 const char *admin_read_ask(struct admin_caller *caller, const struct admin_reading *reading,
                            struct wire_answer *ret_answer);
 
-/* The flags of a SCAN that finds the keys of all databases. */
-uint8_t admin_read_all_databases(const Torc__Wire__Map *map);
-
 #endif /* TORC_ADMIN_CLIENT_READ_H */

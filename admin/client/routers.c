@@ -7,12 +7,11 @@
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
 
-/* Old routers greet all nodes, so the joined list may be longer than a node's. */
+/* Nodes may know different routers, so the joined list may be longer than a node's. */
 enum { LIST_MAX = 4 * WIRE_ROUTERS_MAX };
 
 /* ---- Addresses and zones ---- */
 
-/* A node that listens on IPv6 sees an IPv4 caller as ::ffff:10.0.0.1. */
 /* Whether other machines can use the IP address. */
 static bool is_remote(const char *peer)
 {
@@ -22,13 +21,12 @@ static bool is_remote(const char *peer)
 static void address_choose(struct admin_router *router)
 {
     const Torc__Wire__RouterReport *report = router->report;
-    const char *address = report == NULL                  ? router->peer
-                          : report->advertise[0] != '\0'  ? report->advertise
+    const char *address = report->advertise[0] != '\0'    ? report->advertise
                           : report->tls_listen[0] != '\0' ? report->tls_listen
                                                           : report->listen;
-    const char *host = report == NULL || !net_address_is_wildcard(address) ? ""
-                       : is_remote(router->peer)                           ? router->peer
-                                                                           : report->host;
+    const char *host = !net_address_is_wildcard(address) ? ""
+                       : is_remote(router->peer)         ? router->peer
+                                                         : report->host;
     char joined[NET_ADDRESS_TEXT_SIZE];
     snprintf(router->address, sizeof(router->address), "%.*s", (int)sizeof(router->address) - 1,
              host[0] == '\0' ? address : net_address_join(host, net_address_port(address), joined));
@@ -41,22 +39,20 @@ bool admin_router_has_name(const struct admin_router *router, const char *name)
            net_address_has_host(router->address, name) || net_address_equal(router->peer, name) ||
            strcmp(name, admin_router_instance(router, instance)) == 0 ||
            (name[0] != '\0' &&
-            (strcmp(name, router->address) == 0 ||
-             (router->report != NULL && strcasecmp(name, router->report->host) == 0)));
+            (strcmp(name, router->address) == 0 || strcasecmp(name, router->report->host) == 0));
 }
 
 static bool is_on_machine_of(const struct admin_router *router, const Torc__Wire__Node *node)
 {
     if (is_remote(router->peer) && net_address_has_host(node->address, router->peer))
         return true;
-    return router->report != NULL && node->host[0] != '\0' &&
-           strcmp(router->report->host, node->host) == 0;
+    return node->host[0] != '\0' && strcmp(router->report->host, node->host) == 0;
 }
 
 /* Returns "" if the nodes on the router's machine are in different zones, as in a test. */
 static const char *zone_of(const struct admin_router *router, const Torc__Wire__Map *map)
 {
-    if (router->report != NULL && router->report->zone[0] != '\0')
+    if (router->report->zone[0] != '\0')
         return router->report->zone;
     const char *zone = NULL;
     for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
@@ -80,16 +76,14 @@ static void report_free(Torc__Wire__RouterReport *report)
 /* False: the row makes no sense. The caller frees the report of a router that was read. */
 static bool row_read(const Torc__Wire__KnownRouter *row, struct admin_router *ret_router)
 {
-    if (row->state >= WIRE_ROUTER_STATE_COUNT || !wire_router_text_fits(row->peer) ||
-        !wire_router_text_fits(row->key))
+    if (row->state >= WIRE_ROUTER_STATE_COUNT || row->report.len == 0 ||
+        !wire_router_text_fits(row->peer) || !wire_router_text_fits(row->key))
         return false;
-    Torc__Wire__RouterReport *report = NULL;
-    if (row->report.len > 0) {
-        report = torc__wire__router_report__unpack(NULL, row->report.len, row->report.data);
-        if (report == NULL || !wire_router_report_fits(report)) {
-            report_free(report);
-            return false;
-        }
+    Torc__Wire__RouterReport *report =
+        torc__wire__router_report__unpack(NULL, row->report.len, row->report.data);
+    if (report == NULL || !wire_router_report_fits(report)) {
+        report_free(report);
+        return false;
     }
     *ret_router = (struct admin_router){.instance = row->instance,
                                         .state = (enum wire_router_state)row->state,
@@ -104,8 +98,7 @@ static bool row_read(const Torc__Wire__KnownRouter *row, struct admin_router *re
  * missed the last report must not hide that the router has stopped. */
 static bool knows_better(const struct admin_router *one, const struct admin_router *other)
 {
-    bool stops = one->report != NULL && one->report->stopping;
-    bool other_stops = other->report != NULL && other->report->stopping;
+    bool stops = one->report->stopping, other_stops = other->report->stopping;
     return stops != other_stops ? stops : one->silent_ms < other->silent_ms;
 }
 
@@ -164,35 +157,11 @@ static void stopped_drop(struct admin_routers *routers)
     routers->count = kept;
 }
 
-/* Whether a router that reports has started on the machine of this silent one since that was last heard. */
-static bool has_successor(const struct admin_routers *routers, const struct admin_router *old)
-{
-    for (size_t i = 0; i < routers->count; i++) {
-        const struct admin_router *other = &routers->list[i];
-        if (other->report != NULL && other->state == WIRE_ROUTER_SERVING &&
-            is_remote(other->peer) && strcmp(other->peer, old->peer) == 0 &&
-            other->silent_ms < old->silent_ms &&
-            other->report->uptime_ms < old->silent_ms - other->silent_ms)
-            return true;
-    }
-    return false;
-}
-
-/* A router of 0.16 does not say that it stops, so after its upgrade it would seem to serve beside its successor. A
- * second one on that machine that is only idle comes back with its next request. */
-static void upgraded_drop(struct admin_routers *routers)
-{
-    for (size_t i = routers->count; i-- > 0;) {
-        if (routers->list[i].report == NULL && has_successor(routers, &routers->list[i]))
-            routers->list[i] = routers->list[--routers->count];
-    }
-}
-
 static int router_compare(const void *a, const void *b)
 {
     const struct admin_router *one = a, *other = b;
     int order = strcmp(one->address, other->address);
-    if (order == 0 && one->report != NULL && other->report != NULL)
+    if (order == 0)
         order = strcmp(one->report->id, other->report->id);
     return order != 0 ? order
                       : (one->instance > other->instance) - (one->instance < other->instance);
@@ -216,13 +185,12 @@ void admin_routers_join(const struct admin_status *status, struct admin_routers 
             table_join(&routers, table_of(&status->nodes[i]));
     }
     stopped_drop(&routers);
-    upgraded_drop(&routers);
     for (size_t i = 0; i < routers.count; i++) {
         struct admin_router *router = &routers.list[i];
         address_choose(router);
         router->zone = zone_of(router, status->map);
         routers.counts[router->state]++;
-        if (router->state == WIRE_ROUTER_SERVING && router->report != NULL) {
+        if (router->state == WIRE_ROUTER_SERVING) {
             routers.clients += router->report->clients;
             routers.commands_per_s += router->report->commands_per_s;
         }
@@ -250,28 +218,25 @@ const char *admin_router_instance(const struct admin_router *router,
 
 bool admin_router_is_ready(const struct admin_router *router)
 {
-    return router->state == WIRE_ROUTER_SERVING &&
-           (router->report == NULL || !router->report->serves_nothing);
+    return router->state == WIRE_ROUTER_SERVING && !router->report->serves_nothing;
 }
 
 uint64_t admin_router_expiry_ms(const struct admin_router *router)
 {
     const uint64_t last_s = UINT64_C(253402300799); /* X.509 has no date after the year 9999. */
-    uint64_t expiry_s = router->report == NULL ? 0 : router->report->certificate_expiry_s;
+    uint64_t expiry_s = router->report->certificate_expiry_s;
     return 1000 * (expiry_s < last_s ? expiry_s : last_s);
 }
 
 json_t *admin_router_json(const struct admin_router *router)
 {
-    static const Torc__Wire__RouterReport none = TORC__WIRE__ROUTER_REPORT__INIT;
-    const Torc__Wire__RouterReport *report = router->report != NULL ? router->report : &none;
-    bool is_current = router->report != NULL && router->state == WIRE_ROUTER_SERVING;
+    const Torc__Wire__RouterReport *report = router->report;
+    bool is_current = router->state == WIRE_ROUTER_SERVING;
     uint64_t expiry_ms = admin_router_expiry_ms(router);
     char instance[ADMIN_ROUTER_INSTANCE_SIZE];
     json_t *json = json_object();
     json_object_set_new(json, "address", json_string(router->address));
-    json_object_set_new(
-        json, "tls", report == &none ? json_null() : json_boolean(report->tls_listen[0] != '\0'));
+    json_object_set_new(json, "tls", json_boolean(report->tls_listen[0] != '\0'));
     json_object_set_new(json, "state", json_string(wire_router_state_name(router->state)));
     json_object_set_new(json, "cut_off",
                         is_current ? json_boolean(report->serves_nothing) : json_null());

@@ -19,13 +19,12 @@ struct admin_router {
     uint32_t instance; /* New at each start of the process. */
     enum wire_router_state state;
     uint64_t silent_ms; /* Time since any node has heard it. */
-    /* Where clients connect: "10.0.0.1:7379". Without a report, only its IP address. */
+    /* Where clients connect: "10.0.0.1:7379". */
     char address[ADMIN_ROUTER_ADDRESS_SIZE];
     const char *zone; /* Its setting, or else the zone of a node on its machine. "": unknown. */
     const char *peer; /* Its IP address as the nodes see it. "": unknown. */
     const char *key;  /* The name of its access key. "": it has none. */
-    /* Its last report. Clients and rate are out of date unless it serves. NULL: it is of version 0.16 or
-     * earlier, which sends none. */
+    /* Its last report. Clients and rate are out of date unless it serves. */
     Torc__Wire__RouterReport *report;
 };
 
@@ -35,8 +34,7 @@ struct admin_routers {
     size_t count;
     size_t counts[WIRE_ROUTER_STATE_COUNT]; /* The list's routers by state. */
     uint64_t clients, commands_per_s;       /* Totals of those that serve. */
-    /* False: routers may be missing, because the nodes of shard 0 are down, have only just started, or are of an
-     * earlier version. */
+    /* False: routers may be missing, because the nodes of shard 0 are down or have only just started. */
     bool is_complete;
     bool is_expected; /* The cluster has had a router, and nobody has said that it needs none. */
     bool is_full;     /* A node has no room for all routers. */
@@ -55,7 +53,7 @@ const char *admin_router_instance(const struct admin_router *router,
 /* Whether it runs, and does not say that it reaches no shard. */
 bool admin_router_is_ready(const struct admin_router *router);
 
-/* The Unix time at which its certificate expires. 0: it has none, or does not tell. */
+/* The Unix time at which its certificate expires. 0: it has none. */
 uint64_t admin_router_expiry_ms(const struct admin_router *router);
 
 /* Return the array `routers` of `status --json` and of the console, and one item of it. */

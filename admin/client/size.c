@@ -32,7 +32,6 @@ struct sample {
     struct admin_caller *caller;
     const char *address; /* Address of the leader's node. */
     uint32_t group;
-    uint8_t flags; /* The flags of the SCAN. */
     uint64_t found, end;
     struct base_bytes keys[VALUES_WANTED]; /* The sampled keys, which point into `memory`. */
     uint16_t key_count;
@@ -70,7 +69,7 @@ static bool keys_keep(struct sample *sample, struct base_bytes keys)
 static bool keys_ask_once(struct sample *sample)
 {
     struct wire_op scan = {
-        .type = WIRE_OP_SCAN, .flags = sample->flags, .a = sample->end, .b = KEYS_WANTED};
+        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = sample->end, .b = KEYS_WANTED};
     struct wire_answer answer;
     struct wire_result result;
     size_t cursor = 0;
@@ -123,7 +122,7 @@ struct admin_size admin_size_ask(const struct admin_status *status, uint32_t gro
 {
     TORC_ASSERT(status->map != NULL);
     struct admin_size size = {.known = false};
-    struct sample sample = {.group = group, .flags = admin_read_all_databases(status->map)};
+    struct sample sample = {.group = group};
     uint32_t node;
     double mean = 0;
     sample.address = admin_read_leader(status, status->map, group, &node);

@@ -532,11 +532,8 @@ uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t 
     enum { SILENT_MS = 3000 }; /* As for StatusReply.silent_peers. */
     for (size_t i = 0; i < judge->n_silent_peers; i++) {
         const Torc__Wire__SilentPeer *peer = judge->silent_peers[i];
-        if (peer->node != id)
-            continue;
-        if (peer->unheard_ms == 0) /* An earlier version goes by what it hears itself. */
-            return peer->silent_ms;
-        return peer->unheard_ms > SILENT_MS ? peer->unheard_ms - 1 : 0;
+        if (peer->node == id)
+            return peer->unheard_ms > SILENT_MS ? peer->unheard_ms - 1 : 0;
     }
     return 0;
 }

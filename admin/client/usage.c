@@ -72,38 +72,13 @@ static bool is_told(const struct answers *answers, uint32_t group)
     return false;
 }
 
-/* Returns the answer of a node of an earlier version that leads a shard, or NULL. */
-static const Torc__Wire__StatusReply *old_leader(const struct answers *answers, uint32_t *ret_group)
-{
-    for (size_t i = 0; i < answers->status->count; i++) {
-        const Torc__Wire__StatusReply *reply = answers->replies[i];
-        if (reply == NULL || reply->level_max >= CLUSTER_LEVEL_BALANCE)
-            continue;
-        for (size_t j = 0; j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->group != 0 && admin_status_leads(replica) &&
-                !is_told(answers, replica->group)) {
-                *ret_group = replica->group;
-                return reply;
-            }
-        }
-    }
-    return NULL;
-}
-
 /* Says why no leader has told the vnode. */
 static void gap_explain(const struct answers *answers, uint32_t vnode,
                         struct admin_ring_usage *usage)
 {
-    char *text = usage->why_no_bytes, version[ADMIN_VERSION_SIZE];
+    char *text = usage->why_no_bytes;
     uint32_t group = answers->status->map->ring->owners[vnode];
-    const Torc__Wire__StatusReply *old = old_leader(answers, &group);
-    usage->has_old_leader = old != NULL;
-    if (old != NULL)
-        snprintf(text, ADMIN_USAGE_TEXT_SIZE,
-                 "node %u leads shard %u and runs version %s, which does not measure vnodes",
-                 old->node, group, admin_status_version(old, version));
-    else if (is_told(answers, group))
+    if (is_told(answers, group))
         snprintf(text, ADMIN_USAGE_TEXT_SIZE, "vnode %u is on its way from shard %u to another",
                  vnode, group);
     else
@@ -253,8 +228,7 @@ static bool has_gap(const struct admin_ring_usage *usage)
 static void renew(const struct admin_status *status, struct admin_ring_usage *usage)
 {
     struct admin_wait wait = admin_wait_tries(GAP_TRIES, GAP_PAUSE_MS);
-    while (ask_once(status, usage) && has_gap(usage) && !usage->has_old_leader &&
-           admin_wait_next(&wait))
+    while (ask_once(status, usage) && has_gap(usage) && admin_wait_next(&wait))
         continue;
 }
 
@@ -271,7 +245,7 @@ bool admin_usage_wait(const struct admin_status *status, bool needs_load, unsign
     for (admin_usage_ask(status, ret_usage);
          !ret_usage->knows_bytes || (needs_load && !ret_usage->knows_load);
          renew(status, ret_usage)) {
-        if (ret_usage->has_old_leader || !admin_wait_next(&wait))
+        if (!admin_wait_next(&wait))
             return false;
     }
     return true;

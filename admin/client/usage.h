@@ -24,7 +24,6 @@ struct admin_ring_usage {
     bool knows_bytes;      /* The bytes of all vnodes are known. */
     bool knows_load;       /* Each load was seen for ADMIN_USAGE_SPAN_MIN_MS or more. */
     uint32_t load_span_ms; /* The shortest of any vnode. */
-    bool has_old_leader;   /* A leader runs a version that tells no usage. Waiting does not help. */
     /* Why bytes or load are not known, such as "shard 3 has no leader". Empty: they are known. */
     char why_no_bytes[ADMIN_USAGE_TEXT_SIZE], why_no_load[ADMIN_USAGE_TEXT_SIZE];
 };
@@ -32,7 +31,7 @@ struct admin_ring_usage {
 /* Asks the nodes that have answered for `status`, which must have a map. Always gives a table. */
 void admin_usage_ask(const struct admin_status *status, struct admin_ring_usage *ret_usage);
 /* Asks again and again until the bytes are known, and with `needs_load` also the load. Returns false, with the
- * last table, if that takes longer than `timeout_ms`, or at once if a leader is too old. */
+ * last table, if that takes longer than `timeout_ms`. */
 bool admin_usage_wait(const struct admin_status *status, bool needs_load, unsigned timeout_ms,
                       struct admin_ring_usage *ret_usage);
 void admin_usage_free(struct admin_ring_usage *usage); /* All zero is a no-op. */

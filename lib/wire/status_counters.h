@@ -53,9 +53,7 @@
 /* Fields of ReplicaStatus from which tools only draw conclusions. Only leaders set them. */
 #define WIRE_REPLICA_UNNAMED_COUNTERS(X)                                                           \
     X(clock_ahead_ms, NULL, GAUGE, "ms",                                                           \
-      "How far the shard's clock is ahead of the nodes' common time. 0: at most 2 seconds.")       \
-    X(clock_behind_ms, NULL, GAUGE, "ms",                                                          \
-      "How far the leader's stamps are behind that time. Only versions up to 0.8.1 report it.")
+      "How far the shard's clock is ahead of the nodes' common time. 0: at most 2 seconds.")
 
 /* clang-format on */
 

@@ -23,7 +23,7 @@ bool balancer_moves_are_automatic(const struct cluster_map *map)
     for (uint32_t vnode = 0; vnode < UINT32_C(1) << map->vnode_bits; vnode++) {
         if (map->targets[vnode] == map->owners[vnode])
             continue;
-        /* An older torc-admin orders moves without a decision. */
+        /* Not every order of moves has a decision. */
         if (map->decided_by[vnode] != last->number)
             return false;
         has_any = true;

@@ -125,7 +125,7 @@ static bool read_map(struct balancer_orders *orders, const struct balancer_facts
     uint64_t targets =
         base_hash(base_bytes_of(map->targets, sizeof(*map->targets) << map->vnode_bits));
     uint64_t places = places_hash(map);
-    bool is_first = orders->version == 0, were_moving = orders->moving_vnodes > 0;
+    bool is_first = orders->version == 0;
     bool has_targets = !is_first && targets != orders->targets_hash;
     bool has_places = !is_first && places != orders->places_hash;
     if (news.has_foreign || ((has_targets || has_places) && !news.has_own)) {
@@ -135,10 +135,6 @@ static bool read_map(struct balancer_orders *orders, const struct balancer_facts
     if (is_first || has_targets)
         orders->first_new_group = map->next_group;
     count_moves(orders, map);
-    /* An older torc-admin cancels without a decision. */
-    if (has_targets && !news.has_own && !news.has_foreign && were_moving &&
-        orders->moving_vnodes == 0)
-        orders->cancelled_until_ms = facts->now_ms + CANCEL_HOLD_MS;
     orders->unexplained = find_unexplained(orders, map);
     orders->version = map->version;
     orders->targets_hash = targets;

@@ -2,7 +2,7 @@
  * ring/balancer/orders -- follows the orders in the map, tells the balancer's own ones from those of operators and
  * repairs, and says for how long each of them keeps the balancer waiting.
  *
- * Not every order has a decision: `shard add`, repairs and older tools leave none. So each change of the places
+ * Not every order has a decision: `shard add` and repairs leave none. So each change of the places
  * that comes without an automatic decision counts as foreign.
  */
 #ifndef TORC_RING_BALANCER_ORDERS_H

@@ -51,7 +51,7 @@ enum torc_status order_plan_make(const struct order_facts *facts, struct order_p
 
 /* ---- An order that is not given yet ---- */
 
-/* Below CLUSTER_LEVEL_ORDERS an interrupted command leaves only these traces. */
+/* An order that was ended halfway leaves these traces. So does a grow from before the map stored orders. */
 static bool was_interrupted(const struct cluster_map *map, const struct order_plan *plan)
 {
     const struct cluster_balancing *balancing = &map->balancing;
@@ -65,7 +65,7 @@ static bool was_interrupted(const struct cluster_map *map, const struct order_pl
         if (balancing->decisions[i].cause == CLUSTER_CAUSE_GROW)
             return balancing->decisions[i].moves == CLUSTER_MOVES_VNODES && plan->late.count > 0;
     }
-    return map->feature_level < CLUSTER_LEVEL_BALANCE && plan->late.count > 0;
+    return false;
 }
 
 /* Whether the last order has ended, and has counted all nodes of the grow when it chose the number of shards. Ids only

@@ -46,8 +46,6 @@ void order_plan_nodes(const struct order_facts *facts, struct order_plan *plan)
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
         struct cluster_map_node node = facts->newcomers[i];
         node.joined = true;
-        if (map->feature_level < CLUSTER_LEVEL_PLACES)
-            node.host[0] = node.zone[0] = '\0';
         cluster_map_add_node(&plan->later, &node);
     }
     for (uint32_t at = 0; at < map->node_count; at++)

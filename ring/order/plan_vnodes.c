@@ -249,9 +249,7 @@ static void sum_up(struct work *work)
 static bool changes_choice(const struct work *work)
 {
     const struct cluster_balancing *balancing = &work->map->balancing;
-    return work->map->feature_level >= CLUSTER_LEVEL_BALANCE &&
-           (!balancing->is_chosen || balancing->by != work->facts->order->by ||
-            work->changes_weight);
+    return !balancing->is_chosen || balancing->by != work->facts->order->by || work->changes_weight;
 }
 
 /* Vnodes move only for a reason that the order gives. Other imbalances are left to `rebalance`. */

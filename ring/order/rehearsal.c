@@ -19,8 +19,6 @@ struct rehearsal {
     struct order_node all_nodes[CLUSTER_MAP_NODES_MAX];
 
     struct cluster_map map;
-    struct cluster_order *order; /* The map's, or below CLUSTER_LEVEL_ORDERS the next field. */
-    struct cluster_order unstored;
     /* These have the order of the map's nodes or groups. `survey` fills them. */
     struct order_node nodes[CLUSTER_MAP_NODES_MAX];
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
@@ -42,7 +40,8 @@ struct rehearsal {
 static void take_node(struct rehearsal *run, uint32_t id, struct order_node told)
 {
     /* The order waits for such a node, so it ends as if the node had answered. */
-    if (told.liveness > CLUSTER_FULL && cluster_order_role(run->order, id) != CLUSTER_ROLE_DEAD)
+    if (told.liveness > CLUSTER_FULL &&
+        cluster_order_role(&run->map.order, id) != CLUSTER_ROLE_DEAD)
         told.liveness = CLUSTER_ALIVE;
     run->all_nodes[cluster_spread_position(run->all, id)] = told;
 }
@@ -56,8 +55,7 @@ static void begin(struct rehearsal *run, const struct order_facts *facts,
     cluster_map_init(&run->map, present->allocator);
     cluster_map_copy(&run->map, present);
     run->map.moves.paused = false;
-    run->order = present->feature_level >= CLUSTER_LEVEL_ORDERS ? &run->map.order : &run->unstored;
-    *run->order = *facts->order;
+    run->map.order = *facts->order;
     for (uint32_t at = 0; at < present->node_count; at++)
         take_node(run, present->nodes[at].id, facts->nodes[at]);
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
@@ -95,7 +93,7 @@ static struct order_facts survey(struct rehearsal *run)
         run->leaders[g] = cluster_map_replica_on(&map->groups[g], leader) != NULL ? leader : 0;
     }
     return (struct order_facts){.map = map,
-                                .order = run->order,
+                                .order = &run->map.order,
                                 .nodes = run->nodes,
                                 .vnodes = present->vnodes,
                                 .leaders = run->leaders,
@@ -108,7 +106,7 @@ static struct order_facts survey(struct rehearsal *run)
 static void note_copy(struct rehearsal *run, struct cluster_replacement step)
 {
     struct order_copies *copies =
-        run->order->step <= CLUSTER_STEP_EARLY_REPLICAS ? &run->early : &run->late;
+        run->map.order.step <= CLUSTER_STEP_EARLY_REPLICAS ? &run->early : &run->late;
     for (uint32_t g = 0; g < run->map.group_count; g++) {
         const struct cluster_map_group *group = &run->map.groups[g];
         for (uint32_t i = 0; i < group->replica_count; i++) {
@@ -139,18 +137,14 @@ static bool apply(struct rehearsal *run, const Torc__Wire__Place *place)
 
 static bool apply_step(struct rehearsal *run, struct order_changes *changes)
 {
-    const bool is_stored = run->order != &run->unstored;
-    if (run->order->step == CLUSTER_STEP_KEEP_VNODES)
+    if (run->map.order.step == CLUSTER_STEP_KEEP_VNODES)
         run->kept_vnodes = changes->thing_count;
     else if (changes->kind == TORC__WIRE__PLACE__CHANGE_SET_TARGETS)
         run->vnodes = changes->plan.vnodes;
     for (const Torc__Wire__Place *place;
-         (place = order_changes_next(changes, run->order)) != NULL;) {
-        if ((is_stored || place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER) &&
-            !apply(run, place))
+         (place = order_changes_next(changes, &run->map.order)) != NULL;) {
+        if (!apply(run, place))
             return false;
-        if (!is_stored)
-            cluster_order_advance(run->order, place);
     }
     return true;
 }
@@ -263,7 +257,7 @@ static void take_outcome(struct rehearsal *run, struct order_plan *plan)
     memcpy(later->targets, end->targets, sizeof(*end->targets) << end->vnode_bits);
     later->next_group = end->next_group;
     later->next_replica = end->next_replica;
-    plan->shards_then = cluster_order_count_shards(end, run->order->kind);
+    plan->shards_then = cluster_order_count_shards(end, run->map.order.kind);
     plan->vnodes = run->vnodes;
     plan->kept_vnodes = run->kept_vnodes;
     plan->early = run->early;
@@ -277,11 +271,12 @@ bool order_rehearse(const struct order_facts *facts, struct order_plan *plan)
     TORC_ASSERT(plan->later.node_count == facts->map->node_count + facts->newcomer_count);
     struct rehearsal *run = base_alloc_zero(allocator, sizeof(*run));
     begin(run, facts, plan);
-    for (unsigned turn = 0; turn < TURNS_MAX && cluster_order_is_under_way(run->order); turn++) {
+    for (unsigned turn = 0; turn < TURNS_MAX && cluster_order_is_under_way(&run->map.order);
+         turn++) {
         if (!take_turn(run))
             break;
     }
-    const bool has_ended = !cluster_order_is_under_way(run->order);
+    const bool has_ended = !cluster_order_is_under_way(&run->map.order);
     if (has_ended) {
         (void)finish_copies(&run->map);
         take_outcome(run, plan);

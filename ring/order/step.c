@@ -135,7 +135,7 @@ static enum torc_status remove_shards(const struct order_facts *facts,
         return ORDER_REFUSE(plan, TORC_CONDITION, "%s", cluster_loading_text(facts->map));
     order_mark_targets(facts->map, is_target);
     for (uint32_t i = 0; i < plan->removed_count; i++) {
-        /* Below CLUSTER_LEVEL_ORDERS another command may have given the shard vnodes again. */
+        /* The map would refuse to remove such a shard, and the order would never end. */
         if (is_target[order_group_position(facts->map, plan->removed[i])]) {
             changes->first.next_step = CLUSTER_STEP_VNODES;
             return TORC_OK;
@@ -152,8 +152,6 @@ static void choose_leaders(const struct order_facts *facts, struct order_changes
 {
     const struct cluster_map *map = facts->map;
     const struct cluster_plan_options options = order_plan_options(facts->order->by);
-    if (map->feature_level < CLUSTER_LEVEL_BALANCE)
-        return;
     struct cluster_leader_plan *leaders = base_alloc(map->allocator, sizeof(*leaders));
     order_plan_nodes(facts, &changes->plan);
     const struct cluster_facts survey = order_plan_survey(facts, &changes->plan);
@@ -220,9 +218,8 @@ static void move_vnodes(const struct order_facts *facts, struct order_changes *c
     }
     changes->kind = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
     changes->decision = changes->plan.vnodes.decision;
-    /* Each vnode that arrives makes a new map, but no other command changes targets beside a stored order. */
-    if (map->feature_level >= CLUSTER_LEVEL_ORDERS)
-        changes->map_version = 0;
+    /* Each vnode that arrives makes a new map, but no other command changes targets beside an order. */
+    changes->map_version = 0;
 }
 
 /* An order that empties nodes has moved its replicas early. Another plan would only follow the noise in the

@@ -1,6 +1,6 @@
 /*
  * ring/order/step -- finds the next changes of the map for an order, or the reason to wait. The result depends on the
- * facts alone, so any node or tool can continue where another has stopped.
+ * facts alone, so any node can continue where another has stopped.
  */
 #ifndef TORC_RING_ORDER_STEP_H
 #define TORC_RING_ORDER_STEP_H
@@ -15,10 +15,7 @@ struct order_changes *order_step(const struct order_facts *facts,
                                  struct order_verdict *ret_verdict);
 
 /* Returns the change that is due for the order as it is now, valid until the next call. NULL: all are made, or an
- * operator has changed the order. The last change of the last step ends the order.
- *
- * Below CLUSTER_LEVEL_ORDERS the caller sends each change unless it is a ChangeOrder, and then calls
- * cluster_order_advance. After a refusal it takes a new step. */
+ * operator has changed the order. The last change of the last step ends the order. */
 Torc__Wire__Place *order_changes_next(struct order_changes *changes,
                                       const struct cluster_order *order);
 void order_changes_free(struct order_changes *changes); /* Takes NULL. */

@@ -23,8 +23,6 @@ enum rdb_lack {
     RDB_LACK_KEY_SIZE,
     RDB_LACK_VALUE_SIZE,
     RDB_LACK_DATABASE,
-    RDB_LACK_FIELDS_EXPIRE, /* Only a caller sets it, for a cluster below feature level 18. */
-    RDB_LACK_STREAM_EXTRAS, /* The same, for an extended stream. */
     RDB_LACK_ARRAY,
     RDB_LACK_MODULE_VALUE,
     /* The next two entries are no keys. */

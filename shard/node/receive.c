@@ -385,14 +385,11 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     case WIRE_TYPE_REQUESTS:
         return receive_requests(node, sender, envelope, body);
     case WIRE_TYPE_HELLO:
-        if (envelope->node == 0)
-            node_routers_hello(node->routers, sender->caller, route, envelope->incarnation,
-                               (const Torc__Wire__Hello *)body);
         receive_hello(&node->core, sender, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;
     case WIRE_TYPE_MAP_REQUEST:
         if (envelope->node == 0)
-            node_routers_map_request(node->routers, sender->caller, route, envelope->incarnation,
+            node_routers_map_request(node->routers, sender->caller, envelope->incarnation,
                                      (const Torc__Wire__MapRequest *)body);
         receive_map_request(node, sender, envelope->incarnation,
                             (const Torc__Wire__MapRequest *)body);

@@ -174,12 +174,6 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     enum cluster_auto_mode before = view->map.balancing.automatic.mode;
     struct cluster_balancing wanted = view->map.balancing;
     admin_balance_wish_apply(wish, &wanted);
-    bool differs = wish->by != NULL ||
-                   !cluster_auto_balance_equal(&wanted.automatic, &view->map.balancing.automatic);
-    bool can_change = view->map.feature_level >= CLUSTER_LEVEL_BALANCE;
-    if (differs && admin_level_require(view->map.feature_level, CLUSTER_LEVEL_BALANCE,
-                                       "automatic balancing") != 0)
-        return 1;
     settings_print(&view->map, &wanted, out);
     if (wish->by != NULL)
         admin_print(out, "From now on `torc-admin rebalance` goes by %s too.\n", wish->by);
@@ -191,7 +185,7 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     if (!admin_agree("Let the cluster move data by itself, with these settings?"))
         return 1;
     /* Even without a difference: the nodes that have answered may have an old map. */
-    int code = can_change ? wish_send(view, wish) : 0;
+    int code = wish_send(view, wish);
     if (code != 0)
         return code;
     if (wanted.automatic.mode == CLUSTER_AUTO_OFF)

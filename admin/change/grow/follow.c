@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "admin/change/grow/run.h"
-#include "admin/change/nodes/leaders.h"
 #include "admin/change/nodes/rule.h"
 #include "admin/change/rebalance/moves.h"
 #include "admin/cli/frame.h"
@@ -26,7 +25,7 @@ enum {
 struct follower {
     struct admin_order_progress progress;
     char said[ADMIN_ORDER_LINE_SIZE], said_step[ADMIN_NUMBER_SIZE];
-    uint64_t line_ms, handover_ms;
+    uint64_t line_ms;
     uint64_t free_ms;                 /* When last the order was not blocked. */
     uint64_t bytes_left, advanced_ms; /* The former has not changed since the latter. */
     bool is_drawn;                    /* The terminal's current line has the progress. */
@@ -66,23 +65,14 @@ static void look(struct admin_resize *run, struct follower *follower)
 {
     const struct admin_view *view = &run->command.view;
     struct admin_order_progress *progress = &follower->progress;
-    if (!run->takes_steps)
-        take_stored(run);
+    take_stored(run);
     admin_status_order_progress(&view->status, &run->order, progress);
-    /* Only the leader's map is sure to have the last step. */
-    if (run->takes_steps && admin_view_leader(view, &view->map.groups[0]) != NULL) {
-        struct order_verdict verdict;
-        admin_resize_step(run, &verdict);
-        admin_status_order_verdict(&verdict, progress);
-    }
     if (progress->wait != ORDER_WAIT_REPLICAS)
         return;
     /* The leader of shard 0 sees neither the links between other nodes nor why a copy waits. */
     const struct admin_goal goal = {.all_groups = true};
     struct admin_goal_rest rest;
     admin_goal_rest(view, &goal, &rest);
-    if (!run->watch)
-        admin_leaders_avoid_broken_links(view, &goal, &follower->handover_ms);
     progress->is_blocked = rest.groups > 0 && rest.blocked == rest.groups;
     if (progress->is_blocked)
         snprintf(progress->text, sizeof(progress->text), "%s", rest.text);
@@ -153,14 +143,9 @@ static int leave_running(const struct admin_resize *run,
         admin_text_add(text, sizeof(text), "interrupted");
     else
         admin_text_add(text, sizeof(text), "blocked: %s", progress->text);
-    if (run->takes_steps)
-        admin_fail(
-            "%s. The cluster finishes only the present step; the same command continues from there",
-            text);
-    else
-        admin_fail("%s. The cluster continues %s: %s", text,
-                   admin_is_interrupted() ? "without this command" : "as soon as it can",
-                   admin_status_order_hint(&run->order, hint));
+    admin_fail("%s. The cluster continues %s: %s", text,
+               admin_is_interrupted() ? "without this command" : "as soon as it can",
+               admin_status_order_hint(&run->order, hint));
     return ADMIN_EXIT_BLOCKED;
 }
 
@@ -208,9 +193,8 @@ int admin_resize_follow(struct admin_resize *run)
     const bool was_reversed = is_reversed(&run->order);
     if (!cluster_order_is_under_way(&run->order))
         return report_end(run, 0 /* elapsed_ms */);
-    if (!run->takes_steps)
-        admin_print(out, "The cluster does the work, also without this command: %s.\n",
-                    admin_status_order_hint(&run->order, hint));
+    admin_print(out, "The cluster does the work, also without this command: %s.\n",
+                admin_status_order_hint(&run->order, hint));
     admin_resize_forget_routers(run);
     if (run->command.detach)
         return 0;

@@ -172,8 +172,7 @@ static int give_order(struct admin_resize *run)
     Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
     change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
     change.give = &message;
-    run->takes_steps = !admin_resize_is_stored(run);
-    return !run->takes_steps && admin_resize_send(run, &change) != 0 ? 1 : admin_resize_follow(run);
+    return admin_resize_send(run, &change) != 0 ? 1 : admin_resize_follow(run);
 }
 
 static int propose(struct admin_resize *run)
@@ -194,10 +193,6 @@ static int propose(struct admin_resize *run)
     if (cluster_order_is_under_way(&map->order))
         fprintf(out, "This becomes part of the %s that is under way.\n",
                 cluster_order_kind_name(map->order.kind));
-    if (!admin_resize_is_stored(run))
-        fprintf(out,
-                "Below feature level %d this command takes the steps itself, so keep it running.\n",
-                CLUSTER_LEVEL_ORDERS);
     if (run->leavers.kind != CLUSTER_ORDER_GROW)
         admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
     admin_harm_of_moves();

@@ -10,7 +10,6 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/inspect/status/order.h"
-#include "lib/base/level_refusal.h"
 
 enum { LOOK_INTERVAL_MS = 200 };
 
@@ -50,12 +49,6 @@ static int wait_for_leader(struct admin_order *command)
 static int act(struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
-    if ((run->watch || run->cancel || run->command.detach) && !admin_resize_is_stored(run))
-        return admin_fail("%s. Until then, repeat an interrupted command, or end its moves with "
-                          "`torc-admin rebalance --cancel`",
-                          base_level_refusal(map->feature_level, CLUSTER_LEVEL_ORDERS,
-                                             "--detach, --watch and --cancel")
-                              .text);
     if (!run->watch && !run->cancel)
         return admin_resize_give(run);
     if (!cluster_order_is_under_way(&map->order) && wait_for_leader(&run->command) != 0)

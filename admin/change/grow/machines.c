@@ -209,7 +209,7 @@ static int give_roles(struct admin_resize *run, const struct names *names)
 }
 
 /* With a wrong name after --with, the cluster would lose a running machine and get none. A repeated command also names
- * new nodes that have replicas, and only a stored order tells the two cases apart. */
+ * new nodes that have replicas, and only the map's order tells the two cases apart. */
 static bool would_only_shrink(const struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
@@ -221,7 +221,7 @@ static bool would_only_shrink(const struct admin_resize *run)
     for (uint32_t i = 0; i < run->leavers.node_count; i++) {
         if (run->leavers.roles[i] == CLUSTER_ROLE_LEAVES &&
             cluster_order_role(&map->order, run->leavers.nodes[i]) != CLUSTER_ROLE_LEAVES)
-            return admin_resize_is_stored(run);
+            return true;
     }
     return false;
 }

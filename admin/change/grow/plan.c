@@ -23,7 +23,7 @@ enum {
 
 /* ---- Sizes and loads ---- */
 
-/* Leaders of earlier versions tell no sizes of vnodes. A plan by vnodes needs none, but the check of the disks does.
+/* A leader that still counts its bytes tells no sizes of vnodes. A plan by vnodes needs none, but the check of the disks does.
  * So each vnode gets an equal part of its shard's estimated size. */
 static void estimate_sizes(const struct admin_view *view, struct admin_ring_usage *usage)
 {
@@ -93,8 +93,7 @@ bool admin_resize_inherit_measure(struct admin_resize *run)
         cluster_order_is_under_way(&map->order) && map->order.kind != CLUSTER_ORDER_REPLACE;
     if (run->has_by)
         return true;
-    if (!extends && !map->balancing.is_chosen && map->feature_level >= CLUSTER_LEVEL_BALANCE &&
-        run->leavers.kind != CLUSTER_ORDER_REPLACE)
+    if (!extends && !map->balancing.is_chosen && run->leavers.kind != CLUSTER_ORDER_REPLACE)
         return false;
     run->leavers.by = extends ? map->order.by : map->balancing.by;
     return true;

@@ -29,7 +29,7 @@ static bool is_beside(const struct admin_router *router, const struct cluster_ma
     bool is_local =
         net_address_equal(router->peer, "127.0.0.1") || net_address_equal(router->peer, "::1");
     return names_host(node, host) || (!is_local && names_host(node, router->peer)) ||
-           (router->report != NULL && names_host(node, router->report->host));
+           names_host(node, router->report->host);
 }
 
 /* A machine that keeps a node is not gone, and its router should run. */

@@ -27,7 +27,6 @@ struct admin_resize {           /* It is large, and points into itself: keep it 
     uint32_t forgotten_routers[WIRE_ROUTERS_MAX]; /* The instances that this run has reported. */
     uint32_t forgotten_count;
     bool chose_measure;
-    bool takes_steps; /* The cluster cannot store `order`. */
     /* All plans of a run use one measurement. A vnode's load is unknown for a while after its move. */
     struct admin_ring_usage usage;
     struct order_plan plan;
@@ -36,11 +35,6 @@ struct admin_resize {           /* It is large, and points into itself: keep it 
     json_t *plan_json; /* NULL: no plan was shown. */
     bool is_done;
 };
-
-static inline bool admin_resize_is_stored(const struct admin_resize *run)
-{
-    return run->command.view.map.feature_level >= CLUSTER_LEVEL_ORDERS;
-}
 
 static inline const char *admin_resize_name(const struct admin_resize *run)
 {
@@ -79,8 +73,6 @@ void admin_resize_show(struct admin_resize *run);
 int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change);
 /* Sets the throttle, if one was given. */
 int admin_resize_set_throttle(struct admin_resize *run);
-/* Below CLUSTER_LEVEL_ORDERS: takes one step of `order`, as the leader of shard 0 otherwise does. */
-void admin_resize_step(struct admin_resize *run, struct order_verdict *ret_verdict);
 
 /* ---- routers.c ---- */
 

@@ -113,84 +113,15 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
                  group->id, leaver);
 }
 
-/* ---- Broken links ---- */
-
-#define LINK_HELP "Repair the network between them; `torc-admin status` lists the broken links"
-
-/* Versions up to 0.20.3 need the tool's help. From this level on, no node runs one of them. */
-static bool nodes_avoid_broken_links(const struct admin_view *view)
-{
-    return view->map.feature_level >= CLUSTER_LEVEL_JOINT;
-}
-
-/* In those versions the leader of group 0 gives replicas only to nodes that it hears itself, and only if it hears a
- * majority of the group. */
-static bool planner_is_cut_off(const struct admin_view *view, const struct cluster_spread *spread,
-                               const struct cluster_map_group *group, uint32_t leaver,
-                               struct admin_goal_rest *rest)
-{
-    const struct cluster_map_replica *leaving = cluster_map_replica_on(group, leaver);
-    uint32_t planner = admin_view_leader(view, &view->map.groups[0])->node, missed = 0;
-    enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
-    if (leaving == NULL || leaving->fate == CLUSTER_LEAVES || nodes_avoid_broken_links(view))
-        return false;
-    for (uint32_t i = 0; i < view->map.node_count; i++) {
-        uint32_t id = view->map.nodes[i].id;
-        bool is_down = admin_facts_is_link_down(view, planner, id);
-        liveness[i] = is_down ? CLUSTER_SILENT : view->liveness[i];
-        missed = is_down && (missed == 0 || missed == leaver) ? id : missed;
-    }
-    return missed != 0 &&
-           cluster_repair_obstacle(spread, liveness, group, leaving) != CLUSTER_NO_OBSTACLE &&
-           block(
-               rest,
-               "node %u chooses the new replica of group %u, and cannot reach node %u. " LINK_HELP,
-               planner, group->id, missed);
-}
-
 static bool leader_is_cut_off(const struct admin_view *view, const struct cluster_map_group *group,
                               uint32_t node, struct admin_goal_rest *rest)
 {
     uint32_t leader = admin_view_leader(view, group)->node;
     return admin_facts_is_link_down(view, leader, node) &&
            block(rest,
-                 "group %u needs node %u, which its leader on node %u cannot reach. " LINK_HELP,
+                 "group %u needs node %u, which its leader on node %u cannot reach. Repair the "
+                 "network between them; `torc-admin status` lists the broken links",
                  group->id, node, leader);
-}
-
-/* Counts the nodes that a leader on `node` would need and not reach. */
-static uint32_t count_missed(const struct admin_view *view, const struct admin_goal *goal,
-                             const struct cluster_map_group *group, uint32_t node)
-{
-    bool plans = group->id == CLUSTER_PLACEMENT_GROUP && goal->leaver != 0;
-    uint32_t count = 0;
-    for (uint32_t i = 0; plans && i < view->map.node_count; i++)
-        count += admin_facts_is_link_down(view, node, view->map.nodes[i].id);
-    if (!cluster_repair_is_under_way(&view->map, group))
-        return count;
-    for (uint32_t i = 0; i < group->replica_count; i++)
-        count += group->replicas[i].fate == CLUSTER_STAYS &&
-                 admin_facts_is_link_down(view, node, group->replicas[i].node);
-    return count;
-}
-
-uint32_t admin_goal_better_leader(const struct admin_view *view, const struct admin_goal *goal,
-                                  const struct cluster_map_group *group)
-{
-    const struct cluster_map_replica *leader = admin_view_leader(view, group);
-    if (leader == NULL || nodes_avoid_broken_links(view))
-        return 0;
-    uint32_t best = 0, fewest = count_missed(view, goal, group, leader->node);
-    for (uint32_t i = 0; fewest > 0 && i < group->replica_count; i++) {
-        const struct cluster_map_replica *other = &group->replicas[i];
-        uint32_t missed = count_missed(view, goal, group, other->node);
-        if (missed < fewest && admin_facts_obstacle(view, other) == NULL &&
-            !admin_facts_is_link_down(view, leader->node, other->node)) {
-            best = other->node;
-            fewest = missed;
-        }
-    }
-    return best;
 }
 
 /* ---- All groups ---- */
@@ -200,8 +131,7 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
                          struct admin_goal_rest *rest)
 {
     if (lacks_leader(view, &view->map.groups[0], rest) || lacks_leader(view, group, rest) ||
-        lacks_node(view, spread, group, leaver, rest) ||
-        planner_is_cut_off(view, spread, group, leaver, rest))
+        lacks_node(view, spread, group, leaver, rest))
         return;
     bool has_learner = false;
     for (uint32_t i = 0; i < group->replica_count; i++)

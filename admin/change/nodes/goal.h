@@ -27,9 +27,4 @@ struct admin_goal_rest {
 void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goal,
                      struct admin_goal_rest *ret_rest);
 
-/* If a broken link keeps the group's leader from working towards the goal, returns a node that should lead instead,
- * since it reaches more of the needed nodes. Otherwise 0. */
-uint32_t admin_goal_better_leader(const struct admin_view *view, const struct admin_goal *goal,
-                                  const struct cluster_map_group *group);
-
 #endif /* TORC_ADMIN_CHANGE_NODES_GOAL_H */

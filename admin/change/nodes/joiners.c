@@ -5,7 +5,6 @@
 #include "admin/change/nodes/guard.h"
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
-#include "lib/base/level_refusal.h"
 
 enum { TEXT_SIZE = 1024 };
 
@@ -97,10 +96,6 @@ static int check_address(const struct cluster_map *map, const char *address, uin
         return admin_fail("that is the address of node %u; `torc-admin replace %u --with %s` "
                           "puts the new node in its place",
                           owner->id, owner->id, address);
-    if (strlen(address) >= CLUSTER_SHORT_ADDRESS_SIZE && map->feature_level < CLUSTER_LEVEL_PLACES)
-        return admin_fail(
-            "%s has more than %d bytes: %s", address, CLUSTER_SHORT_ADDRESS_SIZE - 1,
-            base_level_refusal(map->feature_level, CLUSTER_LEVEL_PLACES, "long addresses").text);
     return 0;
 }
 
@@ -158,10 +153,8 @@ static bool add_to_map(struct admin_order *order, struct cluster_map_node *node,
     message.id = node->id;
     message.address = node->address;
     message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
-    if (order->view.map.feature_level >= CLUSTER_LEVEL_PLACES) {
-        message.host = node->host;
-        message.zone = node->zone;
-    }
+    message.host = node->host;
+    message.zone = node->zone;
     add.node = &message;
     add.replaces = replaces;
     place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;

@@ -75,10 +75,6 @@ static int balance(struct admin_view *view, enum cluster_measure by, bool json)
     static struct admin_facts facts;
     static struct cluster_leader_plan plan;
     const struct cluster_plan_options options = order_tolerance_of_nodes(by);
-    if (by != CLUSTER_BY_VNODES &&
-        admin_level_require(view->map.feature_level, CLUSTER_LEVEL_BALANCE,
-                            "spreading leaders other than by their numbers") != 0)
-        return 1;
     int code = admin_facts_gather(view, by, &facts);
     if (code != 0)
         return code;
@@ -156,8 +152,6 @@ int admin_leader_balance_main(int argc, char **argv)
 static int prefer(struct admin_view *view, char *zone, FILE *out)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    if (admin_rule_check_level(&view->map) != 0)
-        return 1;
     Torc__Wire__PreferZone change = TORC__WIRE__PREFER_ZONE__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.zone = zone;

@@ -5,7 +5,7 @@
 #include "admin/client/facts.h"
 #include "ring/cluster/balancing_codec.h"
 
-enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200, RETRY_MS = 2000 };
+enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 
 struct transfers {
     uint32_t groups[CLUSTER_GROUPS_MAX], nodes[CLUSTER_GROUPS_MAX];
@@ -131,26 +131,6 @@ int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t nod
     return 0;
 }
 
-void admin_leaders_avoid_broken_links(const struct admin_view *view, const struct admin_goal *goal,
-                                      uint64_t *next_ms)
-{
-    static struct transfers plan;
-    static uint32_t leaders[CLUSTER_GROUPS_MAX];
-    if (admin_now_ms() < *next_ms)
-        return;
-    plan.count = 0;
-    for (uint32_t g = 0; g < view->map.group_count; g++) {
-        uint32_t better = admin_goal_better_leader(view, goal, &view->map.groups[g]);
-        if (better == 0)
-            continue;
-        leaders[plan.count] = leader_of(view, view->map.groups[g].id);
-        add(&plan, view->map.groups[g].id, better);
-    }
-    for (uint32_t i = 0; i < view->map.node_count; i++)
-        ask(view, &view->map.nodes[i], &plan, leaders);
-    *next_ms = admin_now_ms() + RETRY_MS;
-}
-
 /* ---- A balance ---- */
 
 static void warn_of_broken_link(const struct admin_view *view, const struct cluster_facts *facts)
@@ -190,7 +170,7 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
         if (plan->wanted[g] != 0)
             add(&wanted, view->map.groups[g].id, plan->wanted[g]);
     }
-    if (!differs || view->map.feature_level < CLUSTER_LEVEL_BALANCE)
+    if (!differs)
         return 0;
     if (view->status.map == NULL)
         return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");

@@ -8,7 +8,6 @@
 #ifndef TORC_ADMIN_CHANGE_NODES_LEADERS_H
 #define TORC_ADMIN_CHANGE_NODES_LEADERS_H
 
-#include "admin/change/nodes/goal.h"
 #include "admin/client/view.h"
 #include "ring/plan/nodes/leader_plan.h"
 
@@ -22,10 +21,5 @@ int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t nod
  */
 int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *facts,
                           const struct cluster_leader_plan *plan);
-
-/* Asks the leaders that a broken link keeps from the goal to hand over. Unlike the others, it neither waits nor
- * refreshes the view. *next_ms starts as 0, and spaces the tries of one command out. */
-void admin_leaders_avoid_broken_links(const struct admin_view *view, const struct admin_goal *goal,
-                                      uint64_t *next_ms);
 
 #endif /* TORC_ADMIN_CHANGE_NODES_LEADERS_H */

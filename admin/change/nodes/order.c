@@ -3,7 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/change/nodes/leaders.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -149,7 +148,7 @@ int admin_order_planned_steps(struct admin_order *order, const struct admin_goal
 /* ---- Waiting ---- */
 
 struct watch {
-    uint64_t line_ms, said_ms, handover_ms;
+    uint64_t line_ms, said_ms;
     uint64_t free_ms; /* When last no group was blocked. */
     uint32_t groups;  /* So many were left at `advanced_ms`. */
     uint64_t bytes, behind_bytes, advanced_ms;
@@ -212,7 +211,6 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
         watch.free_ms = rest.blocked == 0 ? now_ms : watch.free_ms;
         if (rest.groups == 0)
             break;
-        admin_leaders_avoid_broken_links(&order->view, goal, &watch.handover_ms);
         show(&watch, &order->view, &rest, now_ms);
         /* The patience runs only while all groups are blocked. */
         wait.deadline_ms = rest.blocked < rest.groups

@@ -71,7 +71,7 @@ int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
 int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state);
 /* Does that for the steps of the goal. */
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
-/* Orders the steps only if the cluster still has the view's map, which it checks from CLUSTER_LEVEL_BALANCE on.
+/* Orders the steps only if the cluster still has the view's map.
  * Otherwise prints nothing, refreshes the view, and returns ADMIN_ORDER_STALE. `decision` may be NULL. */
 int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
                               Torc__Wire__Decision *decision);

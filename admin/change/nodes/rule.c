@@ -7,11 +7,6 @@
 #include "admin/cli/report.h"
 #include "ring/order/guard.h"
 
-int admin_rule_check_level(const struct cluster_map *map)
-{
-    return admin_level_require(map->feature_level, CLUSTER_LEVEL_PLACES, "zones");
-}
-
 static void print_spoiler(FILE *out, const struct cluster_map_node *node)
 {
     if (node->zone[0] == '\0')
@@ -68,10 +63,9 @@ static uint32_t count_misfits(const struct cluster_spread *after, uint32_t leave
 void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
                      const struct cluster_map_node *joiner)
 {
-    if (map->feature_level < CLUSTER_LEVEL_PLACES ||
-        (joiner != NULL &&
-         (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id))))
-        return; /* The map has no labels, or does not get the node. */
+    if (joiner != NULL &&
+        (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id)))
+        return; /* The map does not get the node. */
     struct cluster_map later;
     admin_guard_map_without(map, leaver, &later);
     if (joiner != NULL)

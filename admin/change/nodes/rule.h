@@ -8,8 +8,6 @@
 
 #include "ring/cluster/spread.h"
 
-/* Returns 0, or 1 after it has printed that the feature level is too low for zones. */
-int admin_rule_check_level(const struct cluster_map *map);
 /* Prints a warning if the rule gets looser when the node `leaver` (0: none) stops being active, and `joiner`
  * (NULL: none) joins. With both, also says how many of the leaver's replicas do not fit on the joiner. */
 void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,

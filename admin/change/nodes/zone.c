@@ -22,8 +22,6 @@ static int set_zone(struct admin_order *order)
     const struct cluster_map_node *node = admin_view_named_node(view, order->arguments[0]);
     if (node == NULL)
         return 2;
-    if (admin_rule_check_level(&view->map) != 0)
-        return 1;
     /* The node would report its setting again at once. */
     const Torc__Wire__StatusReply *reply = admin_view_node(view, node->id);
     if (reply != NULL && reply->zone[0] != '\0' && strcmp(reply->zone, zone) != 0 &&

@@ -25,11 +25,10 @@ struct admin_explanation admin_explain(const struct admin_status *status,
         .key = key,
         .move = &moves->items[vnode],
         .owner = ring->owners[vnode],
-        .target = vnode < ring->n_targets ? ring->targets[vnode] : ring->owners[vnode],
+        .target = ring->targets[vnode],
     };
     for (uint32_t v = 0; v < moves->count; v++)
-        explanation.others += v != vnode && v < ring->n_targets &&
-                              ring->owners[v] == explanation.owner &&
+        explanation.others += v != vnode && ring->owners[v] == explanation.owner &&
                               ring->targets[v] != explanation.owner;
     return explanation;
 }

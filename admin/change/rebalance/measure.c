@@ -13,21 +13,11 @@
 enum {
     MEASURE_MS = 500,
     SOURCES_MAX = 4,
-    BUSY_ENTRIES = 25,
     TRIPS = 9,
     PAGE_BYTES = 1536, /* About what a page of a collection has. */
 };
 
 /* ---- The load ---- */
-
-static uint64_t request_messages(const Torc__Wire__StatusReply *node)
-{
-    for (size_t i = 0; i < node->n_counters; i++) {
-        if (strcmp(node->counters[i]->name, "request_messages") == 0)
-            return node->counters[i]->value;
-    }
-    return 0;
-}
 
 struct move_load admin_measure_load(const struct admin_status *before,
                                     const struct admin_status *after, uint32_t shard)
@@ -41,14 +31,12 @@ struct move_load admin_measure_load(const struct admin_status *before,
                                   *node = after->nodes[last_at].reply;
     /* The processors as they were before this command gave them work. */
     struct move_load load = {.processors = {was->processors, was->processors_busy_percent}};
-    /* Nodes of an earlier version report no load, but their logs show whether clients write. */
-    if (node->processors == 0 && last->writing_ms == 0 &&
-        last->decided > first->decided + BUSY_ENTRIES)
-        load.writing_percent = 100;
     if (first->writing_ms < last->writing_ms && was->uptime_ms < node->uptime_ms)
         load.writing_percent = (uint32_t)((last->writing_ms - first->writing_ms) * 100 /
                                           (node->uptime_ms - was->uptime_ms));
-    load.has_clients = load.writing_percent > 0 || request_messages(node) > request_messages(was);
+    load.has_clients =
+        load.writing_percent > 0 || admin_status_counter(node, "request_messages") >
+                                        admin_status_counter(was, "request_messages");
     return load;
 }
 

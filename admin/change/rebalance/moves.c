@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "lib/base/level_refusal.h"
 #include "ring/balancer/moves.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"
@@ -310,11 +309,6 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
     if (moves->paused && moves->differing == 0)
         reason_add(ret_reasons,
                    "moves are paused; `torc-admin rebalance --resume` lets them continue");
-    if (status->map->feature_level < CLUSTER_LEVEL_MOVES)
-        reason_add(
-            ret_reasons, "%s",
-            base_level_refusal(status->map->feature_level, CLUSTER_LEVEL_MOVES, "moving vnodes")
-                .text);
     leaders_add(status, moves, NULL /* only */, ret_reasons);
     disks_add(status, moves, NULL /* only */, ret_reasons);
     obstacles_add(moves, 0 /* any shard */, ret_reasons);

@@ -51,7 +51,7 @@ static enum torc_status targets_send(const Torc__Wire__Map *map, const struct ad
     Torc__Wire__Decision message = cluster_decision_message(&decision);
     Torc__Wire__SetTargets change = TORC__WIRE__SET_TARGETS__INIT;
     change.map_version = insists ? 0 : plan->map_version;
-    change.decision = map->feature_level >= CLUSTER_LEVEL_BALANCE ? &message : NULL;
+    change.decision = &message;
     change.vnodes = numbers_new(2 * (size_t)plan->vnode_count);
     change.targets = change.vnodes + plan->vnode_count;
     for (uint32_t v = 0; v < plan->vnode_count; v++) {

@@ -108,10 +108,8 @@ static bool hot_name(const struct search *search, char ret_name[ADMIN_PLAN_NAME_
 static bool page_ask(struct search *search)
 {
     unsigned bits = search->map->ring->vnode_bits;
-    struct wire_op scan = {.type = WIRE_OP_SCAN,
-                           .flags = admin_read_all_databases(search->map),
-                           .a = search->token,
-                           .b = PAGE_KEYS};
+    struct wire_op scan = {
+        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = search->token, .b = PAGE_KEYS};
     struct admin_reading reading = {search->address, search->shard, &scan, 1 /* operation */};
     struct wire_answer answer;
     struct wire_result result;

@@ -85,7 +85,7 @@ static void plan_begin(const Torc__Wire__Map *map, struct admin_plan *plan)
     plan->shards = array_new(plan->shard_count, sizeof(*plan->shards));
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
         plan->places[v].owner = ring->owners[v];
-        plan->places[v].target = ring->n_targets == 0 ? ring->owners[v] : ring->targets[v];
+        plan->places[v].target = ring->targets[v];
     }
     for (size_t i = 0; i < plan->shard_count; i++) {
         plan->shards[i] = (struct admin_plan_shard){.id = map->groups[i + 1]->id, .weight = 1};
@@ -144,7 +144,7 @@ static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish
 {
     const Torc__Wire__BalanceChoice *choice = choice_of(map);
     plan->by = admin_plan_measure(map, wish);
-    plan->chooses = map->feature_level >= CLUSTER_LEVEL_BALANCE && (wish->has_by || choice != NULL);
+    plan->chooses = wish->has_by || choice != NULL;
     plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
     if (!plan->chooses || plan->changes_choice)
         return;

@@ -46,12 +46,6 @@ struct rebalance {
     uint32_t left;                /* Vnodes that are still to move. */
 };
 
-static int level_check(const struct rebalance *run)
-{
-    return admin_level_require(run->status.map->feature_level, CLUSTER_LEVEL_MOVES,
-                               "moving vnodes");
-}
-
 /* ---- Saying ---- */
 
 static const char *cost_text(uint64_t bytes_max)
@@ -117,7 +111,7 @@ static struct admin_plan_forecast moved_weigh(const struct admin_plan *plan,
 }
 
 /* Finds out how much data has moved. The leaders' counts do not fit the plan if a node has restarted
- * meanwhile or is too old to count, or if other moves ran. Then the shards that got vnodes give an
+ * meanwhile, or if other moves ran. Then the shards that got vnodes give an
  * estimate. */
 static struct admin_plan_forecast data_measure(const struct rebalance *run,
                                                const struct admin_status *after)
@@ -210,7 +204,7 @@ static int order(struct rebalance *run)
         const Torc__Wire__Map *map = run->status.map;
         if (!admin_order_is_needed(&run->plan))
             return 0;
-        enum torc_status status = i >= POLITE_TRIES && map->feature_level >= CLUSTER_LEVEL_BALANCE
+        enum torc_status status = i >= POLITE_TRIES
                                       ? admin_order_insist(map, &run->plan, cause, text)
                                       : admin_order_send(map, &run->plan, cause, text);
         if (status == TORC_OK)
@@ -279,9 +273,7 @@ static uint32_t misplaced_count(const struct admin_status *after, const uint32_t
 static uint32_t *wanted_copy(const struct rebalance *run, size_t *ret_count)
 {
     const Torc__Wire__Ring *ring = run->status.map->ring;
-    const uint32_t *wanted = run->plan.targets != NULL ? run->plan.targets
-                             : ring->n_targets > 0     ? ring->targets
-                                                       : ring->owners;
+    const uint32_t *wanted = run->plan.targets != NULL ? run->plan.targets : ring->targets;
     *ret_count = ring->n_owners;
     uint32_t *copy = malloc(*ret_count * sizeof(*copy));
     TORC_ASSERT(copy != NULL);
@@ -375,11 +367,9 @@ static int settings_change(struct rebalance *run)
         paused = options->pause;
     if (options->throttle != NULL)
         bytes_max = options->bytes_max;
-    int code = level_check(run);
-    if (code == 0 && options->resume && !may_resume(run))
-        code = 1;
-    if (code == 0)
-        code = admin_dry_run_stops() ? 1 : admin_order_settings(run->status.map, paused, bytes_max);
+    if ((options->resume && !may_resume(run)) || admin_dry_run_stops())
+        return 1;
+    int code = admin_order_settings(run->status.map, paused, bytes_max);
     if (code != 0)
         return code;
     if (options->pause)
@@ -423,16 +413,10 @@ static int propose(struct rebalance *run)
     admin_harm_of_moves();
     if (admin_is_dry_run)
         return 0;
-    int code = level_check(run);
-    if (code != 0)
-        return code;
     if (!admin_agree("Move them?"))
         return 1;
-    if (run->options.throttle != NULL)
-        code = settings_change(run);
-    if (code == 0)
-        code = order(run);
-    return code;
+    int code = run->options.throttle != NULL ? settings_change(run) : 0;
+    return code != 0 ? code : order(run);
 }
 
 static const char *nothing_text(const struct admin_plan *plan)

@@ -49,11 +49,10 @@ int admin_plan_usage_ask(const struct admin_status *status, enum cluster_measure
     }
     if (admin_usage_wait(status, by == CLUSTER_BY_LOAD, USAGE_WAIT_MS, ret_usage))
         return 0;
-    return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; %s",
+    return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; "
+                      "`torc-admin status` says what is wrong",
                       cluster_measure_name(by),
-                      ret_usage->knows_bytes ? ret_usage->why_no_load : ret_usage->why_no_bytes,
-                      ret_usage->has_old_leader ? "upgrade that node first (docs/run/upgrading.md)"
-                                                : "`torc-admin status` says what is wrong");
+                      ret_usage->knows_bytes ? ret_usage->why_no_load : ret_usage->why_no_bytes);
 }
 
 void admin_choice_remark(const struct admin_plan *plan, const struct admin_plan_wish *wish,
@@ -70,11 +69,6 @@ void admin_choice_remark(const struct admin_plan *plan, const struct admin_plan_
                 "The plan is by %s, with the weights that were chosen; --by and --weight change "
                 "that.\n",
                 by);
-    else if (!plan->chooses && wish->has_by)
-        admin_print(out,
-                    "The choice of --by%s is not kept below feature level %d: a plain rebalance "
-                    "goes by vnodes again.\n`torc-admin upgrade` raises the level.\n",
-                    wish->weights.count > 0 ? " and --weight" : "", CLUSTER_LEVEL_BALANCE);
     else if (!plan->chooses && wish->weights.count > 0)
         fprintf(out, "Weights are not kept: give the same --weight whenever you rebalance, or all "
                      "shards get equal\nshares again. With --by, the cluster keeps them.\n");

@@ -19,7 +19,6 @@ struct admin_recover_wish {
 
 /* Why there is no plan. `recover --json` prints the codes, so these never change. */
 #define ADMIN_RECOVER_REFUSALS(X)                                                                  \
-    X(FEATURE_LEVEL, feature_level)                                                                \
     X(NO_SURVIVOR, no_survivor)                                                                    \
     X(SILENT_SURVIVOR, silent_survivor)                                                            \
     X(UNFIT_SURVIVOR, unfit_survivor)                                                              \

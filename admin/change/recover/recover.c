@@ -287,8 +287,8 @@ static const struct admin_usage usage = {
     "              copy left); groups[] also have node and empty\n"
     "  recovered:  recovery (its number), ended_ms, listed_vnodes[] (may lack keys of any age)\n"
     "  refused:    error, and reason: not_needed, ended, answers, heard, silent_survivor,\n"
-    "              unfit_survivor, no_survivor, link_down, left_out, needs_empty, plan_changed,\n"
-    "              feature_level or limit\n",
+    "              unfit_survivor, no_survivor, link_down, left_out, needs_empty,\n"
+    "              plan_changed or limit\n",
     "  torc-admin recover --lost 2,3 --nodes tcp://10.0.0.1:7380\n"
     "  torc-admin recover --lost 2,3 --apply 5e1f09ac --nodes tcp://10.0.0.1:7380\n"
     "  torc-admin recover --lost zone:eu-1b,zone:eu-1c --empty 7\n"

@@ -100,14 +100,7 @@ static void begin_look(struct admin_recover_run *run)
     struct admin_recover_survey *survey = &run->survey;
     survey->count = admin_recover_plan_survivors(&survey->map, &run->config.wish, survey->nodes);
     ask_survivors(run, ADMIN_RECOVER_LOOK, ADMIN_RECOVER_ASKS_LOOKS);
-    if (survey->map.feature_level < CLUSTER_LEVEL_PLACES)
-        admin_recover_plan_refuse(
-            &run->plan, ADMIN_RECOVER_FEATURE_LEVEL,
-            "a recovery needs feature level %d, and the cluster has level %u. Only a cluster with "
-            "its majorities can raise the level. Bring the nodes back with their data, or restore "
-            "a backup into a new cluster",
-            CLUSTER_LEVEL_PLACES, survey->map.feature_level);
-    else if (survey->count == 0)
+    if (survey->count == 0)
         admin_recover_plan_refuse(&run->plan, ADMIN_RECOVER_NO_SURVIVOR,
                                   "--lost names all nodes, but a recovery needs one that survives. "
                                   "If all are lost, restore a backup into a new cluster");
@@ -121,9 +114,7 @@ static void make_plan(struct admin_recover_run *run)
 {
     uint32_t nodes[CLUSTER_MAP_NODES_MAX];
     uint32_t count = admin_recover_plan_survivors(&run->survey.map, &run->config.wish, nodes);
-    if (count != run->survey.count ||
-        memcmp(nodes, run->survey.nodes, count * sizeof(*nodes)) != 0 ||
-        run->survey.map.feature_level < CLUSTER_LEVEL_PLACES)
+    if (count != run->survey.count || memcmp(nodes, run->survey.nodes, count * sizeof(*nodes)) != 0)
         begin_look(run); /* The survivors' map is not the one with which the run began. */
     else if (admin_recover_plan_make(&run->survey, &run->config.wish, &run->plan))
         begin(run, ADMIN_RECOVER_PLANNED, ADMIN_RECOVER_ASKS_STEP);

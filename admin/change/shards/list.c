@@ -18,7 +18,7 @@ static uint32_t leader_of(const struct admin_status *status, uint32_t shard)
                : admin_status_node_id(&status->nodes[at]);
 }
 
-/* Takes the leaders' counts. Only without them, as from an earlier version, a sample has to do: hash tags and large
+/* Takes the leaders' counts. Only without them a sample has to do: hash tags and large
  * collections can make that far off. */
 static struct admin_size size_of(const struct admin_status *status,
                                  const struct admin_ring_usage *used, uint32_t shard)

@@ -13,30 +13,9 @@
 #include "admin/client/name_wait.h"
 #include "admin/inspect/status/order.h"
 
-enum {
-    /* Below that level: a leader tells the map in less time that it owns a vnode. */
-    PUBLISHED_MS = 1000,
-    WATCH_MS = 200,
-    TIMEOUT_MS_DEFAULT = 60000,
-};
+enum { WATCH_MS = 200, TIMEOUT_MS_DEFAULT = 60000 };
 
 /* ---- Whether it is needed ---- */
-
-/* Returns true if a vnode is moving from or to the shard, or if its old copy is still deleted. */
-static bool moves_involve(const struct admin_status *status, uint32_t shard)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            for (size_t k = 0; k < reply->replicas[j]->n_moves; k++) {
-                const Torc__Wire__MoveStatus *move = reply->replicas[j]->moves[k];
-                if (move->from == shard || move->to == shard)
-                    return true;
-            }
-        }
-    }
-    return false;
-}
 
 const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
                                size_t buffer_size)
@@ -50,46 +29,14 @@ const char *admin_shard_needed(const struct admin_status *status, uint32_t shard
                  vnodes.owned, vnodes.wanted, shard);
         return buffer;
     }
-    bool is_asked = map->feature_level >= CLUSTER_LEVEL_CLOSES;
-    if (vnodes.owned > 0 || (!is_asked && moves_involve(status, shard))) {
+    if (vnodes.owned > 0) {
         snprintf(buffer, buffer_size,
                  "vnodes are still moving away from it, %u of them have not left. `torc-admin move "
                  "list` shows them; try again when they are gone",
                  vnodes.owned);
         return buffer;
     }
-    for (size_t i = 0; !is_asked && i < status->count; i++) {
-        const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL && node->reply->map_version >= map->version)
-            continue;
-        snprintf(buffer, buffer_size,
-                 "node %u at %s %s. All nodes must know that nothing is to move to the shard any "
-                 "more",
-                 admin_status_node_id(node), node->address,
-                 node->reply == NULL ? node->reason : "has an older cluster map");
-        return buffer;
-    }
     return NULL;
-}
-
-/*
- * Looks again after a while. A vnode may have reached the shard just before its move was cancelled,
- * and the map may not know that yet. A removed shard could not give the vnode back. Returns
- * true and writes the reason if the shard is needed.
- */
-static bool is_still_needed(const struct admin_target *target, uint32_t shard, char *text,
-                            size_t text_size)
-{
-    static struct admin_status status;
-    admin_wait_delay(PUBLISHED_MS);
-    admin_status_discover(target, &status);
-    const char *reason = "the nodes do not answer any more; try again";
-    if (status.map != NULL)
-        reason = admin_shard_needed(&status, shard, text, text_size);
-    if (reason != NULL && reason != text)
-        snprintf(text, text_size, "%s", reason);
-    admin_status_free(&status);
-    return reason != NULL;
 }
 
 /* ---- The command ---- */
@@ -101,20 +48,8 @@ struct admin_shard_removal {
     bool detach;
 };
 
-/* Returns why the shard cannot go, or NULL. Below CLUSTER_LEVEL_CLOSES, only the map and the nodes tell, so
- * this takes a second look. From that level on the shard decides by itself. */
-static const char *obstacle(const struct admin_target *target,
-                            const struct admin_shard_removal *removal, const Torc__Wire__Map *map,
-                            char *text, size_t text_size)
-{
-    if (map->feature_level >= CLUSTER_LEVEL_CLOSES ||
-        !is_still_needed(target, removal->shard, text, text_size))
-        return NULL;
-    return text;
-}
-
 /* Orders the removal. Returns 0, or 1 after it has printed what is wrong. */
-static int order_removal(const struct admin_target *target, const struct admin_status *status,
+static int order_removal(const struct admin_status *status,
                          const struct admin_shard_removal *removal)
 {
     char text[ADMIN_SHARD_TEXT_SIZE];
@@ -129,8 +64,6 @@ static int order_removal(const struct admin_target *target, const struct admin_s
         fprintf(stderr, "Shard %u owns nothing, and can be removed.\n", removal->shard);
     if (admin_dry_run_stops())
         return 1;
-    if (obstacle(target, removal, map, text, sizeof(text)) != NULL)
-        return admin_fail("shard %u is not removed: %s", removal->shard, text);
     change.id = removal->shard;
     place.id = removal->shard;
     place.change_case = TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP;
@@ -191,15 +124,14 @@ static int remove_shard(const struct admin_shard_removal *removal)
     if (code != 0)
         return code;
     const Torc__Wire__Group *group = admin_status_map_group(&status, removal->shard);
-    code = admin_shard_level_check(status.map);
-    if (code == 0 && removal->shard >= status.map->next_group)
+    if (removal->shard >= status.map->next_group)
         code =
             admin_fail("there is no shard %u; `torc-admin shard list` shows them", removal->shard);
     bool is_due = group != NULL && !group->closing;
     admin_json_plan(json_pack(
         "{s:o}", "removed", is_due ? json_pack("[I]", (json_int_t)removal->shard) : json_array()));
     if (code == 0 && is_due)
-        code = order_removal(&target, &status, removal);
+        code = order_removal(&status, removal);
     if (code == 0 && admin_dry_run_stops()) {
         fprintf(stderr, "Shard %u is %s already.\n", removal->shard,
                 group == NULL ? "removed" : "being removed");

@@ -31,11 +31,9 @@ struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint
 {
     const Torc__Wire__Ring *ring = map->ring;
     struct admin_shard_vnodes vnodes = {0, 0};
-    /* Maps of feature level 1 have no targets. */
-    bool targets = ring->n_targets == ring->n_owners;
     for (size_t i = 0; i < ring->n_owners; i++) {
         vnodes.owned += ring->owners[i] == shard;
-        vnodes.wanted += (targets ? ring->targets[i] : ring->owners[i]) == shard;
+        vnodes.wanted += ring->targets[i] == shard;
     }
     return vnodes;
 }
@@ -93,24 +91,6 @@ struct additions {
     uint32_t roomless;  /* As in struct admin_shard_nodes. */
     bool may_crowd, is_crowded; /* --force was given; it was needed. */
 };
-
-int admin_shard_level_check(const Torc__Wire__Map *map)
-{
-    return admin_level_require(map->feature_level, CLUSTER_LEVEL_MOVES,
-                               "adding and removing shards");
-}
-
-/* Chooses the placement group's protocol, unless one was given. Returns 0, or 1 after it has printed
- * that the map's level is too low. */
-static int consensus_choose(const Torc__Wire__Map *map, struct additions *additions)
-{
-    if (additions->consensus == 0)
-        additions->consensus = map->groups[0]->consensus;
-    uint32_t level = cluster_protocols_level(additions->consensus, CLUSTER_COMMIT_TWO_PHASE);
-    char option[32];
-    snprintf(option, sizeof(option), "--consensus %s", admin_consensus_name(additions->consensus));
-    return admin_level_require(map->feature_level, level, option);
-}
 
 /* Raises the limits of the rule by the least step, first for zones. False: they forbid nothing any more. */
 static bool loosen(struct cluster_spread *rule, uint32_t size)
@@ -217,23 +197,8 @@ static void additions_print(const struct additions *additions, FILE *out)
                    SAFE_REPLICAS);
 }
 
-/* Below CLUSTER_LEVEL_GUARDS the map does not name the command that added a shard. Then a shard with
- * the planned nodes and protocol counts as this command's. */
-static bool is_own(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
-                   const struct admin_shard_addition *addition)
-{
-    if (group->added_by != 0 || map->feature_level >= CLUSTER_LEVEL_GUARDS)
-        return group->added_by == addition->command;
-    bool same =
-        group->n_replicas == addition->replica_count && group->consensus == addition->consensus;
-    for (uint32_t i = 0; same && i < addition->replica_count; i++)
-        same = group->replicas[i]->node == addition->nodes[i];
-    return same;
-}
-
-/* Returns true if an earlier try of this command has added the shard, and only the answer was lost.
- * `map` is the one from before the first try. */
-static bool is_made(const struct admin_target_options *where, const Torc__Wire__Map *map,
+/* Returns true if an earlier try of this command has added the shard, and only the answer was lost. */
+static bool is_made(const struct admin_target_options *where,
                     const struct admin_shard_addition *addition)
 {
     static struct admin_target target;
@@ -241,7 +206,7 @@ static bool is_made(const struct admin_target_options *where, const Torc__Wire__
     if (admin_look(where, &target, &status) != 0)
         return false;
     const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
-    bool own = group != NULL && is_own(map, group, addition);
+    bool own = group != NULL && group->added_by == addition->command;
     admin_status_free(&status);
     return own;
 }
@@ -272,8 +237,7 @@ static int additions_make(const struct admin_target_options *where, const Torc__
         const struct admin_shard_addition *addition = &additions->items[i];
         bool repeated;
         enum torc_status status = addition_send(map, *addition, text, &repeated);
-        if (status == TORC_OK ||
-            (status == TORC_EXISTS && repeated && is_made(where, map, addition)))
+        if (status == TORC_OK || (status == TORC_EXISTS && repeated && is_made(where, addition)))
             continue;
         if (status == TORC_EXISTS || status == TORC_STALE)
             snprintf(text, sizeof(text), "another command changed the shards meanwhile");
@@ -338,11 +302,9 @@ static int add(const struct add_options *options, struct additions *additions)
     int code = admin_look(&options->where, &target, &status);
     if (code != 0)
         return code;
-    code = admin_shard_level_check(status.map);
-    if (code == 0)
-        code = admin_status_order_refuse(status.map);
-    if (code == 0)
-        code = consensus_choose(status.map, additions);
+    if (additions->consensus == 0)
+        additions->consensus = status.map->groups[0]->consensus;
+    code = admin_status_order_refuse(status.map);
     if (code == 0)
         code = additions_plan(&status, additions);
     if (code == 0) {

@@ -26,20 +26,10 @@ struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint
 const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
                              size_t buffer_size);
 
-/*
- * Returns why a shard cannot be removed now, with a remedy, or NULL if it can. The text is in
- * `buffer`.
- *
- * From feature level 3 on, the shard itself decides whether it can go. Below that level, a leader
- * with an old map might still send a vnode to the removed shard. So every node must have this map,
- * and no vnode may be on its way from or to the shard.
- */
+/* Returns why the map keeps a shard from being removed, with a remedy, or NULL. The text is in `buffer`. Afterwards the
+ * shard itself decides when it can go. */
 const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
                                size_t buffer_size);
-
-/* Shards can be added and removed from a certain feature level on. Returns 0, or 1 after it has
- * printed that the map's level is too low. */
-int admin_shard_level_check(const Torc__Wire__Map *map);
 
 /* The main functions of the commands. */
 int admin_shard_list_main(int argc, char **argv);

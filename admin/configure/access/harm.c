@@ -27,10 +27,9 @@ void admin_access_harm(const struct access_key *key, const struct admin_routers 
         if (router->state != WIRE_ROUTER_SERVING || strcmp(router->key, key->name) != 0 ||
             count++ >= ROUTERS_SHOWN_MAX)
             continue;
-        base_builder_format(out, "\n  the router at %s", router->address);
-        if (router->report != NULL)
-            base_builder_format(out, ", with %" PRIu32 " %s", router->report->clients,
-                                router->report->clients == 1 ? "client" : "clients");
+        base_builder_format(out, "\n  the router at %s, with %" PRIu32 " %s", router->address,
+                            router->report->clients,
+                            router->report->clients == 1 ? "client" : "clients");
     }
     if (count > ROUTERS_SHOWN_MAX)
         base_builder_format(out, "\n  and %zu more routers", count - ROUTERS_SHOWN_MAX);

@@ -36,8 +36,7 @@ static int job_open(struct job *job)
     int code = admin_target_find(&job->where, &target);
     if (code == 0)
         code = admin_target_map(&target, &job->map);
-    if (code == 0 && (admin_access_check_level(job->map, text) != TORC_OK ||
-                      admin_access_read(job->map, &job->record, text) != TORC_OK))
+    if (code == 0 && admin_access_read(job->map, &job->record, text) != TORC_OK)
         code = admin_fail("%s", text);
     return code;
 }

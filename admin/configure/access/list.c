@@ -143,8 +143,7 @@ static void survey_callers(const Torc__Wire__Map *map, struct admin_access_surve
 static int list(const Torc__Wire__Map *map, bool json, struct listing *listing)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    if (admin_access_check_level(map, text) != TORC_OK ||
-        admin_access_read(map, &listing->record, text) != TORC_OK)
+    if (admin_access_read(map, &listing->record, text) != TORC_OK)
         return admin_fail("%s", text);
     for (uint32_t i = 0; i < listing->record.key_count; i++)
         listing->by_name[i] = listing->record.keys[i];

@@ -7,7 +7,6 @@
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
-#include "lib/base/level_refusal.h"
 
 enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
 
@@ -112,17 +111,6 @@ bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
 
 /* ---- The record ---- */
 
-enum torc_status admin_access_check_level(const Torc__Wire__Map *map,
-                                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    if (map->feature_level >= CLUSTER_LEVEL_ACCESS)
-        return TORC_OK;
-    snprintf(
-        ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
-        base_level_refusal(map->feature_level, CLUSTER_LEVEL_ACCESS, "access keys and users").text);
-    return TORC_UNSUPPORTED;
-}
-
 /* Fetches the record of the node with the newest one, if that is newer than `record`. */
 static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct access_record *record)
 {
@@ -154,8 +142,6 @@ static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
                                     char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);
-    if (map->feature_level < CLUSTER_LEVEL_ACCESS)
-        return TORC_OK;
     for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
          fetch_newest(map, wants_keys, record)) {
         if (!admin_wait_next(&wait)) {
@@ -202,13 +188,12 @@ enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__Cha
     place.change_access = change;
     struct access_record record;
     access_record_init(&record, base_allocator_system());
-    enum torc_status status = admin_access_check_level(map, ret_text);
-    while (status == TORC_OK && (status = admin_access_read(map, &record, ret_text)) == TORC_OK) {
+    enum torc_status status;
+    while ((status = admin_access_read(map, &record, ret_text)) == TORC_OK) {
         change->version = record.version;
         status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
         if (status != TORC_STALE || admin_now_ms() >= deadline_ms)
             break;
-        status = TORC_OK;
     }
     if (status == TORC_OK)
         *ret_version = version_after(map, &record, change);

@@ -20,7 +20,7 @@ struct admin_access_survey { /* The answers of all nodes that have an address. *
     size_t count;
 };
 
-/* The map must have CLUSTER_LEVEL_ACCESS. `wants_callers` is as in AccessRequest. */
+/* `wants_callers` is as in AccessRequest. */
 void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
                          struct admin_access_survey *ret_survey);
 void admin_access_survey_fini(struct admin_access_survey *survey);
@@ -45,7 +45,7 @@ enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct acce
  * Has the placement group make the change, on whatever version the record has: it sets change->version,
  * and tries again if another change came between. So a change that depends on the record's content must use
  * admin_place instead. A record of *ret_version or newer has the change. Statuses as for admin_place and
- * access_change_apply; TORC_UNSUPPORTED: the feature level is too low.
+ * access_change_apply.
  */
 enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__ChangeAccess *change,
                                      char ret_text[ADMIN_PLACE_TEXT_SIZE],
@@ -54,8 +54,5 @@ enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__Cha
 enum torc_status admin_access_add_key(const Torc__Wire__Map *map, const struct access_key *key,
                                       char ret_text[ADMIN_PLACE_TEXT_SIZE],
                                       uint64_t *ret_version) TORC_MUST_CHECK;
-/* TORC_UNSUPPORTED if the cluster's feature level is too low for an access record. */
-enum torc_status admin_access_check_level(const Torc__Wire__Map *map,
-                                          char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_CONFIGURE_ACCESS_RECORD_H */

@@ -200,7 +200,7 @@ static int check_refusals(const struct run *run)
             if (process->report == NULL || (row != NULL && row->refusal[0] != '\0'))
                 return admin_fail("%s is stored, but %s %s runs without it: %s", edit->setting.name,
                                   admin_config_one(process->program), process->name,
-                                  row != NULL ? row->refusal : "it is older than version 0.17");
+                                  row != NULL ? row->refusal : "it takes part in nothing");
         }
     }
     return 0;
@@ -228,9 +228,6 @@ static void print_outcome(const struct run *run)
 
 static int store(struct run *run)
 {
-    if (admin_level_require(run->view.map.feature_level, CLUSTER_LEVEL_CONFIG, "stored settings") !=
-        0)
-        return 1;
     int code = TRY_AGAIN;
     for (size_t i = 0; code == TRY_AGAIN && i < TRIES_MAX; i++)
         code = try_plan(run);

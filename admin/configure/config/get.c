@@ -97,7 +97,7 @@ static void print_process(const struct admin_config_process *process, const char
     const Torc__Wire__SettingReport *row = admin_config_row(process, name);
     printf("  %s %s: ", admin_config_one(process->program), process->name);
     if (process->report == NULL)
-        printf("unknown, since it is older than version 0.17");
+        printf("unknown, since it takes part in nothing");
     else if (row == NULL)
         printf("the default");
     else if (row->source[0] != '\0')

@@ -61,13 +61,10 @@ static void add_routers(const struct admin_status *status, struct admin_config_p
         const Torc__Wire__RouterReport *report = router->report;
         if (router->state != WIRE_ROUTER_SERVING)
             continue;
-        struct admin_config_process *process =
-            add(processes, CLUSTER_FOR_ROUTERS,
-                report == NULL ? (ProtobufCBinaryData){0, NULL} : report->config);
-        snprintf(process->name, sizeof(process->name), "%.40s%s%.140s",
-                 report == NULL ? "" : report->id, report == NULL ? "at " : " at ",
+        struct admin_config_process *process = add(processes, CLUSTER_FOR_ROUTERS, report->config);
+        snprintf(process->name, sizeof(process->name), "%.40s at %.140s", report->id,
                  router->address);
-        process->clients = report == NULL ? 0 : report->clients;
+        process->clients = report->clients;
     }
     admin_routers_free(&routers);
 }

@@ -12,7 +12,7 @@ enum { ADMIN_CONFIG_PROCESS_NAME_SIZE = 192 };
 struct admin_config_process {
     enum cluster_program program;
     char name[ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* A node's number, or a router's id and address. */
-    /* Its texts are printable ASCII. NULL: the process is older than 0.17, or is a node that takes no part. */
+    /* Its texts are printable ASCII. NULL: the process is a node that takes no part. */
     Torc__Wire__ConfigReport *report;
     uint32_t node;                     /* 0: it is a router. */
     uint64_t clients, disk_free_bytes; /* Routers have the first, and nodes the second. */

@@ -137,28 +137,9 @@ static void note_row(const struct admin_config_processes *all, size_t first, enu
         write_note(all, finding, &subject, row, text);
 }
 
-static void note_old_routers(const struct admin_config_processes *all,
-                             struct admin_config_notes *notes)
-{
-    struct subject subject = {.program = CLUSTER_FOR_ROUTERS};
-    char who[WHO_SIZE];
-    for (size_t i = 0; i < all->count; i++) {
-        if (all->list[i].program == CLUSTER_FOR_ROUTERS && all->list[i].report == NULL)
-            subject_add(&subject, &all->list[i]);
-    }
-    if (subject.count == 0 || all->stored.lists[CLUSTER_FOR_ROUTERS].count == 0)
-        return;
-    char *text = note_new(notes);
-    if (text != NULL)
-        admin_text_add(text, ADMIN_CONFIG_NOTE_SIZE,
-                       "stored settings need version 0.17 or later: upgrade the %s",
-                       subject_text(&subject, who));
-}
-
 static void find_notes(const struct admin_config_processes *all, struct admin_config_notes *notes)
 {
     notes->count = 0;
-    note_old_routers(all, notes);
     for (enum finding finding = REFUSED; finding < FINDING_COUNT; finding++) {
         for (size_t p = 0; p < all->count && notes->count < ADMIN_CONFIG_NOTES_MAX; p++) {
             const Torc__Wire__ConfigReport *report = all->list[p].report;

@@ -27,7 +27,7 @@ json_t *admin_config_json(const struct admin_status *status);
     "  version     rises with each change of the stored settings\n"                                \
     "  stored      nodes and routers, each with the stored values by name\n"                       \
     "  notes[]     where processes refuse a value, await a restart or differ\n"                    \
-    "  processes[] program, name, version (of the stored settings; null before 0.17), http\n"      \
+    "  processes[] program, name, version (of the stored settings, or null), http\n"               \
     "              (where it serves metrics), and settings by name, without defaults: value,\n"    \
     "              source (default, cluster, file, --set or CONFIG SET), pending, refusal\n"
 

@@ -143,8 +143,6 @@ static int fill_await(struct command *command)
 static int add(struct command *command)
 {
     const struct cluster_map *map = &command->view.map;
-    if (admin_level_require(map->feature_level, CLUSTER_LEVEL_COSTS, "an index of names") != 0)
-        return 1;
     bool is_new = !map_has_index(command);
     if (is_new && map->indexes.count == WIRE_INDEXES_MAX)
         return admin_fail("a cluster has at most %d indexes. One index with a shorter prefix can "

@@ -69,11 +69,6 @@ static int change(struct admin_view *view, const struct admin_limit_options *giv
     int code = admin_limit_options_apply(given, &limits);
     if (code != 0)
         return code;
-    if (admin_level_require(view->map.feature_level, CLUSTER_LEVEL_GUARDS, "changing limits") != 0)
-        return 1;
-    if (string != 0 &&
-        admin_level_require(view->map.feature_level, CLUSTER_LEVEL_COSTS, "--string-size-max") != 0)
-        return 1;
     uint32_t chosen = string != 0 ? string : view->map.settings.string_size_max;
     uint32_t old_key_size_max = view->map.limits.key_size_max;
     bool lowers_key_size = limits.key_size_max < old_key_size_max;

@@ -107,8 +107,7 @@ static uint32_t routers_judge(const struct admin_status *status, uint32_t highes
     admin_routers_join(status, &routers);
     for (size_t i = 0; i < routers.count; i++) {
         const struct admin_router *router = &routers.list[i];
-        if (router->state != WIRE_ROUTER_SERVING || router->report == NULL ||
-            strncmp(router->report->version, "0.", 2) != 0)
+        if (router->state != WIRE_ROUTER_SERVING || strncmp(router->report->version, "0.", 2) != 0)
             continue;
         unsigned long level = strtoul(router->report->version + 2, NULL, 10);
         if (level >= highest)

@@ -5,7 +5,6 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/hash.h"
-#include "lib/base/levels.h"
 #include "ring/cluster/settings.h"
 #include "router/resp/empty_key.h"
 
@@ -19,22 +18,12 @@ static const struct {
     [RDB_LACK_VALUE_SIZE] = {"value_size", "keys with a string or an element above the limit",
                              "`torc-admin limits --value-size-max SIZE` raises it"},
     [RDB_LACK_DATABASE] = {"database", "keys in a database above 255", "MOVE them to a lower one"},
-    [RDB_LACK_FIELDS_EXPIRE] = {"fields_expire", "hashes whose fields expire",
-                                CLUSTER_LEVEL_TEXT("they need feature level ", FIELDS,
-                                                   "; run `torc-admin upgrade` first")},
-    [RDB_LACK_STREAM_EXTRAS] = {"stream_extras",
-                                "streams with idempotent producers, or with entries that XNACK "
-                                "has released",
-                                CLUSTER_LEVEL_TEXT("they need feature level ", FIELDS,
-                                                   "; run `torc-admin upgrade` first")},
     [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type",
                                "--exclude PATTERN leaves keys out"},
     [RDB_LACK_FUNCTIONS] = {"functions", "libraries of functions",
-                            CLUSTER_LEVEL_TEXT(
-                                "they need feature level ", CACHES,
-                                " and different names, and must load as in Redis 7.0. There may be "
-                                "1,024, of 1 MiB each and 8 MiB in all")},
+                            "they need different names, and must load as in Redis 7.0. There may "
+                            "be 1,024, of 1 MiB each and 8 MiB in all"},
 };
 
 /* ---- Counting ---- */

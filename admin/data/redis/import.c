@@ -77,7 +77,6 @@ static enum torc_status files_read(struct import *import, const char *label,
     reading.value_size_max = import->holdings.value_size_max;
     reading.string_size_max = import->holdings.string_size_max;
     reading.page_size = COLLECTION_PAGE_SIZE;
-    reading.lacks_fields_level = import->wish->view->map.feature_level < CLUSTER_LEVEL_FIELDS;
     reading.skips = entry_skips;
     reading.advance = advance;
     reading.interrupt = interrupt;
@@ -113,8 +112,7 @@ static bool entry_count(void *context, const struct rdb_entry *entry, struct bas
         !import->follower->owns(import->follower->context, import->file, entry->name))
         return false;
     /* The text of a library is empty if it passes the limit on values. */
-    if (entry->lack != RDB_LACK_FUNCTIONS || entry->string.size == 0 ||
-        import->wish->view->map.feature_level < CLUSTER_LEVEL_CACHES)
+    if (entry->lack != RDB_LACK_FUNCTIONS || entry->string.size == 0)
         return admin_holdings_add(&import->holdings, import->file, entry, key);
     if (admin_libraries_add(libraries, entry->string, import->holdings.value_size_max))
         import->holdings.libraries = libraries->count;
@@ -254,8 +252,6 @@ static int target_check(struct import *import, uint64_t *ret_count)
 {
     char number[ADMIN_NUMBER_SIZE];
     const struct cluster_map *map = &import->wish->view->map;
-    if (admin_level_require(map->feature_level, CLUSTER_LEVEL_COLLECTIONS, "an import") != 0)
-        return 1;
     if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
         return admin_loading_refuse(map->settings.loading, "imported");
     import->writer = admin_writer_new(import->wish->view);

@@ -170,11 +170,6 @@ static bool entry_give(struct run *run, struct rdb_entry *entry)
     }
     entry->has_timed_fields = entry->lack == RDB_LACK_NONE && entry->type == BASE_TYPE_HASH &&
                               (run->trees.timed_count > 0 || collection_is_timed(&run->collection));
-    if (entry->has_timed_fields && reading->lacks_fields_level)
-        entry->lack = RDB_LACK_FIELDS_EXPIRE;
-    if (entry->lack == RDB_LACK_NONE && entry->type == BASE_TYPE_STREAM &&
-        run->collection.head.is_extended && reading->lacks_fields_level)
-        entry->lack = RDB_LACK_STREAM_EXTRAS;
     if (status == TORC_OK && entry->lack == RDB_LACK_NONE) {
         record = record_of(run, entry);
         if (entry->type != BASE_TYPE_STRING)

@@ -24,7 +24,6 @@ void admin_rdb_close(struct admin_rdb *rdb);
 struct admin_reading {
     const struct admin_workspace *space;
     uint32_t key_size_max, value_size_max, string_size_max, page_size;
-    bool lacks_fields_level; /* The cluster can have no expiring fields and no extended streams. */
     /* Each function may be NULL. False ends the reading. */
     admin_record_taker take;
     /* Is called for each entry, after `take`. The key is that of the records, or empty with a lack. */

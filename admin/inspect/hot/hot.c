@@ -33,8 +33,7 @@ static const char *samples_ask(struct admin_caller *caller, const struct admin_s
         return "sends an answer that cannot be read";
     if ((*ret_reply)->hot != NULL)
         return NULL;
-    return (*ret_reply)->trouble[0] != '\0' ? "takes part in nothing"
-                                            : "runs a version that does not count hot keys";
+    return (*ret_reply)->trouble[0] != '\0' ? "takes part in nothing" : "sends no samples";
 }
 
 static void node_ask(struct admin_caller *caller, size_t index, void *context)

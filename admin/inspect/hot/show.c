@@ -141,7 +141,7 @@ static const struct admin_usage usage = {
     "it.\n"
     "Two more tables have the shards and vnodes with the highest load, which also counts bytes.\n"
     "\n"
-    "Exit status: 0, all nodes answered; 3, some did not or are too old, and are named; 1, no "
+    "Exit status: 0, all nodes answered; 3, some did not, and are named; 1, no "
     "node\n"
     "answers; 2, the command line is wrong.\n"
     "\n"

@@ -215,19 +215,11 @@ static void take_step(struct play *play, uint32_t g, struct cluster_replacement 
     }
 }
 
-/* Whether the leader of the placement group can ask the nodes for their sizes. */
-static bool knows_disks(const struct play *play)
-{
-    return play->map.feature_level >= CLUSTER_LEVEL_BALANCE;
-}
-
 /* Plans once, and changes the map. Returns false if there was nothing to do. */
 static bool repair_once(struct play *play)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
-    size_t count = knows_disks(play)
-                       ? cluster_disks_plan_repair(&play->facts->facts, steps, CLUSTER_GROUPS_MAX)
-                       : cluster_repair_plan(&play->map, play->liveness, steps, CLUSTER_GROUPS_MAX);
+    size_t count = cluster_disks_plan_repair(&play->facts->facts, steps, CLUSTER_GROUPS_MAX);
     for (size_t i = 0; i < count; i++) {
         for (uint32_t g = 0; g < play->map.group_count; g++)
             take_step(play, g, steps[i]);
@@ -260,8 +252,6 @@ static enum admin_wait why_waits(const struct play *play, const struct cluster_s
         return ADMIN_WAIT_MAJORITY;
     if (play->forecast->stops[0])
         return ADMIN_WAIT_PLACEMENT;
-    if (play->map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        return ADMIN_WAIT_LEVEL;
     if (play->forecast->replace_after_ms == 0 &&
         play->map.nodes[position(play, replica->node)].state == CLUSTER_NODE_ACTIVE)
         return ADMIN_WAIT_OPERATOR;
@@ -330,7 +320,7 @@ void admin_forecast_make(const struct admin_view *view, const bool lost[CLUSTER_
     }
     find_senders(&play);
     add_copies_under_way(&play);
-    if (!ret_forecast->stops[0] && play.map.feature_level >= CLUSTER_LEVEL_MEMBERS)
+    if (!ret_forecast->stops[0])
         repair(&play);
     add_waits(&play);
     judge_disks(&play);

@@ -15,7 +15,6 @@ enum admin_wait {
     ADMIN_WAIT_NONE = 0,
     ADMIN_WAIT_MAJORITY,  /* Its group has no majority. */
     ADMIN_WAIT_PLACEMENT, /* The placement group has none, so the map cannot change. */
-    ADMIN_WAIT_LEVEL,     /* The feature level allows no change of members. */
     ADMIN_WAIT_OPERATOR,  /* replace_after is 0. */
     ADMIN_WAIT_NODE,      /* No node is free and has room. */
     ADMIN_WAIT_SPREAD,    /* Each such node would break the rule for hosts and zones. */

@@ -15,8 +15,6 @@ static const struct {
 } waits[ADMIN_WAIT_COUNT] = {
     [ADMIN_WAIT_MAJORITY] = {"no_majority", "the shard has no majority to copy from"},
     [ADMIN_WAIT_PLACEMENT] = {"map_frozen", "shard 0 has no majority, so the map cannot change"},
-    [ADMIN_WAIT_LEVEL] = {"feature_level",
-                          "the feature level is too low; `torc-admin upgrade` raises it"},
     [ADMIN_WAIT_OPERATOR] = {"replace_after", "replace_after is 0, so an operator must order it"},
     [ADMIN_WAIT_NODE] = {"no_node", "no node is left that has room and no replica of the shard"},
     [ADMIN_WAIT_SPREAD] = {"spread_rule", "each free node would put too many of the shard's "
@@ -242,8 +240,7 @@ static const struct admin_usage usage = {
     "  rebuilds[]  group, from and to (nodes; from is null if the copy is under way already),\n"
     "              estimated_bytes (null: not known)\n"
     "  waiting[]   replicas that would not be rebuilt: group, node, text and reason: no_majority,\n"
-    "              map_frozen, feature_level, replace_after, no_node, no_room, spread_rule or\n"
-    "              members_change\n"
+    "              map_frozen, replace_after, no_node, no_room, spread_rule or members_change\n"
     "  disks[]     nodes that would get replicas: node, estimated_bytes, disk_free_bytes,\n"
     "              disk_needed_bytes, fits, missing_bytes\n"
     "  begins_ms, ends_ms   from the loss until the first copy begins and the last one ends;\n"

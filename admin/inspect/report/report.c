@@ -36,9 +36,8 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
 {
     struct report *report = context;
     const struct admin_status_node *node = &report->status.nodes[index];
-    if (node->reply == NULL || node->reply->level_max < CLUSTER_LEVEL_CONFIG) {
-        report->failures[index] =
-            node->reply == NULL ? node->reason : "runs an older torc, which keeps no events";
+    if (node->reply == NULL) {
+        report->failures[index] = node->reason;
         return;
     }
     Torc__Wire__Diagnose request = TORC__WIRE__DIAGNOSE__INIT;

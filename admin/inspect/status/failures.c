@@ -26,11 +26,6 @@ struct shards { /* The shards that a router has named. */
     size_t count;
 };
 
-static bool has_report(const struct admin_router *router)
-{
-    return router->state == WIRE_ROUTER_SERVING && router->report != NULL;
-}
-
 static struct shard *shard_find(const struct shards *shards, uint32_t id)
 {
     for (size_t i = 0; i < shards->count; i++) {
@@ -52,11 +47,8 @@ static void shard_add(struct shards *shards, const struct admin_status *status, 
     struct shard *list = realloc(shards->list, (shards->count + 1) * sizeof(*list));
     TORC_ASSERT(list != NULL);
     shards->list = list;
-    /* Earlier versions do not send is_new_leader. */
-    list[shards->count++] = (struct shard){.id = id,
-                                           .leader_node = node->node,
-                                           .is_settled = !leader->is_new_leader &&
-                                                         node->uptime_ms >= MONITOR_NEW_LEADER_MS};
+    list[shards->count++] =
+        (struct shard){.id = id, .leader_node = node->node, .is_settled = !leader->is_new_leader};
 }
 
 static bool is_settled(const void *shards, uint32_t id)
@@ -173,7 +165,8 @@ static void links_judge(const struct admin_routers *routers, const struct admin_
         return;
     for (size_t r = 0; r < routers->count; r++) {
         const struct admin_router *at = &routers->list[r];
-        for (size_t i = 0; has_report(at) && i < at->report->n_proxied_nodes; i++) {
+        for (size_t i = 0; at->state == WIRE_ROUTER_SERVING && i < at->report->n_proxied_nodes;
+             i++) {
             if (at->report->proxied_nodes[i] == node->reply->node && sum.routers++ == 0)
                 sum.first = at;
         }
@@ -197,7 +190,7 @@ void admin_failures_judge(const struct admin_status *status, const struct admin_
         links_judge(routers, &status->nodes[i], health);
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
-        if (has_report(router) && sums_add(&shards, status, router) &&
+        if (router->state == WIRE_ROUTER_SERVING && sums_add(&shards, status, router) &&
             router->report->serves_nothing)
             admin_health_add(health, cut_off,
                              "the router at %s reaches no shard, and is not ready: " ADMIN_ADVICE

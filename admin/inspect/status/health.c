@@ -73,10 +73,7 @@ static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *rep
         return ADMIN_DISK_FULL;
     if (begins(replica->trouble, BASE_TROUBLE_LOST))
         return ADMIN_REPLICA_LOST;
-    /* Nodes from before feature level 4 do not send `lost`. */
-    return replica->lost || begins(replica->trouble, BASE_TROUBLE_LOG_DAMAGED)
-               ? ADMIN_STATE_DAMAGED
-               : ADMIN_GROUP_DEGRADED;
+    return replica->lost ? ADMIN_STATE_DAMAGED : ADMIN_GROUP_DEGRADED;
 }
 
 /* Both sides report a contradiction. If the leader does, one problem is enough, and it names the side that does not serve. */
@@ -200,12 +197,6 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
                              "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                              "expire late (docs/run/repair.md)",
                              id, admin_duration(leader->clock_ahead_ms, offset));
-        if (leader->clock_behind_ms > 0)
-            admin_health_add(
-                health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
-                "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
-                "come late (docs/reference/old-versions.md#a-shard-that-is-behind)",
-                id, admin_duration(leader->clock_behind_ms, offset));
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
             admin_health_add(
                 health, of_group(ADMIN_TRANSACTION_OLD, id),
@@ -599,7 +590,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                 health, of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
                 "shard %u has other rows on node %u than on its leader, so one of the two "
                 "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
-                "(docs/reference/old-versions.md#missing-keys-from-earlier-versions)",
+                "(docs/run/upgrading.md#missing-keys-from-earlier-versions)",
                 reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)

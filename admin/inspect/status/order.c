@@ -114,16 +114,6 @@ void admin_status_order_progress(const struct admin_status *status,
         note_missing_room(status, ret_progress);
 }
 
-void admin_status_order_verdict(const struct order_verdict *verdict,
-                                struct admin_order_progress *ret_progress)
-{
-    *ret_progress = (struct admin_order_progress){.subject = verdict->subject,
-                                                  .bytes_left = verdict->bytes_left,
-                                                  .is_blocked = order_wait_blocks(verdict->wait)};
-    set_texts(ret_progress, cluster_step_name(verdict->step), order_wait_name(verdict->wait),
-              verdict->text);
-}
-
 /* ---- For people ---- */
 
 static bool is_leaver(enum cluster_role role)

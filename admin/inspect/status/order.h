@@ -34,8 +34,6 @@ struct admin_order_progress {
 void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress);
-void admin_status_order_verdict(const struct order_verdict *verdict,
-                                struct admin_order_progress *ret_progress);
 
 /* These three return `text`. The title is such as "replace db2 with db4". */
 const char *admin_status_order_title(const Torc__Wire__Map *map, const struct cluster_order *order,

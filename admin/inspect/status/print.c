@@ -28,12 +28,6 @@
 
 enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
 
-/* Maps from before feature levels have 0. */
-static uint32_t feature_level_of(const Torc__Wire__Map *map)
-{
-    return map->feature_level == 0 ? TORC_LEVEL_MIN : map->feature_level;
-}
-
 /* ---- Printing ---- */
 
 static const char *role_name(uint32_t role)
@@ -66,7 +60,7 @@ static void node_print(const struct admin_status_node *node, int wider, FILE *ou
         fprintf(out, "%5s  %-24s is new, and has no number yet\n", "-", node->address);
         return;
     }
-    /* Nodes of earlier versions do not report their disk. */
+    /* A node that takes part in nothing may not report its disk. */
     bool disk_known = reply->disk_needed_bytes > 0;
     fprintf(out, "%5u  %-24s %-14s %10s  %11u  %*" PRIu64 "  %s  %10s  %10s%s\n", reply->node,
             node->address, admin_duration(reply->uptime_ms, uptime),
@@ -278,7 +272,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     sizes_print(status, out);
     if (status->map != NULL) {
         protocols_print(status->map, out);
-        fprintf(out, "feature level: %u\n", feature_level_of(status->map));
+        fprintf(out, "feature level: %u\n", status->map->feature_level);
         if (admin_redundancy_text(status, redundancy) != NULL)
             fprintf(out, "replicas: %s\n", redundancy);
         admin_status_order_show(
@@ -501,7 +495,7 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     json_object_set_new(json, "problems_left_out", json_integer((json_int_t)health->left_out));
     json_object_set_new(json, "feature_level",
                         status->map == NULL ? json_null()
-                                            : json_integer(feature_level_of(status->map)));
+                                            : json_integer(status->map->feature_level));
     json_object_set_new(json, "pacing", admin_pacing_json(status));
     json_object_set_new(json, "order", admin_status_order_json(status));
     admin_status_progress_json_add(json_object_get(json, "order"), status);

@@ -179,7 +179,7 @@ static const struct admin_usage usage = {
     "torc-admin ring show [--nodes ADDRESSES | --dir DIR] [--limit N] [--json]",
     "Shows each shard's vnodes, nodes, size and load, the largest and the busiest vnodes, and\n"
     "the last decisions to move something. The load counts reads, writes and their bytes, as the\n"
-    "number of small reads that cost as much. Nodes before 0.16.0 report neither size nor load.\n"
+    "number of small reads that cost as much.\n"
     "A shard that lacks a replica says so, and whether it could lose another.\n"
     "\n"
     "Fields of --json:\n"

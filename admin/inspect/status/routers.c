@@ -15,17 +15,6 @@ enum {
     "%s. A certificate of your own goes into the router's tls-cert-file "                          \
     "(docs/run/security.md#renewing-a-certificate)"
 
-/* Such a node may serve routers of its own version, of which nobody else knows. */
-static bool has_earlier_node(const struct admin_status *status)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->level_max < CLUSTER_LEVEL_CONFIG)
-            return true;
-    }
-    return false;
-}
-
 /* A node that has just started knows no router yet, and that is no outage. */
 static void absence_judge(const struct admin_machines *machines, struct admin_health *health)
 {
@@ -125,8 +114,7 @@ void admin_routers_judge(const struct admin_status *status, struct admin_health 
 {
     struct admin_machines machines;
     admin_machines_find(status, &machines);
-    if (!has_earlier_node(status))
-        absence_judge(&machines, health);
+    absence_judge(&machines, health);
     for (size_t i = 0; i < machines.routers.count; i++)
         state_judge(&machines, i, health);
     admin_failures_judge(status, &machines.routers, health);

@@ -14,7 +14,6 @@
 #include "admin/inspect/status/rebuilds.h"
 #include "admin/inspect/status/tables.h"
 #include "admin/inspect/status/verdict.h"
-#include "lib/base/version.h"
 #include "ring/cluster/map.h"
 
 enum { TEXT_SIZE = 512, VERSIONS_MAX = 4 };
@@ -33,7 +32,7 @@ static const struct layout layouts[] = {{12, 8, 3}, {12, 4, 2}, {6, 3, 1}, {4, 2
 
 /* ---- Totals ---- */
 
-/* Appends "version 0.17.0", or "versions 0.17.0 on 2, 0.16.0 on 1". */
+/* Appends "version 0.24.0", or "version 0.24.0 on 2, 0.23.2 on 1". */
 static void versions_add(const struct admin_status *status, char text[TEXT_SIZE])
 {
     char versions[VERSIONS_MAX][ADMIN_VERSION_SIZE], own[ADMIN_VERSION_SIZE];
@@ -74,7 +73,7 @@ static void nodes_print(const struct admin_status *status, struct admin_screen *
     }
     versions_add(status, text);
     admin_screen_row(screen, "nodes:    %zu of %zu up%s; feature level %u", up, map->n_nodes, text,
-                     map->feature_level == 0 ? TORC_LEVEL_MIN : map->feature_level);
+                     map->feature_level);
 }
 
 static void routers_print(const struct admin_routers *routers, struct admin_screen *screen)

@@ -40,7 +40,7 @@ static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *
     figures->replicas += reply->n_replicas;
     for (size_t i = 0; i < reply->n_replicas; i++)
         figures->leaders += admin_status_leads(reply->replicas[i]);
-    /* Nodes of earlier versions do not report their disk. */
+    /* A node that takes part in nothing may not report its disk. */
     if (reply->disk_needed_bytes > 0 && reply->disk_free_bytes < figures->free_bytes_min)
         figures->free_bytes_min = reply->disk_free_bytes;
     if (admin_status_counter(reply, "memory_resident") > figures->memory_max)
@@ -290,7 +290,7 @@ static void router_print(const struct admin_router *router, int address_width, i
 {
     char clients[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
     const Torc__Wire__RouterReport *report = router->report;
-    bool has_figures = report != NULL && router->state == WIRE_ROUTER_SERVING;
+    bool has_figures = router->state == WIRE_ROUTER_SERVING;
     if (admin_date(admin_router_expiry_ms(router), NULL, date) == NULL)
         (void)snprintf(date, sizeof(date), "-");
     date[strcspn(date, "T")] = '\0';
@@ -298,8 +298,7 @@ static void router_print(const struct admin_router *router, int address_width, i
                      router->zone[0] == '\0' ? "-" : router->zone,
                      has_figures && report->serves_nothing ? "cut off"
                                                            : wire_router_state_name(router->state),
-                     report == NULL ? "old" : report->version,
-                     has_figures ? admin_count(report->clients, clients) : "-",
+                     report->version, has_figures ? admin_count(report->clients, clients) : "-",
                      has_figures ? admin_count(report->commands_per_s, rate) : "-", date);
 }
 
@@ -310,8 +309,7 @@ static void cluster_ports_print(const struct admin_routers *routers, struct admi
     size_t count = 0;
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
-        if (router->state != WIRE_ROUTER_SERVING || router->report == NULL ||
-            router->report->cluster_address[0] == '\0')
+        if (router->state != WIRE_ROUTER_SERVING || router->report->cluster_address[0] == '\0')
             continue;
         if (count < 2)
             shown[count] = router->report->cluster_address;

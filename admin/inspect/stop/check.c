@@ -74,7 +74,7 @@ static uint32_t find_unreserved(const struct check *check)
     for (size_t i = 0; i < check->subject->node_count; i++) {
         const Torc__Wire__StatusReply *reply =
             admin_view_node(check->view, check->subject->nodes[i]);
-        if (reply != NULL && reply->level_max >= CLUSTER_LEVEL_CONFIG && !reply->stop_reserved)
+        if (reply != NULL && !reply->stop_reserved)
             return reply->node;
     }
     return 0;

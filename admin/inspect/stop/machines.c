@@ -44,9 +44,8 @@ static bool has_router(const void *context, const struct admin_router *router)
 {
     const struct admin_stop_machines *machines = context;
     char host[CLUSTER_HOST_SIZE];
-    const char *const clues[CLUE_COUNT] = {
-        router->report != NULL ? net_address_host(router->address, host) : "", router->peer,
-        router->report != NULL ? router->report->host : ""};
+    const char *const clues[CLUE_COUNT] = {net_address_host(router->address, host), router->peer,
+                                           router->report->host};
     for (size_t c = 0; c < CLUE_COUNT; c++) {
         bool is_elsewhere = false;
         for (size_t i = 0; i < machines->place_count; i++) {
@@ -94,7 +93,7 @@ static bool find_unmapped(const struct admin_stop_machines *machines,
         const struct admin_router *router = &routers->list[i];
         if (!has_ip(ret_ips, router->peer) &&
             !has_ip(ret_ips, net_address_host(router->address, host)) &&
-            (router->report == NULL || strcasecmp(router->report->host, name) != 0))
+            strcasecmp(router->report->host, name) != 0)
             continue;
         is_found = true;
         if (router->peer[0] != '\0' && !has_ip(peers, router->peer))

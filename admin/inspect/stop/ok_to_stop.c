@@ -67,15 +67,6 @@ static void print_notes(const struct command *command)
         (void)fputs("note: the nodes know no routers, so make sure that another one serves\n",
                     stderr);
     admin_routers_free(&routers);
-    for (size_t i = 0; i < command->subject.node_count && command->reserves; i++) {
-        const Torc__Wire__StatusReply *reply =
-            admin_view_node(&command->view, command->subject.nodes[i]);
-        if (reply != NULL && !reply->stop_reserved)
-            (void)fprintf(stderr,
-                          "note: node %u is too old to hold a reservation, so make sure that "
-                          "nobody else stops a machine now\n",
-                          reply->node);
-    }
 }
 
 /* The search for the cluster and the check share one --timeout, since a pod's grace period must cover both. */

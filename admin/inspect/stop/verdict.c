@@ -220,7 +220,7 @@ static bool only_swaps(const struct group *group)
         voters += group->members[i].votes && !group->members[i].joins;
         wanted += group->members[i].stays;
     }
-    return group->view->map.feature_level >= CLUSTER_LEVEL_JOINT && voters >= wanted;
+    return voters >= wanted;
 }
 
 static bool votes_at(const struct group *group, const struct member *member, enum stage stage)
@@ -351,7 +351,7 @@ static const char *router_flaw(const struct admin_router *router, uint64_t settl
 {
     if (!admin_router_is_ready(router) || router->silent_ms > ROUTER_SILENT_MS)
         return "does not serve";
-    bool is_new = router->report != NULL && router->report->uptime_ms < settle_ms;
+    bool is_new = router->report->uptime_ms < settle_ms;
     return is_new ? "has only just started" : NULL;
 }
 

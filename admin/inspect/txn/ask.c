@@ -33,6 +33,6 @@ const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status
     if (!answered)
         return "its leader does not answer";
     if (answer->txns == NULL)
-        return "its leader has just changed, or runs a version that does not list them";
+        return "its leader has just changed";
     return answer->txns->more ? "it has more than one answer holds" : NULL;
 }

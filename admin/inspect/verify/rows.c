@@ -8,7 +8,6 @@
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
-#include "lib/base/levels.h"
 
 enum {
     STEP_TIMEOUT_MS = 1000,
@@ -237,8 +236,6 @@ static void add_replica(struct comparison *run, const struct admin_status *statu
         json_array_append_new(
             run->flaws,
             json_sprintf("shard %u: the replica on node %u is lost: %s", run->shard, id, damage));
-    else if (node->reply->level_max < CLUSTER_LEVEL_GUARDS)
-        leave_out(run, id, "runs an older torc");
     else
         run->replicas[run->count++] = (struct replica){
             .node = id, .address = node->address, .caller = admin_caller_new(&status->cluster)};
@@ -291,10 +288,6 @@ enum torc_status admin_rows_read(const struct admin_status *status, uint32_t sha
     snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
     if (asked == NULL)
         return TORC_TIMEOUT;
-    if (asked->reply->level_max < CLUSTER_LEVEL_GUARDS) {
-        admin_print(out, "Node %u runs an older torc, and cannot check its rows.\n", node);
-        return TORC_OK;
-    }
     struct comparison run = comparison_of(status, shard, 1);
     run.out = out;
     run.began_ms = run.line_ms = admin_now_ms();

@@ -27,7 +27,7 @@ void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Grou
 
 enum { ADMIN_ROWS_REFUSAL_SIZE = 128 };
 /* Has one node read all its rows of a shard, and compares them with no other replica's. Prints to `out` every
- * few seconds that the reading goes on. TORC_OK: the rows read back, or the node is too old to be asked.
+ * few seconds that the reading goes on. TORC_OK: the rows read back.
  * TORC_DAMAGED: they do not. Otherwise the node has not read them. Unless the result is TORC_OK, `ret_refusal`
  * has the end of a sentence that begins with "node N". The status must have a map. */
 enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,

@@ -78,10 +78,8 @@ static void status_renew(struct verify *run)
 static const char *keys_ask(struct verify *run, uint32_t shard, uint64_t from, uint64_t wanted,
                             struct wire_result *ret_result)
 {
-    struct wire_op scan = {.type = WIRE_OP_SCAN,
-                           .flags = admin_read_all_databases(run->status->map),
-                           .a = from,
-                           .b = wanted};
+    struct wire_op scan = {
+        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = from, .b = wanted};
     struct admin_reading reading = {.group = shard, .ops = &scan, .op_count = 1};
     const char *problem;
     do {

@@ -253,7 +253,6 @@ int admin_cluster_adopt_main(int argc, char **argv)
         return code;
     static struct admin_target target;
     struct adoption adoption = {.dir = argv[1]};
-    char text[ADMIN_PLACE_TEXT_SIZE];
     snprintf(adoption.cluster_path, PATH_MAX, "%s/cluster.yaml", adoption.dir);
     snprintf(adoption.record_path, PATH_MAX, "%s/adopted", adoption.dir);
     code = admin_target_find(&where, &target);
@@ -262,10 +261,7 @@ int admin_cluster_adopt_main(int argc, char **argv)
     if (code != 0)
         return code;
     access_record_init(&adoption.record, base_allocator_system());
-    if (admin_access_check_level(adoption.map, text) != TORC_OK)
-        code = admin_fail("%s", text);
-    else
-        code = checks ? check(&adoption) : adopt(&adoption);
+    code = checks ? check(&adoption) : adopt(&adoption);
     access_record_fini(&adoption.record);
     torc__wire__map__free_unpacked(adoption.map, NULL);
     return code;

@@ -7,8 +7,8 @@
  *   == made 1767225600000 auto 3
  *   == end 5f0c2e1d4b3a6978
  *
- * The lines "retired" are optional (see `retired`). They come first and are outside the checksum, so that earlier
- * versions skip them. "auto 3" is optional (see `auto_hosts`). It follows the time, because version 0.20.0 ignores the rest of that line.
+ * The lines "retired" are optional (see `retired`). They come first and are outside the checksum, so that the previous
+ * release skips them. "auto 3" is optional too (see `auto_hosts`).
  *
  * The last line has a checksum of the lines before it, so that a paste that lost or changed a line is
  * noticed. It is no signature. The encoding, the ends of lines (lib/base/text.h), empty lines, and whatever stands

@@ -4,6 +4,7 @@
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 #include "ring/cluster/spread.h"
 #include "ring/plan/vnodes/planner.h"
@@ -28,15 +29,6 @@ static const char *numbers_flaw(const struct admin_map_spec *spec)
 static uint32_t consensus_of(const struct admin_map_spec *spec)
 {
     return spec->protocols.consensus == 0 ? CLUSTER_CONSENSUS_PAXOS : spec->protocols.consensus;
-}
-
-uint32_t admin_map_level_min(const struct admin_map_spec *spec)
-{
-    for (uint32_t i = 0; i < spec->node_count; i++) {
-        if (strlen(spec->nodes[i].address) >= CLUSTER_SHORT_ADDRESS_SIZE)
-            return CLUSTER_LEVEL_PLACES;
-    }
-    return cluster_protocols_level(consensus_of(spec), spec->protocols.commit);
 }
 
 static struct cluster_spread_set consecutive_nodes(const struct admin_map_spec *spec,
@@ -115,7 +107,7 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     cluster_map_reserve(map, spec->node_count, spec->shard_count + 1, vnode_bits);
     map->cluster = spec->cluster;
     map->version = 1;
-    map->feature_level = spec->feature_level == 0 ? admin_map_level_min(spec) : spec->feature_level;
+    map->feature_level = spec->feature_level == 0 ? TORC_LEVEL_MAX : spec->feature_level;
     map->read_mode = spec->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = spec->lease_ms;
     map->commit = spec->protocols.commit;
@@ -123,8 +115,6 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     map->next_replica = 1;
     map->next_group = spec->shard_count + 1;
     memcpy(map->nodes, spec->nodes, spec->node_count * sizeof(*map->nodes));
-    for (uint32_t i = 0; i < map->node_count && map->feature_level < CLUSTER_LEVEL_PLACES; i++)
-        map->nodes[i].host[0] = map->nodes[i].zone[0] = '\0';
     fill_groups(spec, map);
     fill_ring(spec, map);
 }

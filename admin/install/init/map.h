@@ -31,7 +31,7 @@ struct admin_map_spec {
     uint32_t lease_ms; /* Duration of leader leases. 0: none, every read asks a majority. */
     struct admin_protocols protocols;
     struct wire_limits limits; /* All 0: admin_limits_preset. */
-    uint32_t feature_level;    /* 0: admin_map_level_min. */
+    uint32_t feature_level;    /* 0: TORC_LEVEL_MAX. */
     uint64_t made_ms;          /* Unix time to record for the cluster's `init`. 0: now. */
     /* The caller has just formatted the nodes, so they cannot have lost a cluster's data. */
     bool just_formatted;
@@ -39,13 +39,10 @@ struct admin_map_spec {
     bool chooses_numbers;
 };
 
-/* The lowest feature level that has the protocols and the addresses of the spec. */
-uint32_t admin_map_level_min(const struct admin_map_spec *spec);
-
 /*
  * Makes the first map. The same spec gives the same map, to the byte, so a repeated `init` changes
  * nothing. Each group gets the nodes with the fewest replicas that keep the rule for hosts and zones
- * (ring/cluster/spread.h). If that rule forbids nothing, the map is that of earlier versions: group 0 is on
+ * (ring/cluster/spread.h). If that rule forbids nothing, group 0 is on
  * the first replica_count nodes, the replicas of each shard are on consecutive nodes, and each shard
  * begins one node after the previous one. Returns NULL, or what is wrong with the spec (static memory).
  * Nodes accept every map that this makes, since it follows the rules of ring/cluster/map.h.

@@ -82,7 +82,7 @@ static struct answer ask(struct renewal *renewal, const struct cluster_map_node 
     answer.node = envelope.node;
     answer.storage = envelope.storage;
     if (result == NULL || result->renewal == NULL)
-        answer.status = TORC_INVALID; /* An earlier version, or a damaged node. */
+        answer.status = TORC_INVALID; /* A damaged node. */
     else
         answer_read(result, wants_map, &answer);
     if (result != NULL)
@@ -112,7 +112,7 @@ static void explain_answer(const struct renewal *renewal, const struct cluster_m
 {
     explain(renewal, "\n  node %u at %s: ", node->id, node->address);
     if (answer->status == TORC_INVALID)
-        explain(renewal, "it cannot say whether it has data (an earlier version, or damaged)");
+        explain(renewal, "it cannot say whether it has data, and may be damaged");
     else if (answer->status != TORC_OK)
         explain(renewal, "%s",
                 answer->status == TORC_TIMEOUT ? "does not answer"

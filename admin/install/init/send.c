@@ -12,6 +12,7 @@
 #include "admin/install/init/saved.h"
 #include "admin/install/init/survey.h"
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 
 enum { TRY_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, YOUNG_MS_MAX = 6000, RESTART_MS_MIN = 10000 };
 
@@ -178,7 +179,7 @@ static enum outcome map_send(const struct admin_map_spec *spec,
 /*
  * Makes and sends the first map, with the highest feature level that all nodes support. An existing
  * cluster may have been made with a lower level. So if nodes already have a map, this looks for the
- * level at which they recognise the map as theirs.
+ * level at which they recognise the map as theirs, so that a script can repeat its `init` after any upgrade.
  */
 static enum outcome new_map_send(const struct admin_map_spec *spec,
                                  const struct admin_survey_answer *answers,
@@ -195,12 +196,10 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
         memcpy(levelled.nodes[i].zone, answers[i].zone, CLUSTER_ZONE_SIZE);
     }
     enum outcome outcome = OTHER_MAP;
-    for (uint32_t level = admin_survey_level(spec, answers);
-         level >= admin_map_level_min(spec) && outcome == OTHER_MAP; level--) {
-        levelled.feature_level = level;
-        const char *flaw = admin_map_make(&levelled, &first.map);
-        TORC_ASSERT(flaw ==
-                    NULL); /* The spec was checked, and the survey has checked the labels. */
+    for (levelled.feature_level = admin_survey_level(spec, answers);
+         outcome == OTHER_MAP && levelled.feature_level >= TORC_LEVEL_MIN &&
+         admin_map_make(&levelled, &first.map) == NULL;
+         levelled.feature_level--) {
         outcome = map_send(spec, answers, &first, sending, ret_reason, reason_size);
         admin_map_free(first.map);
     }

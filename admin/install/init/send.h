@@ -15,7 +15,7 @@ enum { ADMIN_INIT_OLD_NODE = 2 };
  * until all have accepted it or `deadline_ms` (admin_now_ms) has passed. A node that already has
  * the same map accepts it. Returns 0, or 1 with everything that is wrong in ret_reason, cut to its
  * size. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
- * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node cannot run the feature level that `spec` needs.
+ * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node or its data is below TORC_LEVEL_SERVED.
  * Hosts and zones in the map are those that the nodes report.
  */
 int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,

@@ -47,7 +47,8 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
         snprintf(ret_answer->zone, sizeof(ret_answer->zone), "%s", reply->zone);
         ret_answer->initialised = reply->initialised;
         ret_answer->uptime_ms = reply->uptime_ms;
-        ret_answer->level_max = reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max;
+        ret_answer->level_max = reply->level_max;
+        ret_answer->level = reply->level;
     }
     if (reply != NULL)
         torc__wire__status_reply__free_unpacked(reply, NULL);
@@ -104,16 +105,15 @@ bool admin_survey_has_old_node(const struct admin_map_spec *spec,
                                size_t text_size)
 {
     for (uint32_t i = 0; i < spec->node_count; i++) {
-        if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
+        const struct admin_survey_answer *answer = &answers[i];
+        const uint32_t level = answer->initialised ? answer->level : answer->level_max;
+        if (answer->status != TORC_OK || level >= TORC_LEVEL_SERVED)
             continue;
-        bool is_long = admin_map_level_min(spec) == CLUSTER_LEVEL_PLACES;
         snprintf(ret_text, text_size,
-                 "%s need feature level %u, and node %u at %s runs levels up to %u. Start a newer "
-                 "torc-shard there, or %s. No node has changed",
-                 is_long ? "addresses of more than 63 bytes" : "Raft and three-phase commit",
-                 admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
-                 answers[i].level_max,
-                 is_long ? "use shorter names" : "leave out --consensus and --commit");
+                 "node %u at %s is below feature level %d. %s. No node has changed",
+                 spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
+                 answer->initialised ? "It is part of a cluster, which `torc-admin upgrade` raises"
+                                     : "Start a newer torc-shard there");
         return true;
     }
     return false;

@@ -25,6 +25,7 @@ struct admin_survey_answer { /* The answer of one node of the spec. */
     uint64_t made_ms, birth; /* Birth of its cluster. 0: unknown. */
     uint64_t uptime_ms;
     uint32_t level_max; /* The highest feature level that the node supports. */
+    uint32_t level;     /* The level that its data is marked with. */
     /* If the node has no map: a node with a map that sends messages to it. 0: none. */
     uint32_t heard_node;
 };
@@ -53,8 +54,8 @@ enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
 uint32_t admin_survey_level(const struct admin_map_spec *spec,
                             const struct admin_survey_answer *answers);
 
-/* Returns true, and says so in *ret_text, if a node that has answered cannot run the feature level
- * that the spec needs. */
+/* Returns true, and says so in *ret_text, if a node that has answered cannot serve, because its program or
+ * its cluster is below TORC_LEVEL_SERVED. */
 bool admin_survey_has_old_node(const struct admin_map_spec *spec,
                                const struct admin_survey_answer *answers, char *ret_text,
                                size_t text_size);

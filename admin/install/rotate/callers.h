@@ -18,7 +18,7 @@ typedef void admin_rotate_visit(struct admin_rotate *rotation,
                                 const struct admin_rotate_caller *caller, void *context);
 
 /* Visits each connection that --without does not name, so a process comes several times. Waits for nodes that cannot
- * tell yet. Returns false if a node is too old to tell. */
+ * tell yet. Returns false if a node runs the previous release, which cannot tell. */
 bool admin_rotate_callers(struct admin_rotate *rotation, admin_rotate_visit *visit, void *context);
 
 bool admin_rotate_trusts(const struct admin_rotate_caller *caller, const struct net_key *key);

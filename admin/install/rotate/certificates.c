@@ -199,7 +199,7 @@ int admin_certificates_check(struct admin_rotate *rotation)
         return 0;
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
-        uint64_t expiry_s = router->report != NULL ? router->report->certificate_expiry_s : 0;
+        uint64_t expiry_s = router->report->certificate_expiry_s;
         if (admin_rotate_has_router(rotation, router) && expiry_s != 0 &&
             expiry_s != (uint64_t)present.expiry_s)
             admin_rotate_wait_for(rotation, "the router at %s still has another certificate",

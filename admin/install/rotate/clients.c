@@ -20,8 +20,7 @@ static int check_reports(struct admin_rotate *rotation)
     admin_rotate_need_routers(rotation);
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
-        if (admin_rotate_has_router(rotation, router) && router->report != NULL &&
-            router->report->old_logins != NULL &&
+        if (admin_rotate_has_router(rotation, router) && router->report->old_logins != NULL &&
             router->report->old_logins->users_version < rotation->users.record.version)
             admin_rotate_wait_for(rotation,
                                   "the router at %s has not reported the newest users yet",
@@ -35,11 +34,11 @@ static void old_logins_write(const struct admin_rotate *rotation, const struct a
                              bool with_past, char ret_text[ADMIN_SAID_SIZE])
 {
     char age[ADMIN_NUMBER_SIZE];
-    const Torc__Wire__OldLogins *old = router->report != NULL ? router->report->old_logins : NULL;
+    const Torc__Wire__OldLogins *old = router->report->old_logins;
     ret_text[0] = '\0';
     if (!admin_rotate_has_router(rotation, router) || rotation->users.record.user_count == 0)
         return;
-    if (old == NULL && with_past)
+    if (old == NULL && with_past) /* It runs the previous release. */
         admin_text_add(ret_text, ADMIN_SAID_SIZE,
                        "The router at %s is too old to tell who uses an old password. ",
                        router->address);

@@ -25,7 +25,7 @@ struct keys {
 
 static struct {                    /* The nodes' last answers about their callers. */
     bool is_seen[ACCESS_KEYS_MAX]; /* By the keys of the record: a process uses it now. */
-    bool is_blind;                 /* A node is too old to tell. */
+    bool has_previous_release;     /* A node runs it, and cannot tell. */
 } last_look;
 
 static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
@@ -139,7 +139,7 @@ static void need_callers(struct admin_rotate *rotation, admin_rotate_visit *visi
                          struct keys *keys)
 {
     memset(&last_look, 0, sizeof(last_look));
-    last_look.is_blind = !admin_rotate_callers(rotation, visit, keys);
+    last_look.has_previous_release = !admin_rotate_callers(rotation, visit, keys);
 }
 
 static void warn_of_unchecked(const struct admin_rotate *rotation)
@@ -147,9 +147,9 @@ static void warn_of_unchecked(const struct admin_rotate *rotation)
     for (size_t i = 0; i < rotation->without.count; i++)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s was not checked, and may be locked out.",
                    rotation->without.items[i]);
-    if (last_look.is_blind)
+    if (last_look.has_previous_release)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-                   "Nodes of an earlier version cannot tell which services and libtorc programs "
+                   "Nodes of the previous release cannot tell which services and libtorc programs "
                    "this locks out, such as the history's recorder.");
 }
 
@@ -246,7 +246,7 @@ static int switch_to_new(struct admin_rotate *rotation)
     if (keys_read(rotation, &keys) != 0)
         return 1;
     warn_of_unchecked(rotation);
-    for (uint32_t i = 0; i < record->key_count && !last_look.is_blind; i++) {
+    for (uint32_t i = 0; i < record->key_count && !last_look.has_previous_release; i++) {
         const struct access_key *key = &record->keys[i];
         if (!last_look.is_seen[i] && !is_old(&keys, key) && !is_among(key, keys.new) &&
             !admin_rotate_leaves_out(rotation, key))

@@ -33,8 +33,7 @@ int admin_rotate_look(struct admin_rotate *rotation)
     if (cluster_map_read(map, &rotation->map) != TORC_OK)
         return admin_fail("the cluster's map cannot be read; use the torc-admin of the nodes' "
                           "version");
-    if (admin_access_check_level(map, text) != TORC_OK ||
-        admin_access_read(map, &users->record, text) != TORC_OK)
+    if (admin_access_read(map, &users->record, text) != TORC_OK)
         return admin_fail("%s", text);
     return 0;
 }
@@ -73,11 +72,6 @@ bool admin_rotate_has_router(const struct admin_rotate *rotation, const struct a
 
 void admin_rotate_need_routers(struct admin_rotate *rotation)
 {
-    for (size_t i = 0; i < rotation->status.count; i++) {
-        const Torc__Wire__StatusReply *reply = rotation->status.nodes[i].reply;
-        if (reply != NULL && reply->level_max < CLUSTER_LEVEL_CONFIG)
-            return;
-    }
     if (!rotation->routers.is_complete)
         admin_rotate_wait_for(rotation, "the nodes of shard 0 are down or have only just "
                                         "started, so they may not know all routers");

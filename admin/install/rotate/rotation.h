@@ -61,7 +61,7 @@ bool admin_rotate_has_node(const struct admin_rotate *rotation,
                            const struct cluster_map_node *node);
 bool admin_rotate_has_router(const struct admin_rotate *rotation,
                              const struct admin_router *router);
-/* Waits for the list of routers to be complete, unless the nodes are too old to keep one. */
+/* Waits for the list of routers to be complete. */
 void admin_rotate_need_routers(struct admin_rotate *rotation);
 
 /* Prints the commands that install the invite on all hosts, and that restart them if `restarts`. */

@@ -37,15 +37,13 @@ static bool has_router(const void *context, const struct admin_router *router)
     const Torc__Wire__RouterReport *report = router->report;
     char value[ADMIN_SETUP_VALUE_SIZE], name[NET_ADDRESS_HOST_SIZE] = "";
     (void)gethostname(name, sizeof(name) - 1);
-    if ((report != NULL && strcmp(report->host, name) != 0) ||
-        (router->peer[0] != '\0' ? admin_setup_host_rank(router->peer) == 0 : report == NULL))
+    if (strcmp(report->host, name) != 0 ||
+        (router->peer[0] != '\0' && admin_setup_host_rank(router->peer) == 0))
         return false;
     for (size_t i = 0; i < stop->count; i++) {
         const struct admin_setup_process *process = stop->running[i];
         if (process->kind != ADMIN_SETUP_ROUTER)
             continue;
-        if (report == NULL)
-            return true;
         admin_setup_setting(process, "resp.tls_listen", value);
         bool is_elsewhere =
             net_address_is_loopback(value) && !net_address_equal(value, report->tls_listen);

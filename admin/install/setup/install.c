@@ -218,7 +218,6 @@ static int plan_amendments(const struct install *install, struct step *step)
     struct base_builder earlier_text = base_builder_empty(base_allocator_system());
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_setup_process_of(install->machine, earlier, process->kind, process->number, &before);
-    before.advertises = process->advertises;
     admin_setup_settings(install->machine, earlier, &before, &earlier_text);
     base_builder_append(&text, base_bytes_of(found.bytes, found.size));
     if (process->number > given.data.count)
@@ -242,13 +241,6 @@ static int plan_amendments(const struct install *install, struct step *step)
 static int plan_settings(const struct install *install, struct step *step)
 {
     struct admin_setup_process *process = &step->process;
-    char value[ADMIN_SETUP_VALUE_SIZE];
-    /* Routers before 0.17 refuse these settings. So a mere renewal adds none, and leaves a way back. */
-    process->advertises = access(process->settings, F_OK) != 0 ||
-                          admin_setup_setting(process, "resp.advertise", value)[0] != '\0' ||
-                          admin_setup_setting(process, "zone", value)[0] != '\0' ||
-                          (install->wishes->nodes == 0 &&
-                           (install->given.host != NULL || install->given.zone != NULL));
     admin_setup_settings(install->machine, install->wishes, process, &step->settings_text);
     step->settings.content = base_builder_bytes(&step->settings_text);
     step->settings.is_settings = true;

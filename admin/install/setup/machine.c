@@ -188,7 +188,7 @@ static void router_settings(const struct admin_setup_machine *machine,
     base_builder_format(out, "tls-key-file: '%s/tls.key'\ntls-auth-clients: no\n", machine->etc);
     base_builder_format(out, "key_file: '%s/router.key'\n", machine->etc);
     char address[NET_CLUSTER_SEED_SIZE];
-    if (process->advertises && wishes->host != NULL &&
+    if (wishes->host != NULL &&
         admin_host_address(wishes->host, admin_setup_port(wishes, process), address))
         base_builder_format(out, "resp.advertise: '%s'\n", address + strlen("tcp://"));
     unsigned cluster_port = admin_setup_cluster_port(wishes, process);
@@ -198,7 +198,7 @@ static void router_settings(const struct admin_setup_machine *machine,
         write_moved_for_previous_release(out);
     }
     /* Beside a node, a router has that node's zone. */
-    if (process->advertises && wishes->zone != NULL && wishes->nodes == 0)
+    if (wishes->zone != NULL && wishes->nodes == 0)
         base_builder_format(out, "zone: '%s'\n", wishes->zone);
 }
 

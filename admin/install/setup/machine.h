@@ -38,7 +38,6 @@ struct admin_setup_process {
     char unit[32];   /* "torc-node@1" */
     char settings[PATH_MAX], log[PATH_MAX], pid_file[PATH_MAX];
     char dir[PATH_MAX]; /* Only for a node. */
-    bool advertises;    /* Only for a router: its settings say under which name clients reach it. */
 };
 
 /* `dir` is the absolute path of --dir. NULL: the places and users of the packages. It changes nothing. */

@@ -289,8 +289,7 @@ int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
     settle(&wishes->routers, earlier->routers, 1);
     settle(&wishes->resp_port, earlier->resp_port, RESP_PORT);
     settle(&wishes->cluster_port, earlier->cluster_port, ADMIN_SETUP_UNSET);
-    if (wishes->cluster_port ==
-        0) /* Earlier versions refuse a stored option that they do not know. */
+    if (wishes->cluster_port == 0) /* The option takes the port away. */
         wishes->cluster_port = ADMIN_SETUP_UNSET;
     settle(&wishes->memory, earlier->memory, ADMIN_SETUP_UNSET);
     wishes->zone = wishes->zone != NULL ? wishes->zone : earlier->zone;

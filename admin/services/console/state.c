@@ -52,7 +52,7 @@ static void number_set(json_t *object, const char *name, uint64_t number)
 
 /* ---- Nodes ---- */
 
-/* Nodes of earlier versions lack some counters, which are null then. */
+/* A node that takes part in nothing lacks the counters, which are null then. */
 static json_t *counter_json(const Torc__Wire__StatusReply *reply, const char *name)
 {
     for (size_t i = 0; i < reply->n_counters; i++) {
@@ -221,8 +221,6 @@ static void balancing_add(json_t *state, const struct admin_view *view)
     for (uint32_t i = 0; i < balancing->decision_count; i++)
         json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
     json_object_set_new(state, "decisions", decisions);
-    json_object_set_new(state, "keeps_decisions",
-                        json_boolean(view->map.feature_level >= CLUSTER_LEVEL_BALANCE));
     json_object_set_new(state, "balanced_by", json_string(cluster_measure_name(balancing->by)));
     json_t *balancer = admin_balancer_json(&view->status);
     if (json_is_object(balancer))

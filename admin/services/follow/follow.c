@@ -92,8 +92,6 @@ static int cluster_check(struct follower *follower)
     const struct cluster_map *map = &site->view->map;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     uint64_t count;
-    if (admin_level_require(map->feature_level, CLUSTER_LEVEL_HISTORY, "--follow") != 0)
-        return 1;
     if (admin_follow_is_marked(site->view)) {
         for (int i = 0; i < FIRST_READS_MAX && outcome == ADMIN_FOLLOW_AGAIN; i++)
             outcome = admin_follow_site_read(site);

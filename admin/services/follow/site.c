@@ -256,10 +256,7 @@ bool admin_follow_site_find_functions(struct admin_follow_site *site, bool *ret_
 bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_count)
 {
     const struct admin_view *view = site->view;
-    bool has_functions;
     uint64_t count = 0;
-    if (!admin_follow_site_find_functions(site, &has_functions))
-        return false;
     admin_view_refresh_patiently(site->view);
     for (uint32_t i = 1; i < view->map.group_count; i++) {
         const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[i]);
@@ -273,8 +270,7 @@ bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_
         }
         count += status->keys;
     }
-    /* From level 23 on, the shards themselves leave the row of the functions out. */
-    *ret_count = count - (has_functions && view->map.feature_level < CLUSTER_LEVEL_COSTS);
+    *ret_count = count;
     return true;
 }
 

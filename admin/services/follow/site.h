@@ -86,7 +86,7 @@ enum admin_follow_outcome admin_follow_site_run_all(struct admin_follow_site *si
 bool admin_follow_site_find_functions(struct admin_follow_site *site,
                                       bool *ret_has_some) TORC_MUST_CHECK;
 /* Adds up the shards' own counts of keys, without the row of the functions. Its time does not depend on the data.
- * It may lack the last commit. Below feature level 23 it includes the position and stored scripts. */
+ * It may lack the last commit. */
 bool admin_follow_site_count_rows(struct admin_follow_site *site,
                                   uint64_t *ret_count) TORC_MUST_CHECK;
 /* Counts exactly, by a walk over all keys. */

@@ -1,7 +1,6 @@
 #include "admin/services/record/claim.h"
 
 #include "admin/data/points/lineage.h"
-#include "lib/base/level_refusal.h"
 #include "ring/cluster/settings.h"
 #include "shard/node/backup/steps.h"
 
@@ -52,12 +51,8 @@ static void settings_follow(struct recorder_claim *claim, struct recorder_contex
 static bool cluster_fits(const struct cluster_map *map, const struct admin_history_head *head,
                          struct cut_failure *failure)
 {
-    if (map->feature_level < CLUSTER_LEVEL_HISTORY)
-        (void)cut_fail(
-            failure, "%s",
-            base_level_refusal(map->feature_level, CLUSTER_LEVEL_HISTORY, "a history").text);
-    else if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
-                                   head->vnode_bits != map->vnode_bits))
+    if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
+                              head->vnode_bits != map->vnode_bits))
         (void)cut_fail(failure, "the archive has the history of another cluster. Give each "
                                 "cluster an archive of its own");
     else if (admin_history_recoveries(head->recovery) > map->recovery.ended)

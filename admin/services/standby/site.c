@@ -23,7 +23,6 @@
 #include "admin/services/standby/spool.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
-#include "lib/base/level_refusal.h"
 #include "ring/cluster/settings.h"
 
 enum {
@@ -240,10 +239,6 @@ int admin_site_open(struct admin_site *site, const struct admin_target_options *
     int code = admin_view_open(&site->view, where);
     if (code != 0)
         return code;
-    if (site->view.map.feature_level < CLUSTER_LEVEL_HISTORY)
-        return admin_refuse("%s", base_level_refusal(site->view.map.feature_level,
-                                                     CLUSTER_LEVEL_HISTORY, "a standby")
-                                      .text);
     ssize_t drawn = getrandom(&config.seed, sizeof(config.seed), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(config.seed));
     site->loader = admin_loader_new(&config);

@@ -9,7 +9,7 @@ enum { SETTLE_MS = 5000 };
 
 _Static_assert((int)SETTLE_MS >= (int)WIRE_ROSTER_SILENT_MS, "the roster is complete first");
 
-/* The row exists while the node expects routers. Earlier versions ignore it. */
+/* The row exists while the node expects routers. */
 static const uint8_t expected_key[] = {'m', 'r', 'o', 'u', 't'};
 
 struct node_routers {
@@ -91,12 +91,10 @@ void node_routers_map_changed(struct node_routers *routers)
 /* ---- Messages ---- */
 
 static struct node_router_origin origin_of(const struct node_core *node,
-                                           const struct access_caller *caller, uint64_t route,
-                                           uint32_t instance)
+                                           const struct access_caller *caller, uint32_t instance)
 {
     return (struct node_router_origin){
         .instance = instance,
-        .route = route,
         .peer = caller->address == NULL ? "" : caller->address,
         .key = caller->proof == ACCESS_PROOF_KEY
                    ? access_record_find_key(&node->access.record, caller->key)
@@ -120,25 +118,19 @@ static void calls_add(struct node_routers *routers, const struct access_caller *
 }
 
 void node_routers_map_request(struct node_routers *routers, const struct access_caller *caller,
-                              uint64_t route, uint32_t instance,
-                              const Torc__Wire__MapRequest *request)
+                              uint32_t instance, const Torc__Wire__MapRequest *request)
 {
     struct node_core *node = routers->node;
     if (request->calls != NULL)
         calls_add(routers, caller, request->calls);
-    if (request->report ==
-        NULL) { /* An idle router of an earlier version sends only these probes. */
-        node_router_table_hear(&routers->table, route, node->now_ms);
-        return;
-    }
-    if (!routers->takes_reports || !may_be_router(node, caller))
+    if (request->report == NULL || !routers->takes_reports || !may_be_router(node, caller))
         return;
     if (!wire_router_report_fits(request->report)) {
         node->counters.refused_malformed++;
         return;
     }
     routers->expects = true;
-    if (!node_router_table_report(&routers->table, origin_of(node, caller, route, instance),
+    if (!node_router_table_report(&routers->table, origin_of(node, caller, instance),
                                   request->report, node->now_ms))
         routers->full_until_ms = node->now_ms + WIRE_ROUTER_SILENT_MS;
 }
@@ -179,19 +171,6 @@ void node_routers_answer(struct node_routers *routers, const struct access_calle
         node_roster_answer_free(&routers->roster, answer);
 }
 
-/* Only routers ask for explanations of slow requests, and libtorc programs have keys of other roles. */
-void node_routers_hello(struct node_routers *routers, const struct access_caller *caller,
-                        uint64_t route, uint32_t instance, const Torc__Wire__Hello *hello)
-{
-    const struct node_core *node = routers->node;
-    bool is_router = access_caller_role(caller, &node->access.record) == ACCESS_ROLE_ROUTER ||
-                     (hello->explain_ms != 0 && may_be_router(node, caller));
-    if (is_router && !hello->sends_reports &&
-        !node_router_table_greet(&routers->table, origin_of(node, caller, route, instance),
-                                 node->now_ms))
-        routers->full_until_ms = node->now_ms + WIRE_ROUTER_SILENT_MS;
-}
-
 void node_routers_key_refused(struct node_routers *routers, const uint8_t key[ACCESS_KEY_SIZE],
                               const char *peer)
 {
@@ -219,20 +198,9 @@ void node_routers_forget(struct node_routers *routers, uint64_t route,
 
 /* ---- Looking ---- */
 
-/* A busy router of an earlier version sends only requests. They must not pay for this table, so their times
- * are fetched here. */
 void node_routers_refresh(struct node_routers *routers)
 {
-    struct node_router_table *table = &routers->table;
-    for (size_t i = 0; i < table->count; i++) {
-        const struct node_requester *requester =
-            table->list[i].report != NULL
-                ? NULL
-                : node_find_requester(routers->node, table->list[i].route);
-        if (requester != NULL)
-            node_router_table_hear(table, requester->route, requester->heard_ms);
-    }
-    node_router_table_prune(table, routers->node->now_ms);
+    node_router_table_prune(&routers->table, routers->node->now_ms);
 }
 
 const struct node_router_table *node_routers_table(const struct node_routers *routers)
@@ -268,7 +236,7 @@ Torc__Wire__RouterTable *node_routers_message_new(struct node_routers *routers)
     const struct node_core *node = routers->node;
     node_routers_refresh(routers);
     size_t count = routers->table.count;
-    if (count == 0 && !routers->takes_reports)
+    if (!routers->takes_reports)
         return NULL;
     Torc__Wire__RouterTable *message = base_alloc(node->allocator, message_size(count));
     Torc__Wire__KnownRouter *rows = (Torc__Wire__KnownRouter *)(message + 1);

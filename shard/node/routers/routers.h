@@ -2,8 +2,8 @@
  * shard/node/routers/routers -- knows which routers serve, are refused or have gone
  * (docs/understand/routers.md).
  *
- * Routers report only to the nodes of the placement group. Every node notices the routers of earlier versions
- * that greet it. The list is in memory; the node stores only whether the cluster has had a router.
+ * Routers report only to the nodes of the placement group. The list is in memory; the node
+ * stores only whether the cluster has had a router.
  */
 #ifndef TORC_SHARD_NODE_ROUTERS_ROUTERS_H
 #define TORC_SHARD_NODE_ROUTERS_ROUTERS_H
@@ -20,13 +20,10 @@ void node_routers_map_changed(struct node_routers *routers);
 /* Needs no timer of its own: other timers wake the node twice a second. */
 void node_routers_turn(struct node_routers *routers);
 
-/* Call these two for each MAP_REQUEST and HELLO that no node has sent. `instance` is the incarnation in the
+/* Call this for each MAP_REQUEST that no node has sent. `instance` is the incarnation in the
  * envelope. */
 void node_routers_map_request(struct node_routers *routers, const struct access_caller *caller,
-                              uint64_t route, uint32_t instance,
-                              const Torc__Wire__MapRequest *request);
-void node_routers_hello(struct node_routers *routers, const struct access_caller *caller,
-                        uint64_t route, uint32_t instance, const Torc__Wire__Hello *hello);
+                              uint32_t instance, const Torc__Wire__MapRequest *request);
 /* Answers any MAP_REQUEST, with the roster if a router asks for it. */
 void node_routers_answer(struct node_routers *routers, const struct access_caller *caller,
                          uint64_t route, uint32_t instance, const Torc__Wire__MapRequest *request);

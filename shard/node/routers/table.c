@@ -51,13 +51,10 @@ void node_router_table_forget(struct node_router_table *table, uint32_t instance
         remove_at(table, at);
 }
 
-/* A router without reports never says that it stops, so its silence must not look like a crash. */
 void node_router_table_prune(struct node_router_table *table, uint64_t now_ms)
 {
     for (size_t i = table->count; i-- > 0;) {
-        uint64_t kept_ms =
-            table->list[i].report == NULL ? WIRE_ROUTER_SILENT_MS : NODE_ROUTER_KEPT_MS;
-        if (node_router_silent_ms(&table->list[i], now_ms) >= kept_ms)
+        if (node_router_silent_ms(&table->list[i], now_ms) >= NODE_ROUTER_KEPT_MS)
             remove_at(table, i);
     }
 }
@@ -102,7 +99,6 @@ static struct node_router *hear(struct node_router_table *table, struct node_rou
         table->list[at] = (struct node_router){.instance = origin.instance};
     }
     struct node_router *router = &table->list[at];
-    router->route = origin.route;
     router->heard_ms = now_ms;
     router->is_refused = false;
     router->has_key = origin.key != NULL;
@@ -188,23 +184,6 @@ bool node_router_table_report(struct node_router_table *table, struct node_route
     router->report = base_alloc(table->allocator, router->report_size);
     torc__wire__router_report__pack(report, router->report);
     return true;
-}
-
-bool node_router_table_greet(struct node_router_table *table, struct node_router_origin origin,
-                             uint64_t now_ms)
-{
-    return hear(table, origin, now_ms) != NULL;
-}
-
-void node_router_table_hear(struct node_router_table *table, uint64_t route, uint64_t heard_ms)
-{
-    for (size_t i = 0; i < table->count; i++) {
-        struct node_router *router = &table->list[i];
-        if (router->route == route && router->report == NULL && router->heard_ms < heard_ms) {
-            router->heard_ms = heard_ms;
-            router->is_refused = router->is_refused && heard_ms <= router->refused_ms;
-        }
-    }
 }
 
 void node_router_table_refuse(struct node_router_table *table, const uint8_t key[ACCESS_KEY_SIZE],

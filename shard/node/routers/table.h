@@ -17,14 +17,12 @@ enum { NODE_ROUTER_KEPT_MS = 24 * 60 * 60 * 1000 }; /* After its last message. *
 /* The sender of a message, as its connection and its envelope show it. */
 struct node_router_origin {
     uint32_t instance;
-    uint64_t route;
     const char *peer;             /* Its IP address. "": unknown. */
     const struct access_key *key; /* NULL: it has no access key. */
 };
 
 struct node_router {
     uint32_t instance;
-    uint64_t route;
     uint64_t place; /* A hash of its machine and ports. */
     uint64_t name;  /* A hash of its id, host name and port numbers. 0: these do not identify it. */
     uint64_t heard_ms; /* Its last admitted message. */
@@ -34,7 +32,7 @@ struct node_router {
     struct access_key key;
     char peer[SHARD_CALLER_ADDRESS_SIZE];
     char id[WIRE_ROUTER_TEXT_SIZE];
-    uint8_t *report; /* The last one, packed. NULL: the router's version sends none. */
+    uint8_t *report; /* The last one, packed. */
     size_t report_size;
 };
 
@@ -50,11 +48,6 @@ void node_router_table_fini(struct node_router_table *table);
  * table is full of routers that serve. */
 bool node_router_table_report(struct node_router_table *table, struct node_router_origin origin,
                               const Torc__Wire__RouterReport *report, uint64_t now_ms);
-/* Notes a router of a version that sends no reports. Returns as above. */
-bool node_router_table_greet(struct node_router_table *table, struct node_router_origin origin,
-                             uint64_t now_ms);
-/* Notes that such a router has sent something along this route at this time. */
-void node_router_table_hear(struct node_router_table *table, uint64_t route, uint64_t heard_ms);
 /* Notes that the node has refused a connection or a message with this key from this IP address. */
 void node_router_table_refuse(struct node_router_table *table, const uint8_t key[ACCESS_KEY_SIZE],
                               const char *peer, uint64_t now_ms);

@@ -4,6 +4,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "shard/machine/state/settings.h"
 #include "tests/lib/machine_fixture.h"
 #include "tests/unit/lib/collection/on_machine.h"
@@ -34,7 +35,7 @@ static void load(struct base_bytes items)
     static struct fixture fixture;
     static uint8_t request[WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE + INPUT_SIZE_MAX];
     on_machine_init(&fixture, 128 /* page size */);
-    fixture.level = CLUSTER_LEVEL_HISTORY;
+    fixture.level = TORC_LEVEL_MAX;
     mark(&fixture, 1, WIRE_MARK_STANDBY);
     for (uint64_t number = 1; number <= 3; number++) {
         const struct wire_op op = {.type = WIRE_OP_LOAD, .a = 1, .b = 1, .value = items};

@@ -70,10 +70,9 @@ function decisionParts({ number, time_ms: ms, text }) {
 }
 
 /** @param {Cluster} cluster */
-function showDecisions({ decisions, keeps_decisions: keeps }) {
+function showDecisions({ decisions }) {
   if (decisions.length === 0) {
-    const none = "The cluster map has no decision yet.";
-    show("decisions", remark(keeps ? none : "The cluster map keeps decisions from feature level 16 on: `torc-admin upgrade`."));
+    show("decisions", remark("The cluster map has no decision yet."));
     return;
   }
   show("decisions", el("ol.decisions", [...decisions].reverse().map((decision) => el("li", decision.moves !== "vnodes"

@@ -59,11 +59,9 @@ export function clientTiles(series, { clients }) {
  * Says what the latency leaves out.
  * @param {Cluster} cluster
  */
-function caveat({ routers, clients }) {
+function caveat({ routers }) {
   const serving = routers.filter((router) => router.state === "serving");
   const held = sum(serving, (router) => router.throttled_clients || 0);
-  const old = serving.length - clients.by_router.length;
-  if (old > 0) return `without ${plural(old, "router")} of a version before 0.23.0`;
   if (held > 0) return `routers hold back ${plural(held, "client")}, whose unread commands wait longer`;
   return "from a command's arrival until its reply";
 }

@@ -33,7 +33,6 @@
  * @property {Shard[]} shards Ascending, with shard 0.
  * @property {Ring} ring
  * @property {Decision[]} decisions The oldest first.
- * @property {boolean} keeps_decisions The feature level is high enough for that.
  * @property {string} balanced_by vnodes, size or load.
  * @property {Order | null} order The last one.
  * @property {Balancer | null} balancer

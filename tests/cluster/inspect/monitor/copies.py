@@ -1,7 +1,6 @@
 #!/usr/bin/python3 -B
-"""A replica of an old cluster loses a key of a vnode that is arriving. The move notices that, and later the upgrade."""
+"""A replica loses a key of a vnode that is arriving, and the move notices that."""
 
-import json
 import os
 import signal
 import subprocess
@@ -13,14 +12,13 @@ from tests.cluster.lib.watched import Cluster, Prometheus, get
 HOLE = 3  # The node that loses the key.
 
 
-def create_old(cluster):
+def create(cluster):
     # Each step depends on who leads. An election or a busy disk must not change that.
     cluster.settings = {"slow_handover": False, "leader_balance": False, "election_timeout_ms": 2000}
-    words = ["tests/cluster/inspect/monitor/old_init", cluster.id]
     for node in 1, 2, 3:
         cluster.start(node, node)
-        words += [cluster.at(node), cluster.storages[node]]
-    subprocess.run(words, check=True)
+    listed = ",".join(f"{node}={cluster.at(node)}={cluster.storages[node]}" for node in (1, 2, 3))
+    cluster.admin("init", "--cluster", cluster.id, "--shards", 2, "--vnodes", 2, nodes=[listed], expect=0)
     cluster.start_router(cluster.addresses())
     wait_until(cluster.serves, "the new cluster serves")
     cluster.client().flushall()
@@ -59,32 +57,11 @@ def a_moved_vnode_differs(cluster, prometheus):
     prometheus.wait_for_end(("TorcCopyDiffers", cluster.http(1)))
 
 
-def a_replica_differs(cluster, prometheus):
-    lead(cluster, 2, 2)
-    for option in "--dry-run", "--yes":
-        assert "warning: The level rises" in cluster.admin("upgrade", option, expect=0)[1]
-    cluster.wait_logged(1, "event=level_raised node=1")
-
-    def names_the_hole():
-        """On a busy machine node 2 may hand over by itself. While HOLE leads, the two others seem to differ."""
-        lead(cluster, 2, 2)
-        return ("replica_differs", HOLE) in cluster.problems()
-
-    wait_until(names_the_hole, "the hole is named")
-    cluster.wait_problem("replica_differs", HOLE)
-    prometheus.wait_for(("TorcCopyDiffers", cluster.http(HOLE)))
-    cluster.admin("replica", "replace", 2, HOLE, "--yes", expect=0)
-    cluster.wait_problem_ends("replica_differs")
-    prometheus.wait_for_end(("TorcCopyDiffers", cluster.http(HOLE)))
-    assert json.loads(cluster.admin("verify", "--json")[1])["keys"] == 400
-
-
 def a_key_is_lost(cluster):
     prometheus = Prometheus(cluster, {"torc": map(cluster.http, (1, 2, 3))})
-    create_old(cluster)
+    create(cluster)
     wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
     a_moved_vnode_differs(cluster, prometheus)
-    a_replica_differs(cluster, prometheus)
 
 
 processes.run(a_key_is_lost, kind=Cluster)

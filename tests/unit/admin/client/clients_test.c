@@ -47,9 +47,8 @@ Test(admin_clients, only_a_router_that_serves_and_reports_counts)
                                           {.client_report = NULL}};
     struct admin_router list[] = {{.instance = 10, .report = &reports[0]},
                                   {.state = WIRE_ROUTER_UNREACHABLE, .report = &reports[1]},
-                                  {.report = &reports[2]},
-                                  {.report = NULL}};
-    const struct admin_routers routers = {.list = list, .count = 4};
+                                  {.report = &reports[2]}};
+    const struct admin_routers routers = {.list = list, .count = 3};
     cr_assert_str_eq(admin_clients_text(&status, &routers, ADMIN_CLIENTS_OF_ROUTERS, text),
                      "mean 2.0 ms, p99 2.5 ms; no errors in the last 10 s");
     json_t *json = admin_clients_json(&status, &routers);

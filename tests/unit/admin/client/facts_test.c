@@ -43,7 +43,7 @@ static void end(void)
 
 TestSuite(admin_facts, .init = begin, .fini = end);
 
-/* Nodes of earlier versions tell no usage. */
+/* The leaders tell no usage. */
 Test(admin_facts, without_usage_the_status_gives_the_sizes)
 {
     admin_facts_of(&view, NULL /* usage */, &facts);

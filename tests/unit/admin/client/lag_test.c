@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-/* An earlier version sends no lags, and nothing makes a node send as many lags as members. */
+/* Nothing makes a node send as many lags as members. */
 Test(admin_lag, is_known_only_for_the_members_that_have_one)
 {
     Torc__Wire__Replica voter = {.id = 7, .voter = true}, learner = {.id = 8};

@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/admin/three_nodes.h"
 
@@ -15,7 +16,7 @@ static void start(uint32_t nodes, uint32_t shards)
     set_up();
     simple_map_init(&map, nodes, shards, 8 /* vnode_bits */);
     snprintf(map.nodes[0].host, sizeof(map.nodes[0].host), "a");
-    map.feature_level = CLUSTER_LEVEL_PLACES;
+    map.feature_level = TORC_LEVEL_MAX;
     status.map = simple_map_message(&map);
     cluster_map_fini(&map);
     lead(0 /* node */, 1 /* group */, 2 /* round */);

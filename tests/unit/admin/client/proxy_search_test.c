@@ -6,7 +6,7 @@
 enum { NODES = 5 };
 
 static struct fake {
-    bool is_old, is_silent, misses_target, reaches_target;
+    bool is_silent, misses_target, reaches_target;
     unsigned questions, forwards;
 } fakes[NODES + 1];
 static unsigned silent_probes = 2; /* So many direct probes of node 1 get no answer. */
@@ -31,12 +31,9 @@ static const ProtobufCMessage *map_reply(void)
 
 static const ProtobufCMessage *status_of(uint32_t node)
 {
-    static char name[] = "forwarded_messages";
-    static Torc__Wire__Counter counter = {.name = name}, *counters = &counter;
     static Torc__Wire__SilentPeer peer = {.node = 1}, *peers = &peer;
-    static Torc__Wire__StatusReply reply = {.counters = &counters, .silent_peers = &peers};
+    static Torc__Wire__StatusReply reply = {.silent_peers = &peers};
     reply.node = node;
-    reply.n_counters = !fakes[node].is_old;
     reply.n_silent_peers = fakes[node].misses_target;
     return &reply.base;
 }
@@ -69,11 +66,11 @@ static bool search(uint32_t present_proxy, uint64_t seed)
 
 Test(admin_proxy_search, only_a_node_that_can_forward_gets_a_forward)
 {
-    fakes[2].is_old = fakes[3].misses_target = fakes[4].is_silent = fakes[5].reaches_target = true;
+    fakes[3].misses_target = fakes[4].is_silent = fakes[5].reaches_target = true;
     for (uint64_t seed = 0; seed < 20; seed++)
         cr_assert(search(0, seed) && path.proxy == 5);
     cr_assert(path.node == 1 && path.cluster.bytes[0] == 7 && path.proxy_address[0] == '5');
-    cr_assert(fakes[2].forwards == 0 && fakes[3].forwards == 0 && fakes[4].questions == 0);
+    cr_assert(fakes[3].forwards == 0 && fakes[4].questions == 0);
 }
 
 Test(admin_proxy_search, a_dead_node_loses_its_proxy)

@@ -55,7 +55,6 @@ static void start(void)
         replies[i] = &nodes[i].reply;
         torc__wire__status_reply__init(replies[i]);
         replies[i]->node = i + 1;
-        replies[i]->level_max = CLUSTER_LEVEL_BALANCE;
     }
     tell(1, 1, 0, 2);
     tell(2, 2, 2, 2);
@@ -140,18 +139,6 @@ Test(admin_usage, gaps_are_explained)
     cr_assert(!usage.knows_bytes && usage.vnodes[3].group == 0);
     nodes[2].reply.n_usage = 0;
     make_table();
-    cr_assert(!usage.has_old_leader && usage.vnodes[0].usage.bytes == 100);
+    cr_assert(usage.vnodes[0].usage.bytes == 100);
     cr_assert_str_eq(usage.why_no_load, "shard 2 has no leader that answers");
-
-    Torc__Wire__ReplicaStatus leader = TORC__WIRE__REPLICA_STATUS__INIT, *list[] = {&leader};
-    leader.group = 2;
-    leader.role = CONSENSUS_LEADER;
-    leader.serving = true;
-    nodes[2].reply.n_replicas = 1;
-    nodes[2].reply.replicas = list;
-    nodes[2].reply.level_max = CLUSTER_LEVEL_BALANCE - 1;
-    make_table();
-    cr_assert(usage.has_old_leader);
-    cr_assert_str_eq(usage.why_no_bytes,
-                     "node 3 leads shard 2 and runs version 0.15.0, which does not measure vnodes");
 }

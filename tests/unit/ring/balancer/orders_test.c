@@ -52,14 +52,14 @@ Test(balancer, a_new_leader_yields_too)
     rig_fini(&rig);
 }
 
-static void order_and_cancel(enum cluster_cause cause)
+static void order_and_cancel(void)
 {
     start_skewed();
     cr_assert_eq(rig_run(&rig, RIG_AFTER_S), BALANCER_ORDERS);
     rig_apply(&rig);
     rig_run(&rig, 1);
     for (uint32_t v = 0; v < RIG_VNODES; v++)
-        rig_order(&rig, v, rig.map.owners[v], cause);
+        rig_order(&rig, v, rig.map.owners[v], CLUSTER_CAUSE_CANCEL);
     cr_assert_eq(rig_run(&rig, 10 * RIG_AFTER_S), BALANCER_CANCELLED);
 }
 
@@ -74,10 +74,10 @@ Test(balancer, keeps_to_a_cancel)
     rig_fini(&rig);
 }
 
-/* An older tool cancels without a decision. The operator's next order ends the wait. */
-Test(balancer, notices_a_cancel_without_a_decision)
+/* The operator's next order ends the wait. */
+Test(balancer, a_new_order_ends_the_hold_of_a_cancel)
 {
-    order_and_cancel(0);
+    order_and_cancel();
     rig_order(&rig, 1, 3, CLUSTER_CAUSE_OPERATOR);
     rig_settle(&rig);
     cr_assert_eq(rig_run(&rig, 3 * RIG_AFTER_S), BALANCER_ORDERS);

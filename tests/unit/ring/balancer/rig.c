@@ -27,7 +27,6 @@ void rig_init(struct rig *rig, enum cluster_measure by)
     simple_map_init(&rig->map, RIG_NODES, RIG_SHARDS, 6);
     mark_used(&rig->map);
     rig->map.version = 2;
-    rig->map.feature_level = CLUSTER_LEVEL_BALANCE;
     rig->map.balancing = (struct cluster_balancing){
         .is_chosen = true,
         .by = by,

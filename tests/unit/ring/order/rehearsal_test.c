@@ -98,7 +98,6 @@ static uint32_t draw(uint32_t min, uint32_t max)
 /* Gives any kind of order, and sometimes cancels it later. False: it has ended. */
 static bool draw_order(void)
 {
-    static struct cluster_order unstored;
     rig_init((struct rig_shape){draw(4, 6), draw(1, 3), draw(2, 14), 7});
     for (uint32_t v = 0; v < 1U << rig.map.vnode_bits; v++) {
         rig_vnodes[v].usage.bytes = draw(0, draw(0, 30) == 0 ? 8 * MIB : MIB);
@@ -111,15 +110,10 @@ static bool draw_order(void)
         kind == CLUSTER_ORDER_GROW ? 0 : 1U << draw(0, 3);
     rig_set_liveness(wish.dead, CLUSTER_SILENT);
     const uint32_t variant = draw(0, 4);
-    if (variant == 0) {
-        unstored = (struct cluster_order){0};
-        rig.order = &unstored;
-        rig.map.feature_level = CLUSTER_LEVEL_ORDERS - 1;
-    }
     cr_assert_eq(rig_give(wish), TORC_OK);
     if (variant <= 2)
         return true;
-    for (uint32_t i = draw(0, 12); i > 0 && cluster_order_is_under_way(rig.order); i--) {
+    for (uint32_t i = draw(0, 12); i > 0 && cluster_order_is_under_way(&rig.map.order); i--) {
         if (!rig_step())
             rig_work(draw(1, 10));
     }

@@ -32,9 +32,8 @@ uint32_t rig_add_machine(uint32_t nodes)
 
 void rig_init(struct rig_shape shape)
 {
-    rig = (struct rig){.order = &rig.map.order};
+    rig = (struct rig){0};
     simple_map_init(&rig.map, 3, shape.shards, shape.vnode_bits);
-    rig.map.feature_level = CLUSTER_LEVEL_ORDERS;
     for (uint32_t i = 0; i < shape.machines; i++)
         rig_add_machine(shape.nodes_each);
     for (uint32_t i = 0; i < 3 * rig.map.group_count; i++) {
@@ -92,13 +91,13 @@ enum torc_status rig_give(struct rig_wish wish)
 {
     const char *text;
     const struct cluster_order order = rig_order_of(wish);
-    return cluster_order_give(rig.order, &rig.map, &order, &text);
+    return cluster_order_give(&rig.map.order, &rig.map, &order, &text);
 }
 
 enum torc_status rig_cancel(void)
 {
     const char *text;
-    return cluster_order_cancel(rig.order, &text);
+    return cluster_order_cancel(&rig.map.order, &text);
 }
 
 struct order_facts rig_facts(void)
@@ -107,7 +106,7 @@ struct order_facts rig_facts(void)
     for (uint32_t at = 0; at < rig.map.node_count; at++)
         nodes[at] = rig.nodes[rig.map.nodes[at].id];
     return (struct order_facts){
-        .map = &rig.map, .order = rig.order, .nodes = nodes, .vnodes = rig_vnodes};
+        .map = &rig.map, .order = &rig.map.order, .nodes = nodes, .vnodes = rig_vnodes};
 }
 
 static void apply(const Torc__Wire__Place *place)
@@ -125,14 +124,10 @@ bool rig_step(void)
         rig.changes = order_step(&facts, &rig.verdict);
     if (rig.changes == NULL)
         return false;
-    const Torc__Wire__Place *change = order_changes_next(rig.changes, rig.order);
-    bool is_stored = rig.order == &rig.map.order;
-    if (change != NULL &&
-        (is_stored || change->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER))
+    const Torc__Wire__Place *change = order_changes_next(rig.changes, &rig.map.order);
+    if (change != NULL)
         apply(change);
-    if (change != NULL && !is_stored)
-        cluster_order_advance(rig.order, change);
-    if (order_changes_next(rig.changes, rig.order) == NULL)
+    if (order_changes_next(rig.changes, &rig.map.order) == NULL)
         drop_changes();
     return true;
 }
@@ -223,10 +218,10 @@ void rig_work(uint32_t count)
 
 bool rig_run_to(enum cluster_step step)
 {
-    for (unsigned waits = 0; rig.order->step < step && waits < 8;) {
+    for (unsigned waits = 0; rig.map.order.step < step && waits < 8;) {
         waits = rig_step() ? 0 : waits + 1;
         if (waits > 0)
             rig_work(UINT32_MAX);
     }
-    return rig.order->step >= step;
+    return rig.map.order.step >= step;
 }

@@ -12,7 +12,6 @@ enum { MIB = 1 << 20, RIG_NODES_MAX = 300 };
 
 struct rig {
     struct cluster_map map;
-    struct cluster_order *order; /* The map's, unless a test keeps one as a tool does. */
     uint32_t last_node, machine_count;
     uint32_t machines[RIG_NODES_MAX]; /* This and the next are by the ids of the nodes. */
     struct order_node nodes[RIG_NODES_MAX];

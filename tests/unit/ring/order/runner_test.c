@@ -49,7 +49,7 @@ static void report(uint64_t span_ms)
 
 static const Torc__Wire__Place *turn(void)
 {
-    uint64_t due_ms = order_runner_due_ms(runner, rig.order);
+    uint64_t due_ms = order_runner_due_ms(runner, &rig.map.order);
     now_ms = due_ms > now_ms ? due_ms : now_ms;
     return order_runner_turn(runner, rig_facts(), now_ms);
 }
@@ -59,15 +59,15 @@ Test(order_runner, plans_only_with_fresh_reports_and_repeats_a_lost_change)
     begin();
     report(0);
     cr_assert_null(turn());
-    cr_assert_eq(order_runner_progress(runner, rig.order)->verdict.wait, ORDER_WAIT_REPORT);
+    cr_assert_eq(order_runner_progress(runner, &rig.map.order)->verdict.wait, ORDER_WAIT_REPORT);
     report(30000);
     report(0); /* A new leader of the shard does not take the known load away. */
     for (unsigned i = 0; i < ORDER_REPORT_AGE_MS_MAX / ORDER_RETRY_MS; i++)
         cr_assert_eq(turn()->change_case, TORC__WIRE__PLACE__CHANGE_ADD_GROUP);
     cr_assert_null(turn());
     cr_assert_eq(rig_cancel(), TORC_OK);
-    cr_assert(order_runner_due_ms(runner, rig.order) == 0 &&
-              order_runner_progress(runner, rig.order) == NULL);
+    cr_assert(order_runner_due_ms(runner, &rig.map.order) == 0 &&
+              order_runner_progress(runner, &rig.map.order) == NULL);
     end();
 }
 
@@ -75,7 +75,7 @@ static const struct order_progress *look(void)
 {
     report(30000);
     cr_assert_null(turn());
-    return order_runner_progress(runner, rig.order);
+    return order_runner_progress(runner, &rig.map.order);
 }
 
 Test(order_runner, a_repair_does_not_count_for_the_rate_of_vnodes)
@@ -108,19 +108,19 @@ Test(order_runner, the_time_left_follows_the_rate)
     unsigned estimates = 0;
     const char *text;
     begin();
-    while (cluster_order_is_under_way(rig.order) && now_ms < 60000) {
+    while (cluster_order_is_under_way(&rig.map.order) && now_ms < 60000) {
         report(30000);
         const Torc__Wire__Place *change = turn();
-        const struct order_progress *progress = order_runner_progress(runner, rig.order);
+        const struct order_progress *progress = order_runner_progress(runner, &rig.map.order);
         estimates += progress->left_ms > 0;
         cr_assert(progress->left_ms == 0 ||
                   progress->left_ms == progress->verdict.count * ORDER_LOOK_MS +
-                                           rig.order->later_bytes * 1000 / (8 * MIB));
+                                           rig.map.order.later_bytes * 1000 / (8 * MIB));
         if (change == NULL)
             rig_work(1);
         else
             cr_assert_eq(cluster_change_apply(&rig.map, change, &text), TORC_OK);
     }
-    cr_assert(rig.order->state == CLUSTER_ORDER_DONE && estimates > 0);
+    cr_assert(rig.map.order.state == CLUSTER_ORDER_DONE && estimates > 0);
     end();
 }

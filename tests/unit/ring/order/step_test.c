@@ -48,7 +48,7 @@ Test(order_step, a_cancel_takes_a_shrink_back_at_any_moment)
         if (rig_cancel() != TORC_OK)
             break;
         run_to(CLUSTER_STEP_END);
-        cr_assert(rig.order->state == CLUSTER_ORDER_CANCELLED && rig.map.node_count == 8 &&
+        cr_assert(rig.map.order.state == CLUSTER_ORDER_CANCELLED && rig.map.node_count == 8 &&
                   rig.map.group_count == 9);
         for (uint32_t g = 1; g <= 8; g++)
             cr_assert(rig_vnodes_of(rig.map.groups[g].id) == 8 && !rig.map.groups[g].has_weight);
@@ -151,23 +151,6 @@ Test(order_step, a_standby_loses_a_machine_and_keeps_its_shards)
     cr_assert(rig.map.node_count == 3 && rig.map.group_count == 5);
 }
 
-Test(order_step, a_tool_keeps_the_order_of_an_older_cluster)
-{
-    struct cluster_order order = {0};
-    rig_init((struct rig_shape){3, 1, 3, 6});
-    rig.order = &order;
-    for (uint32_t level = CLUSTER_LEVEL_PLACES; level < CLUSTER_LEVEL_ORDERS; level += 3) {
-        uint32_t machine = rig_add_machine(1);
-        rig.map.feature_level = level;
-        give((struct rig_wish){.joins = machine});
-        run_to(CLUSTER_STEP_END);
-        cr_assert_eq(rig_vnodes_of(rig.map.next_group - 1), 16);
-        give((struct rig_wish){.leaves = machine});
-        run_to(CLUSTER_STEP_END);
-        cr_assert(rig.map.node_count == 3 && rig.map.group_count == 4 && rig.map.order.number == 0);
-    }
-}
-
 /* ---- Random clusters ---- */
 
 static struct base_prng prng;
@@ -231,13 +214,13 @@ static const char *play(void)
     wish.shards = kind == CLUSTER_ORDER_GROW ? shape.shards + draw(0, 4) : draw(1, shape.shards);
     give(wish);
     bool is_cancelled = false;
-    for (uint32_t i = 0; cluster_order_is_under_way(rig.order); i++) {
+    for (uint32_t i = 0; cluster_order_is_under_way(&rig.map.order); i++) {
         if (i == 2000)
             return rig.verdict.text;
         draw_usage();
         if (i == cancel_at)
             is_cancelled = rig_cancel() == TORC_OK;
-        if (i == death_at && rig.order->step != CLUSTER_STEP_REMOVE_NODES)
+        if (i == death_at && rig.map.order.step != CLUSTER_STEP_REMOVE_NODES)
             dead = kill_machine();
         if (!rig_step() || draw(0, 3) == 0)
             rig_work(draw(1, 20));
@@ -267,7 +250,7 @@ Test(order_step, a_cluster_grows_to_256_nodes_in_short_steps)
     draw_usage();
     uint32_t joins = rig_add_machine(32);
     give((struct rig_wish){.joins = joins | rig_add_machine(32), .by = CLUSTER_BY_LOAD});
-    for (unsigned i = 0; i < 1000 && cluster_order_is_under_way(rig.order); i++) {
+    for (unsigned i = 0; i < 1000 && cluster_order_is_under_way(&rig.map.order); i++) {
         clock_t began = clock();
         bool has_changed = rig_step();
         longest = clock() - began > longest ? clock() - began : longest;

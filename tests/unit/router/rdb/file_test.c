@@ -22,9 +22,8 @@ static bool bytes_read(void *bytes, uint64_t offset, uint8_t *to, size_t size)
 
 static enum rdb_flaw file_read(struct base_bytes bytes)
 {
-    static const char *const lacks[RDB_LACK_COUNT] = {"",        ":key",      ":value", ":database",
-                                                      ":fields", ":extras",   ":array", ":module",
-                                                      ":data",   ":functions"};
+    static const char *const lacks[RDB_LACK_COUNT] = {"",       ":key",    ":value", ":database",
+                                                      ":array", ":module", ":data",  ":functions"};
     struct counting counting;
     struct rdb_spill spill = {.size_max = UINT64_MAX, .pending_max = SIZE_MAX};
     const struct rdb_file_config config = {counting_init(&counting),

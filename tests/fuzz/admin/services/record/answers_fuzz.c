@@ -8,6 +8,7 @@
 #include "admin/services/record/recorder.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/version.h"
 #include "shard/store/state/kv.h"
 #include "tests/lib/counting.h"
 
@@ -167,7 +168,7 @@ static void map_make(struct cluster_map *map)
     cluster_map_reserve(map, 1 /* nodes */, 2 /* groups */, 0 /* vnode bits */);
     map->version = map->nodes[0].id = map->groups[1].id = 1;
     map->next_group = 2;
-    map->feature_level = CLUSTER_LEVEL_HISTORY;
+    map->feature_level = TORC_LEVEL_MAX;
     map->settings.history = (struct wire_history){HISTORY, 1 << 20};
     memcpy(map->settings.archive, "archive", sizeof("archive"));
     memcpy(map->nodes[0].address, "tcp://127.0.0.1:7380", sizeof("tcp://127.0.0.1:7380"));

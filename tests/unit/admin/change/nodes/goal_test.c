@@ -92,14 +92,9 @@ static void cut_from_successor(uint32_t node)
     replies[node - 1].n_silent_peers = 1;
 }
 
-Test(admin_goal, a_voter_that_reaches_the_successor_should_lead)
+Test(admin_goal, a_leader_that_cannot_reach_the_successor_is_named)
 {
-    const struct admin_goal goal = {.all_groups = true};
-    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 0);
     cut_from_successor(2);
-    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 3);
-    cut_from_successor(3);
-    cr_assert_eq(admin_goal_better_leader(&view, &goal, &group), 0);
     expect(1, "needs node 4, which its leader on node 2 cannot reach");
 }
 
@@ -116,23 +111,6 @@ Test(admin_goal, a_replacement_that_was_called_off_blocks)
     admin_goal_rest(&view, &goal, &rest);
     cr_assert(rest.blocked == 1 && strstr(rest.text, "keeps its replica on node 1") != NULL, "%s",
               rest.text);
-}
-
-Test(admin_goal, the_planner_must_reach_a_free_node)
-{
-    group.replica_count = 3;
-    group.replicas[0].fate = CLUSTER_STAYS;
-    expect(0, "");
-    cut_from_successor(2);
-    expect(1, "node 2 chooses the new replica of group 0, and cannot reach node 4");
-    cr_assert_eq(admin_goal_better_leader(&view, &(struct admin_goal){.leaver = 1}, &group), 3);
-}
-
-Test(admin_goal, from_level_21_on_the_nodes_avoid_broken_links_themselves)
-{
-    view.map.feature_level = CLUSTER_LEVEL_JOINT;
-    cut_from_successor(2);
-    cr_assert_eq(admin_goal_better_leader(&view, &(struct admin_goal){.leaver = 1}, &group), 0);
 }
 
 Test(admin_goal, a_successor_that_votes_by_the_log_can_lead)

@@ -4,6 +4,7 @@
 #include <criterion/redirect.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 
 static struct cluster_map map;
@@ -13,7 +14,7 @@ static char said[1024];
 static FILE *begin(const char *zones)
 {
     simple_map_init(&map, (uint32_t)strlen(zones), 1, 1);
-    map.feature_level = CLUSTER_LEVEL_PLACES;
+    map.feature_level = TORC_LEVEL_MAX;
     for (uint32_t i = 0; i < map.node_count; i++)
         map.nodes[i].zone[0] = (char)(zones[i] == '-' ? '\0' : zones[i]);
     return fmemopen(said, sizeof(said), "w");

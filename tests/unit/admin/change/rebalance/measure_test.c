@@ -47,19 +47,12 @@ Test(measure, busy_processors_count_only_with_requests)
     cr_assert_not(is_busy());
 }
 
-/* Nodes of earlier versions have no counters, and the first ones report no load at all. */
-Test(measure, writes_show_on_older_nodes)
+Test(measure, the_time_spent_on_writes_is_a_load)
 {
     leader_init(&before, 1000, 10);
     leader_init(&after, 1500, 10);
-    before.node.n_counters = after.node.n_counters = 0;
     after.replica.writing_ms = 400;
     cr_assert_eq(admin_measure_load(&before.status, &after.status, 1).writing_percent, 80);
-    cr_assert(is_busy());
-    after.replica.writing_ms = 0;
-    before.node.processors = after.node.processors = 0;
-    cr_assert_not(is_busy());
-    after.replica.decided = 100;
     cr_assert(is_busy());
     after.replica.replica = 2; /* Another leader's numbers are not comparable. */
     cr_assert_not(is_busy());

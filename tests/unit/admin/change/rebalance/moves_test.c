@@ -44,7 +44,6 @@ static void set_up(void)
         owners[v] = 1;
         targets[v] = v < 4 ? 2 : 1;
     }
-    map.feature_level = 2;
     map.n_groups = 3;
     map.groups = group_pointers;
     map.moves = &settings;
@@ -137,9 +136,6 @@ Test(moves, reasons_are_named, .init = set_up)
     rows[0].differs = 0;
     replicas[1].n_moves = 0;
     settings.paused = 0;
-    map.feature_level = 1;
-    expect_reason("feature level 1, and needs level 2 for moving vnodes. `torc-admin upgrade`");
-    map.feature_level = 2;
     replicas[2].serving = 0;
     expect_reason("shard 2 has no leader that serves");
     replicas[1].serving = 0;

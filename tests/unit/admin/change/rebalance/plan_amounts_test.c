@@ -47,7 +47,11 @@ static void cluster_make(void)
         c.owners[v] = 1;
         c.used[v].usage = (struct ring_usage){.bytes = GIB, .traffic.reads = 60000};
     }
-    c.ring = (Torc__Wire__Ring){.vnode_bits = 6, .n_owners = VNODES, .owners = c.owners};
+    c.ring = (Torc__Wire__Ring){.vnode_bits = 6,
+                                .n_owners = VNODES,
+                                .owners = c.owners,
+                                .n_targets = VNODES,
+                                .targets = c.owners};
     c.map = (Torc__Wire__Map){
         .n_nodes = 2, .nodes = c.node_list, .n_groups = 3, .groups = c.group_list, .ring = &c.ring};
 }

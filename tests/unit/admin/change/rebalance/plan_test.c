@@ -164,7 +164,6 @@ static void choose(enum cluster_measure by, uint32_t shard, uint32_t weight)
         .by = by, .n_groups = 1, .groups = &numbers[0], .n_weights = 1, .weights = &numbers[1]};
     balancing.choice = &choice;
     map.balancing = &balancing;
-    map.feature_level = CLUSTER_LEVEL_BALANCE;
 }
 
 /* A plain plan has the measure and the weights that the map keeps. A wish changes only what it names. */

@@ -3,6 +3,7 @@
 #define TORC_TESTS_UNIT_ADMIN_CHANGE_RECOVER_DISASTER_H
 
 #include "admin/change/recover/plan.h"
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 #include "tests/lib/simple_map.h"
 
@@ -66,7 +67,7 @@ static inline void set_up_survivor(uint32_t at)
 static inline void set_up(void)
 {
     simple_map_init(&survey.map, NODES, GROUPS - 1, VNODE_BITS);
-    survey.map.feature_level = CLUSTER_LEVEL_PLACES;
+    survey.map.feature_level = TORC_LEVEL_MAX;
     survey.count = SURVIVORS;
     wish = (struct admin_recover_wish){.lost = lost, .lost_count = 3, .silence_ms = SILENCE_MS};
     for (uint32_t at = 0; at < SURVIVORS; at++)

@@ -249,15 +249,12 @@ Test(run, a_second_run_finishes_what_the_first_has_begun)
     cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_ENDED);
 }
 
-Test(run, a_damaged_survivor_an_old_level_and_no_survivor_are_refused)
+Test(run, a_damaged_survivor_and_no_survivor_are_refused)
 {
     faults.status = TORC_DAMAGED;
     cr_assert_eq(begin(), ADMIN_RECOVER_REFUSED);
     cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_UNFIT_SURVIVOR);
     faults.status = TORC_OK;
-    map.feature_level = CLUSTER_LEVEL_ACCESS;
-    cr_assert_eq(begin(), ADMIN_RECOVER_REFUSED);
-    cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_FEATURE_LEVEL);
     lost[3] = 1;
     lost[4] = 2;
     wish.lost_count = NODES;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "tests/lib/mock_cluster.h"
 
@@ -96,7 +97,7 @@ static void set_up(void)
                               .n_orders = VNODES};
     map.cluster = (ProtobufCBinaryData){WIRE_ID_SIZE, cluster_id.bytes};
     map.version = 5;
-    map.feature_level = 2;
+    map.feature_level = TORC_LEVEL_MAX;
     map.nodes = node_list;
     map.n_nodes = NODES;
     map.groups = group_list;
@@ -111,16 +112,13 @@ static void set_up(void)
 
 /* ---- Reading the status ---- */
 
-/* Counts the vnodes that a shard owns, and those that it should own. Without targets in the map,
- * both are equal. */
+/* Counts the vnodes that a shard owns, and those that it should own. */
 Test(shard, vnodes_are_counted, .init = set_up)
 {
     owners[0] = targets[0] = targets[1] = 2;
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(&map, 2);
     cr_assert_eq(vnodes.owned, 1);
     cr_assert_eq(vnodes.wanted, 2);
-    ring.n_targets = 0;
-    cr_assert_eq(admin_shard_vnodes_of(&map, 2).wanted, 1);
 }
 
 /* A shard is ready when all its replicas run and one of them serves. */
@@ -137,33 +135,15 @@ Test(shard, readiness_needs_all_replicas, .init = set_up)
     cr_assert_not_null(admin_shard_lack(&status, 3, text, sizeof(text)));
 }
 
-/* A shard that owns a vnode, or may still get one, is not removed. That needs a fresh answer from
- * every node. */
+/* A shard that owns a vnode, or may still get one, is not removed. */
 Test(shard, a_needed_shard_is_kept, .init = set_up)
 {
-    Torc__Wire__MoveStatus move = TORC__WIRE__MOVE_STATUS__INIT, *moves[] = {&move};
     cr_assert_null(admin_shard_needed(&status, 2, text, sizeof(text)));
     owners[3] = 2;
     cr_assert_not_null(strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "move list"));
     targets[3] = 2;
     cr_assert_not_null(
         strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "rebalance --weight 2=0"));
-    owners[3] = targets[3] = 1;
-    reported[0][1].moves = moves;
-    reported[0][1].n_moves = 1;
-    move.to = 2;
-    cr_assert_not_null(admin_shard_needed(&status, 2, text, sizeof(text)));
-    move.to = 1;
-    move.from = 2;
-    cr_assert_not_null(admin_shard_needed(&status, 2, text, sizeof(text)));
-    move.from = 1;
-    cr_assert_null(admin_shard_needed(&status, 2, text, sizeof(text)));
-    replies[2].map_version = 4;
-    cr_assert_not_null(strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "node 3 at "));
-    status.nodes[2] =
-        (struct admin_status_node){.address = addresses[2], .id = 3, .reason = "does not answer"};
-    cr_assert_not_null(
-        strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "does not answer"));
 }
 
 /* ---- The commands ---- */
@@ -176,10 +156,8 @@ struct changes {
     enum torc_status answer;
     unsigned unknown_count; /* So many changes are first answered with TORC_UNKNOWN. */
     bool by_another;        /* Another command has added the shard. */
-    /* If not 0: vnode 0 gets this owner half a second after the first question. */
-    uint32_t owner;
-    uint64_t asked_ms; /* Time of the first question. */
-    uint64_t stays_ms; /* How long a removed shard is closing before the map drops it. */
+    uint64_t asked_ms;      /* Time of the first question. */
+    uint64_t stays_ms;      /* How long a removed shard is closing before the map drops it. */
     uint64_t gone_at_ms;
 };
 
@@ -203,8 +181,7 @@ static void place(struct changes *changes, const Torc__Wire__Place *asked)
     cr_assert_eq(asked->change_case, TORC__WIRE__PLACE__CHANGE_ADD_GROUP);
     const Torc__Wire__AddGroup *group = asked->add_group;
     changes->added = group->id;
-    if (map.feature_level >= CLUSTER_LEVEL_GUARDS)
-        groups[GROUPS].added_by = group->command + changes->by_another;
+    groups[GROUPS].added_by = group->command + changes->by_another;
     changes->node_count = group->n_nodes;
     for (size_t i = 0; i < group->n_nodes && i < NODES; i++)
         changes->nodes[i] = group->nodes[i];
@@ -220,10 +197,6 @@ static void answer(void *context, const struct mock_request *request)
     Torc__Wire__MapReply map_reply = TORC__WIRE__MAP_REPLY__INIT;
     Torc__Wire__Reply none = TORC__WIRE__REPLY__INIT;
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
-    if (changes->asked_ms == 0)
-        changes->asked_ms = admin_now_ms();
-    if (changes->owner != 0 && admin_now_ms() - changes->asked_ms >= 500)
-        map.ring->owners[0] = changes->owner;
     if (changes->gone_at_ms != 0 && admin_now_ms() >= changes->gone_at_ms) {
         changes->gone_at_ms = 0;
         map.n_groups--;
@@ -277,14 +250,9 @@ Test(shard, add_adds_a_shard, .init = set_up, .timeout = 60)
  * then succeeds. */
 Test(shard, add_finds_its_own_shard, .init = set_up, .timeout = 60)
 {
-    static const uint32_t levels[] = {CLUSTER_LEVEL_MOVES, CLUSTER_LEVEL_GUARDS};
-    for (size_t i = 0; i < 2; i++) {
-        struct changes changes = {.answer = TORC_EXISTS, .unknown_count = 1};
-        set_up();
-        map.feature_level = levels[i];
-        cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --json"), 0);
-        cr_assert_eq(changes.added, GROUPS);
-    }
+    struct changes changes = {.answer = TORC_EXISTS, .unknown_count = 1};
+    cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --json"), 0);
+    cr_assert_eq(changes.added, GROUPS);
 }
 
 /* An equal command was faster. That is certain if the first try finds the shard. After a try with an
@@ -295,7 +263,6 @@ Test(shard, add_does_not_report_the_shard_of_another_command, .init = set_up, .t
     cr_expect_eq(run(admin_shard_add_main, &changes, "--yes"), 1);
     cr_expect_not_null(strstr(admin_said(), "another command"));
     set_up();
-    map.feature_level = CLUSTER_LEVEL_GUARDS;
     changes.unknown_count = 1;
     cr_expect_eq(run(admin_shard_add_main, &changes, "--yes"), 1);
     cr_expect_not_null(strstr(admin_said(), "another command"));
@@ -308,7 +275,7 @@ Test(shard, add_checks_before_it_asks, .init = set_up, .timeout = 60)
     struct changes changes = {.answer = TORC_OK};
     cr_assert_eq(run(admin_shard_add_main, &changes, "--count 0"), 2);
     cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --replicas 4"), 1);
-    map.feature_level = 1;
+    map.feature_level = TORC_LEVEL_SERVED - 1;
     cr_assert_eq(run(admin_shard_add_main, &changes, "--yes"), 1);
     cr_assert_eq(changes.added, 0);
 }
@@ -328,21 +295,11 @@ Test(shard, remove_removes_once, .init = set_up, .timeout = 60)
     cr_assert_eq(changes.removed, 0);
 }
 
-/* A shard may get a vnode just before its move is cancelled, and the map learns that late. So the
- * command waits before it removes the shard, and then refuses. */
-Test(shard, remove_waits_for_late_owners, .init = set_up, .timeout = 60)
-{
-    struct changes changes = {.answer = TORC_OK, .owner = 2};
-    cr_assert_eq(run(admin_shard_remove_main, &changes, "2 --yes"), 1);
-    cr_assert_eq(changes.removed, 0);
-}
-
-/* From feature level 3 on, the shard itself decides when it can go. The command waits for that, and
+/* The shard itself decides when it can go. The command waits for that, and
  * a repeated command does not ask again. */
 Test(shard, remove_waits_until_the_shard_has_gone, .init = set_up, .timeout = 60)
 {
     struct changes changes = {.answer = TORC_OK, .stays_ms = 1200000};
-    map.feature_level = 3;
     cr_assert_eq(run(admin_shard_remove_main, &changes, "2 --yes --detach"), 0);
     cr_assert_eq(changes.removed, 2);
     changes.removed = 0;

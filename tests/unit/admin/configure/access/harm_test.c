@@ -11,8 +11,8 @@ static const char *harm(const char *second_key)
     report.clients = 7;
     struct admin_router list[] = {
         {.address = "a:7379", .key = "router", .report = &report},
-        {.address = "b:7379", .key = second_key},
-        {.address = "c:7379", .key = "router", .state = WIRE_ROUTER_STOPPED}};
+        {.address = "b:7379", .key = second_key, .report = &report},
+        {.address = "c:7379", .key = "router", .state = WIRE_ROUTER_STOPPED, .report = &report}};
     const struct admin_routers routers = {
         .list = list, .count = 3, .counts = {[WIRE_ROUTER_SERVING] = 2}};
     struct base_builder out = base_builder_empty(base_allocator_system());
@@ -27,5 +27,6 @@ Test(access_harm, the_routers_that_serve_with_the_key_are_named)
 {
     cr_assert_str_eq(harm("other"), "Each router with the key 'router' (role router) is locked out "
                                     "at once.\n  the router at a:7379, with 7 clients");
-    cr_assert_not_null(strstr(harm("router"), "b:7379\nWARNING: no other router serves"));
+    cr_assert_not_null(
+        strstr(harm("router"), "b:7379, with 7 clients\nWARNING: no other router serves"));
 }

@@ -17,18 +17,3 @@ Test(admin_access, only_a_stored_version_is_confirmed)
     cr_assert_not_null(strstr(admin_access_obstacle(&node, 5), "not stored"));
     cr_assert_not_null(strstr(admin_access_obstacle(&node, 6), "not got"));
 }
-
-/* Older nodes would not answer, so below level 9 none is asked: the record is empty, and a change is refused. */
-Test(admin_access, a_lower_level_has_no_record)
-{
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    uint64_t version;
-    struct access_record record;
-    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    map.feature_level = CLUSTER_LEVEL_PIECES;
-    access_record_init(&record, base_allocator_system());
-    cr_assert(admin_access_read(&map, &record, text) == TORC_OK && record.version == 0);
-    const struct access_key key = {{1}, ACCESS_ROLE_ADMIN, "a"};
-    cr_assert_eq(admin_access_add_key(&map, &key, text, &version), TORC_UNSUPPORTED);
-    cr_assert_not_null(strstr(text, "`torc-admin upgrade`"));
-}

@@ -1,4 +1,5 @@
 #include "admin/data/points/settings.h"
+#include "lib/base/version.h"
 
 #include <criterion/criterion.h>
 
@@ -40,7 +41,7 @@ Test(admin_saved_settings, a_list_takes_only_what_a_cluster_could_store)
 /* The notes of older recorders end earlier, and each part that they have must be found all the same. */
 Test(admin_saved_settings, indexes_a_cause_and_the_longest_string_follow_the_closed_shards)
 {
-    static const struct cluster_map map = {.feature_level = CLUSTER_LEVEL_COSTS,
+    static const struct cluster_map map = {.feature_level = TORC_LEVEL_MAX,
                                            .settings.string_size_max = 77,
                                            .indexes = {1, {{7, 2, "a:"}}}};
     static struct admin_saved_settings saved;

@@ -6,7 +6,6 @@
 
 static struct admin_rdb files[2];
 static struct admin_holdings holdings;
-static bool lacks_fields_level;
 
 static bool entry_count(void *file, const struct rdb_entry *entry, struct base_bytes key)
 {
@@ -28,7 +27,6 @@ static enum torc_status survey(const char *first, const char *second, uint64_t n
                                               .key_size_max = REWRITE_KEY_SIZE_MAX,
                                               .value_size_max = REWRITE_VALUE_SIZE_MAX,
                                               .page_size = COLLECTION_PAGE_SIZE,
-                                              .lacks_fields_level = lacks_fields_level,
                                               .see = entry_count,
                                               .context = &files[i]};
         cr_assert_eq(admin_rdb_read(&files[i], &reading), TORC_OK);
@@ -44,11 +42,10 @@ TEST(admin_holdings, keys_and_lacks_are_told)
 {
     char *text;
     size_t size;
-    lacks_fields_level = true;
     cr_assert_eq(survey("valkey-9.1-keys", "redis-8.8-lacks", 0), TORC_OK);
     json_t *json = admin_holdings_json(&holdings);
     json_t *types = json_loads(
-        "{\"string\": 4, \"list\": 1, \"set\": 2, \"zset\": 2, \"hash\": 3, \"stream\": 1}", 0,
+        "{\"string\": 4, \"list\": 1, \"set\": 2, \"zset\": 2, \"hash\": 5, \"stream\": 2}", 0,
         NULL);
     cr_assert(json_equal(json_object_get(json, "types"), types));
     cr_assert_eq(json_integer_value(json_object_get(json_object_get(json, "databases"), "3")), 1);
@@ -71,8 +68,6 @@ TEST(admin_holdings, hashes_with_expiring_fields_may_not_last)
 {
     cr_assert_eq(survey("redis-8.8-lacks", NULL, 0), TORC_OK);
     cr_assert(holdings.keys == 6 && holdings.timed_hashes == 2 && holdings.lasting == 4);
-    cr_assert_eq(holdings.lacks[RDB_LACK_FIELDS_EXPIRE].count, 0);
-    cr_assert_eq(holdings.lacks[RDB_LACK_STREAM_EXTRAS].count, 0);
 }
 
 TEST(admin_holdings, expired_keys_are_counted_apart)

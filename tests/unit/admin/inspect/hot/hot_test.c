@@ -5,14 +5,14 @@
 #include "admin/inspect/hot/commands.h"
 #include "tests/unit/admin/mock.h"
 
-/* The mock ignores the question for samples, as earlier versions do. */
-Test(hot, names_a_node_of_an_earlier_version)
+/* The mock ignores the question for samples. */
+Test(hot, names_a_node_without_samples)
 {
     static struct mock mock;
     char text[4096];
     mock_start(&mock, &(struct mock_options){.shards = 2});
     cr_assert_eq(mock_run(&mock, admin_hot_main, text, sizeof(text), NULL), 3, "%s", text);
-    cr_assert(strstr(text, "node 1 at tcp://") && strstr(text, "runs a version that"), "%s", text);
+    cr_assert(strstr(text, "node 1 at tcp://") && strstr(text, "sends no samples"), "%s", text);
     cr_assert(strstr(text, "sizes and loads are not known: shard 1 has no leader"), "%s", text);
     cr_assert_eq(mock_run(&mock, admin_hot_main, text, sizeof(text), "--json", NULL), 3);
     cr_assert(strstr(text, "\"keys\":[],\"shards\":[],\"missing\":[{\"node\":1,"), "%s", text);

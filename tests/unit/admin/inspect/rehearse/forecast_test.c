@@ -30,7 +30,6 @@ static void add_replica(uint32_t at, uint32_t group)
 static void start(void)
 {
     simple_map_init(&view.map, NODES, GROUPS - 1, 4 /* vnode_bits */);
-    view.map.feature_level = CLUSTER_LEVEL_PLACES;
     view.status.count = NODES;
     for (uint32_t at = 0; at < NODES; at++) {
         torc__wire__status_reply__init(&replies[at]);
@@ -100,7 +99,6 @@ Test(forecast, copies_of_one_sender_add_up)
 /* Node 4 has room for exactly one shard, and node 5 for none. */
 Test(forecast, a_replica_without_room_waits)
 {
-    view.map.feature_level = CLUSTER_LEVEL_BALANCE;
     replies[3].disk_free_bytes = UINT64_C(2) * (SHARD_BYTES + MIB);
     replies[4].disk_free_bytes = replies[3].disk_free_bytes - 1;
     lose(3);
@@ -114,7 +112,7 @@ Test(forecast, a_replica_without_room_waits)
 /* Its silence counts towards replace_after, and it neither votes nor gets replicas. */
 Test(forecast, a_node_that_is_down_stays_down)
 {
-    Torc__Wire__SilentPeer silent = {.node = 3, .silent_ms = 45000};
+    Torc__Wire__SilentPeer silent = {.node = 3, .silent_ms = 45000, .unheard_ms = 1 + 45000};
     replies[0].silent_peers = (Torc__Wire__SilentPeer *[]){&silent};
     replies[0].n_silent_peers = 1;
     take_down(3);
@@ -149,9 +147,6 @@ Test(forecast, waiting_replicas_have_a_reason)
     replies[2].replace_after_ms = 0; /* Node 3 may be the next leader. */
     lose(1);
     expect_all_wait(ADMIN_WAIT_OPERATOR);
-    view.map.feature_level = CLUSTER_LEVEL_MEMBERS - 1;
-    lose(3);
-    expect_all_wait(ADMIN_WAIT_LEVEL);
 }
 
 /* The replica on node 3 has its successor already, and gets no second one. */

@@ -59,6 +59,7 @@ static Torc__Wire__SilentPeer *silence(uint32_t node, uint64_t ms)
     torc__wire__silent_peer__init(silent_pointers[replies[0].n_silent_peers++] = peer);
     peer->node = node;
     peer->silent_ms = ms;
+    peer->unheard_ms = 1 + ms;
     status.nodes[node - 1].reply = NULL;
     status.nodes[node - 1].reason = "does not answer";
     return peer;
@@ -99,7 +100,7 @@ Test(blocked, a_dead_node_needs_a_free_one)
     replies[0].replace_after_ms = 0;
     cr_assert_eq(find(), 0);
     replies[0].replace_after_ms = REPLACE_AFTER_MS;
-    dead->silent_ms--;
+    dead->unheard_ms--;
     cr_assert_eq(find(), 0);
 }
 

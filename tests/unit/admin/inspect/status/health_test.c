@@ -471,7 +471,7 @@ Test(health, troubles_have_codes, .init = set_up)
                     {"it was removed from the cluster: stop it", "node_removed", false},
                     {"it has given up its cluster's first map", "node_inactive", false}},
       of_replicas[] = {{"its rows are damaged: they do not read back", "state_damaged", true},
-                       {"its log is damaged: it never votes again", "state_damaged", false},
+                       {"its log is damaged: it never votes again", "state_damaged", true},
                        {"it was built once and has no data here", "replica_lost", true},
                        {"the disk has no room for its state", "disk_full", false},
                        {"it is being built", "group_degraded", false}};
@@ -551,7 +551,7 @@ Test(health, measures_of_a_leader_have_codes, .init = set_up)
     expect_code("group_clock_wrong", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
 }
 
-/* A leader of an earlier version sends its members without their lags. */
+/* A leader may send its members without their lags. */
 Test(health, a_voter_that_is_behind_is_a_problem, .init = set_up)
 {
     uint64_t catch_up_ms[NODES] = {0, 4999, 29000};

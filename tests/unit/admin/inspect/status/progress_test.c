@@ -21,7 +21,7 @@ Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
     site.map.order = &message;
     site.replies[0].order = &told;
     told.number = 2;
-    cr_assert_null(admin_status_progress_bar(&site.status, text), "an earlier version leads");
+    cr_assert_null(admin_status_progress_bar(&site.status, text), "the leader tells no progress");
     told.left_percent = 69;
     cr_assert_str_eq(admin_status_progress_bar(&site.status, text), "[######--------------] 31 %");
     struct admin_order_progress progress = {.wait = ORDER_WAIT_NEW_SHARD, .bytes_left = 3 << 19};

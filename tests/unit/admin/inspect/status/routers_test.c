@@ -6,7 +6,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/routers.h"
-#include "lib/base/version.h"
 
 enum { NODES = 2, ROWS = 4, DAY_S = 24 * 60 * 60 };
 
@@ -31,7 +30,6 @@ static void set_up(void)
         torc__wire__status_reply__init(status.nodes[i].reply = &replies[i]);
         status.nodes[i].address = "tcp://node:7401";
         torc__wire__router_table__init(replies[i].routers = &tables[i]);
-        replies[i].level_max = TORC_LEVEL_MAX;
         tables[i].routers = pointers[i];
         tables[i].is_complete = tables[i].expects_routers = true;
     }
@@ -77,15 +75,12 @@ static const char *judge(void)
     return codes;
 }
 
-/* Neither a cluster of libtorc programs, nor nodes that have just started or are of an earlier version, lack one. */
+/* Neither a cluster of libtorc programs, nor nodes that have just started, lack one. */
 Test(admin_routers, no_router_is_an_outage_only_where_one_was)
 {
     cr_assert_str_eq(judge(), "no_router ");
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     replies[1].routers = NULL;
-    replies[1].level_max = 16;
-    cr_assert_str_eq(judge(), "");
-    replies[1].level_max = TORC_LEVEL_MAX;
     tables[0].is_complete = false;
     cr_assert_str_eq(judge(), "");
     tables[0].is_complete = true;
@@ -176,25 +171,6 @@ Test(admin_routers, a_certificate_is_a_problem_before_it_expires)
     knows(0, 2, WIRE_ROUTER_SERVING, 0);
     cr_assert_str_eq(judge(), "certificate_expiring ");
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-}
-
-/* Otherwise `config set` fails right after an upgrade, because of a router that runs no more. */
-Test(admin_routers, an_upgraded_router_is_listed_once)
-{
-    Torc__Wire__KnownRouter *old = knows(0, 1, WIRE_ROUTER_SERVING, 3000);
-    report.uptime_ms = 2000;
-    Torc__Wire__KnownRouter *new = knows(0, 2, WIRE_ROUTER_SERVING, 500);
-    old->report.len = 0;
-    old->peer = text("10.0.0.1");
-    new->peer = text("10.0.0.2");
-    judge();
-    cr_assert_eq(routers.count, 2, "they are on different machines");
-    new->peer = old->peer;
-    judge();
-    cr_assert(routers.count == 1 && routers.list[0].instance == 2);
-    old->silent_ms = 2000;
-    judge();
-    cr_assert_eq(routers.count, 2, "the old one was heard after the new one had started");
 }
 
 Test(admin_routers, a_refused_key_is_named_by_a_remote_address)

@@ -261,7 +261,7 @@ Test(show, json_has_the_details_of_problems, .init = set_up)
     json_decref(json);
 }
 
-/* Nodes of earlier versions send no sizes. These are null then, and not 0. */
+/* Nodes may send no sizes. These are null then, and not 0. */
 Test(show, unknown_sizes_are_null, .init = set_up)
 {
     json_t *json = printed_json();

@@ -32,16 +32,17 @@ static const char *find(const char *name)
 {
     static struct admin_stop_machines machines;
     static char found[16];
-    static Torc__Wire__RouterReport on_a = {.host = "a"}, on_b = {.host = "b"};
+    static Torc__Wire__RouterReport on_a = {.host = "a"}, on_b = {.host = "b"},
+                                    nameless = {.host = ""};
     struct admin_router list[] = {
         /* P: all machines might have this host name, so its address counts. */
         {.address = "127.0.1.1:7379", .peer = "127.0.0.1", .zone = "", .report = &on_b},
         /* Q: it is behind a load balancer, and reaches the nodes over another network. */
         {.address = "127.0.2.1:7379", .peer = "127.0.2.2", .zone = "", .report = &on_a},
-        /* R: it is of an earlier version. */
-        {.address = "127.0.1.2", .peer = "127.0.1.2", .zone = ""},
+        /* R: it tells no host name. */
+        {.address = "127.0.1.2", .peer = "127.0.1.2", .zone = "", .report = &nameless},
         /* S: its machine has no node. */
-        {.address = "127.0.1.9", .peer = "127.0.1.9", .zone = "west"},
+        {.address = "127.0.1.9", .peer = "127.0.1.9", .zone = "west", .report = &nameless},
     };
     const struct admin_routers routers = {.list = list, .count = sizeof(list) / sizeof(list[0])};
     struct admin_stop_subject subject = {.node_count = 0};

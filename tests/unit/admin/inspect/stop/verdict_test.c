@@ -234,8 +234,9 @@ Test(stop_verdict, the_voters_between_two_swaps_count)
 /* Waiting helps if another router may come back, or the nodes may not know all. */
 Test(stop_verdict, the_last_router_may_not_stop)
 {
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
-    struct admin_router list[] = {{.address = "a:1"}, {.address = "b:1", .report = &report}};
+    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT, first = report;
+    struct admin_router list[] = {{.address = "a:1", .report = &first},
+                                  {.address = "b:1", .report = &report}};
     routers = (struct admin_routers){.list = list, .count = 1};
     expect("1", ADMIN_STOP_NOT_NOW, "without the router at a:1");
     routers.is_complete = true;

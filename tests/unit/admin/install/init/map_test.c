@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/alloc.h"
+#include "lib/base/version.h"
 #include "ring/plan/nodes/balance.h"
 #include "ring/cluster/codec.h"
 
@@ -44,17 +45,17 @@ Test(map, nodes_accept_it)
     }
 }
 
-/* From feature level 2 on, the map also has the target of each vnode, and nodes accept that. */
+/* The map also has the target of each vnode, and nodes accept that. */
 Test(map, every_vnode_is_at_its_target)
 {
     Torc__Wire__Map *map;
     struct cluster_map read;
     spec_fill(3, 5, 3);
-    spec.feature_level = 2;
+    spec.feature_level = TORC_LEVEL_SERVED;
     cr_assert_null(admin_map_make(&spec, &map));
     cluster_map_init(&read, base_allocator_system());
     cr_assert_eq(cluster_map_read(map, &read), TORC_OK);
-    cr_assert(read.feature_level == 2 && read.next_group == 6);
+    cr_assert(read.feature_level == TORC_LEVEL_SERVED && read.next_group == 6);
     for (uint32_t vnode = 0; vnode < 4096; vnode++)
         cr_assert(read.targets[vnode] == read.owners[vnode] && read.orders[vnode] == 0);
     cluster_map_fini(&read);
@@ -117,12 +118,11 @@ Test(map, wrong_specs_are_refused)
 }
 
 /* Each letter is the label of a node. */
-static void read_labelled(const char *hosts, const char *zones, uint32_t shards, uint32_t level,
+static void read_labelled(const char *hosts, const char *zones, uint32_t shards,
                           struct cluster_map *ret_map)
 {
     Torc__Wire__Map *map;
     spec_fill((uint32_t)strlen(hosts), shards, 3);
-    spec.feature_level = level;
     for (uint32_t i = 0; i < spec.node_count; i++) {
         spec.nodes[i].host[0] = hosts[i];
         spec.nodes[i].zone[0] = (char)(zones == NULL ? '\0' : zones[i]);
@@ -145,7 +145,7 @@ Test(map, replicas_are_apart_and_even)
     for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
         for (uint32_t shards = 1; shards <= 24; shards++) {
             struct cluster_map map;
-            read_labelled(labels[i][0], labels[i][1], shards, CLUSTER_LEVEL_PLACES, &map);
+            read_labelled(labels[i][0], labels[i][1], shards, &map);
             cr_assert_eq(cluster_balance_plan(&map, liveness, steps), 0, "%s, %u shards",
                          labels[i][0], shards);
             cluster_map_fini(&map);
@@ -153,13 +153,13 @@ Test(map, replicas_are_apart_and_even)
     }
 }
 
-/* So it is with one host, with a host for each node, and below the level of labels. */
+/* So it is with one host, and with a host for each node. */
 Test(map, replicas_are_consecutive_where_the_rule_forbids_nothing)
 {
-    static const char *const hosts[] = {"aaaaaa", "abcdef", "aabbcc"};
-    for (uint32_t i = 0; i < 3; i++) {
+    static const char *const hosts[] = {"aaaaaa", "abcdef"};
+    for (uint32_t i = 0; i < 2; i++) {
         struct cluster_map map;
-        read_labelled(hosts[i], NULL, 8, CLUSTER_LEVEL_PLACES - (i == 2), &map);
+        read_labelled(hosts[i], NULL, 8, &map);
         for (uint32_t r = 0; r < 3 * map.group_count; r++)
             cr_assert_eq(map.groups[r / 3].replicas[r % 3].node,
                          1 + ((r < 3 ? 0 : r / 3 - 1) + r % 3) % 6);
@@ -175,7 +175,7 @@ Test(map, a_shard_for_each_node_gives_all_nodes_of_large_machines_work)
     for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
         struct cluster_map map;
         uint32_t count = (uint32_t)strlen(labels[i]), working = 0;
-        read_labelled(labels[i], NULL, count, CLUSTER_LEVEL_PLACES, &map);
+        read_labelled(labels[i], NULL, count, &map);
         for (uint32_t r = 3; r < 3 * map.group_count; r++) {
             const struct cluster_map_replica *replicas = map.groups[r / 3].replicas;
             cr_assert_neq(labels[i][replicas[r % 3].node - 1],

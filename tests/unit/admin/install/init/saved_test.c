@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "lib/base/version.h"
 #include "tests/lib/scratch.h"
 
 static struct admin_map_spec spec = {
@@ -12,7 +13,7 @@ static struct admin_map_spec spec = {
     .shard_count = 2,
     .replica_count = 1,
     .vnode_count = 16,
-    .feature_level = CLUSTER_LEVEL_PLACES};
+    .feature_level = TORC_LEVEL_MAX};
 static struct admin_saved saved;
 static char dir[SCRATCH_PATH_SIZE], text[1024];
 

@@ -47,29 +47,31 @@ Test(survey, the_oldest_node_sets_the_level)
 {
     fill();
     for (uint32_t i = 0; i < NODES; i++)
-        answers[i].level_max = 2;
-    cr_assert_eq(admin_survey_level(&spec, answers), 2);
-    answers[1].level_max = 1;
-    cr_assert_eq(admin_survey_level(&spec, answers), 1);
+        answers[i].level_max = TORC_LEVEL_MAX;
+    cr_assert_eq(admin_survey_level(&spec, answers), TORC_LEVEL_MAX);
+    answers[1].level_max = TORC_LEVEL_SERVED;
+    cr_assert_eq(admin_survey_level(&spec, answers), TORC_LEVEL_SERVED);
     for (uint32_t i = 0; i < NODES; i++)
         /* The map must not have a higher level than this program supports. */
         answers[i].level_max = 1000;
     cr_assert_eq(admin_survey_level(&spec, answers), TORC_LEVEL_MAX);
 }
 
-/* A node below feature level 6 is in the way only of Raft and of three-phase commit. */
-Test(survey, an_old_node_runs_only_the_default_protocols)
+Test(survey, a_program_or_a_cluster_below_the_served_level_is_refused)
 {
     fill();
-    answers[0].level_max = CLUSTER_LEVEL_PROTOCOLS; /* Node 2 is silent. */
-    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS - 1;
+    answers[0].level_max = answers[2].level_max = TORC_LEVEL_SERVED;
+    answers[1].status = TORC_TIMEOUT;
     cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    spec.protocols = (struct admin_protocols){.commit = CLUSTER_COMMIT_THREE_PHASE};
+    answers[2].level_max--;
     cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    spec.protocols = (struct admin_protocols){.consensus = CLUSTER_CONSENSUS_RAFT};
+    cr_assert(strstr(text, "node 3 at") && strstr(text, "Start a newer"), "%s", text);
+    answers[2].level_max = TORC_LEVEL_MAX;
+    answers[2].initialised = true;
+    answers[2].level = TORC_LEVEL_SERVED - 1;
     cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    cr_assert_not_null(strstr(text, "need feature level 6, and node 3 at"), "%s", text);
-    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS;
+    cr_assert_not_null(strstr(text, "`torc-admin upgrade`"), "%s", text);
+    answers[2].level = TORC_LEVEL_SERVED;
     cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
 }
 
@@ -170,15 +172,4 @@ Test(survey, a_node_without_a_map_takes_a_number)
     cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
     answers[0].initialised = true;
     cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
-}
-
-Test(survey, an_old_node_takes_no_long_address)
-{
-    fill();
-    answers[2].level_max = CLUSTER_LEVEL_PLACES - 1;
-    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%055d:1", 0);
-    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%056d:1", 0);
-    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    cr_assert_not_null(strstr(text, "more than 63 bytes need feature level 10"), "%s", text);
 }

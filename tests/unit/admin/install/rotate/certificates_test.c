@@ -70,7 +70,9 @@ Test(rotation_certificates, a_rebuilt_profile_learns_the_machines_that_joined_la
                                        {.id = 2, .address = "tcp://d:7402"},
                                        {.id = 3, .address = "tcp://e.db.test:7401"},
                                        {.id = 4, .address = "tcp://stolen:7401"}};
-    struct admin_router router = {.state = WIRE_ROUTER_SERVING, .address = "lb:7379", .peer = ""};
+    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    struct admin_router router = {
+        .state = WIRE_ROUTER_SERVING, .address = "lb:7379", .peer = "", .report = &report};
     profile_begin();
     cr_assert_eq(command(admin_cluster_cert_main, "--names *.db.test,d,lb"), 0);
     uint64_t names = hash_of("prod/names");

@@ -63,7 +63,7 @@ Test(watch, many_shards_without_locks_are_not_asked_for_transactions)
     mock_stop(&mock);
 }
 
-/* The mock reports no usage, as earlier versions do. */
+/* The mock reports no usage. */
 Test(watch, the_usage_is_asked_for_only_when_it_is_due)
 {
     watch_start(2);

@@ -71,7 +71,7 @@ Test(cluster_disks, a_replica_on_its_way_has_taken_its_room)
     cr_assert_not(cluster_disks_have_room(&disks, 0, 729 * GIB));
 }
 
-/* Nodes of earlier versions tell their free space, but no size. */
+/* Nodes that still count their bytes tell their free space, but no size. */
 Test(cluster_disks, an_unknown_disk_is_an_average_one)
 {
     weighed_set_disk(&cluster, 1, 3000 * GIB);

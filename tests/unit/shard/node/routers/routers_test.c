@@ -101,21 +101,6 @@ Test(node_routers, only_a_role_that_can_route_is_listed)
     cr_assert_str_eq(router->peer, "10.0.0.7");
 }
 
-/* A HELLO of libtorc asks for no explanations, and that of a newer router says that reports follow. */
-Test(node_routers, a_router_of_an_earlier_version_is_known_by_its_hello)
-{
-    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
-    hello.group = 1;
-    trio_hello(trio, 1, &hello);
-    hello.explain_ms = 10;
-    hello.sends_reports = true;
-    trio_hello(trio, 1, &hello);
-    cr_assert_eq(table()->n_routers, 0);
-    hello.sends_reports = false;
-    trio_hello(trio, 1, &hello);
-    cr_assert(table()->n_routers == 1 && !table()->expects_routers);
-}
-
 static void calls_report(uint64_t count)
 {
     Torc__Wire__ClientCounts calls = TORC__WIRE__CLIENT_COUNTS__INIT;

@@ -35,7 +35,7 @@ static bool report_of(uint32_t instance, unsigned port, uint64_t uptime_ms)
 {
     snprintf(listen_text, sizeof(listen_text), "0.0.0.0:%u", port);
     report.uptime_ms = uptime_ms;
-    origin.route = origin.instance = instance;
+    origin.instance = instance;
     return node_router_table_report(&table, origin, &report, now_ms);
 }
 
@@ -86,7 +86,7 @@ Test(node_router_table, all_wildcards_are_one_address)
         now_ms += 200;
         report.listen = "";
         report.tls_listen = addresses[i];
-        origin.route = origin.instance = i + 1;
+        origin.instance = i + 1;
         cr_assert(node_router_table_report(&table, origin, &report, now_ms));
         cr_assert_eq(table.count, counts[i], "%s", addresses[i]);
     }
@@ -123,19 +123,6 @@ Test(node_router_table, a_refused_router_is_shown_while_it_runs)
     cr_assert_eq(state_of(1), WIRE_ROUTER_STOPPED);
     report_of(1, 7379, 0); /* The key was admitted again. */
     cr_assert_eq(state_of(1), WIRE_ROUTER_SERVING);
-}
-
-/* Such a router cannot say that it stops, so it is never unreachable. */
-Test(node_router_table, a_router_without_reports_is_listed_while_it_is_heard)
-{
-    origin.route = origin.instance = 1;
-    cr_assert(node_router_table_greet(&table, origin, now_ms));
-    now_ms += WIRE_ROUTER_SILENT_MS;
-    node_router_table_hear(&table, 1 /* route */, now_ms - 1);
-    cr_assert_eq(state_of(1), WIRE_ROUTER_SERVING);
-    now_ms += WIRE_ROUTER_SILENT_MS;
-    node_router_table_hear(&table, 2 /* route */, now_ms);
-    cr_assert_eq(state_of(1), GONE);
 }
 
 /* Pods come and go with new addresses. They never push out a router that serves. */

@@ -66,7 +66,7 @@ static void order_and_cancel(void)
 /* A cancel holds for a day, also over a change of the leader. */
 Test(balancer, keeps_to_a_cancel)
 {
-    order_and_cancel(CLUSTER_CAUSE_CANCEL);
+    order_and_cancel();
     rig.facts.unix_ms += UINT64_C(1000) * (RIG_DAY_S - 20 * RIG_AFTER_S);
     rig_change_leader(&rig);
     cr_assert_eq(rig_run(&rig, 10 * RIG_AFTER_S - 1), BALANCER_CANCELLED);
@@ -87,7 +87,7 @@ Test(balancer, a_new_order_ends_the_hold_of_a_cancel)
 /* A cancel with a time from the future holds for one day too, and not until that time. */
 Test(balancer, a_wrong_clock_prolongs_no_cancel)
 {
-    order_and_cancel(CLUSTER_CAUSE_CANCEL);
+    order_and_cancel();
     rig.facts.unix_ms /= 2;
     rig_change_leader(&rig);
     cr_assert_eq(rig_run(&rig, 1), BALANCER_CANCELLED);

@@ -45,19 +45,18 @@ TEST(admin_holdings, keys_and_lacks_are_told)
     cr_assert_eq(survey("valkey-9.1-keys", "redis-8.8-lacks", 0), TORC_OK);
     json_t *json = admin_holdings_json(&holdings);
     json_t *types = json_loads(
-        "{\"string\": 4, \"list\": 1, \"set\": 2, \"zset\": 2, \"hash\": 5, \"stream\": 2}", 0,
+        "{\"string\": 4, \"list\": 1, \"set\": 2, \"zset\": 2, \"hash\": 5, \"stream\": 3}", 0,
         NULL);
     cr_assert(json_equal(json_object_get(json, "types"), types));
     cr_assert_eq(json_integer_value(json_object_get(json_object_get(json, "databases"), "3")), 1);
-    cr_assert_eq(json_array_size(json_object_get(json, "unsupported")), 8);
+    cr_assert_eq(json_array_size(json_object_get(json, "unsupported")), 6);
     json_decref(types);
     json_decref(json);
     FILE *memory = open_memstream(&text, &size);
     admin_holdings_print(&holdings, memory);
     fclose(memory);
     const char *const lines[] = {"RDB 80 of Valkey 9.1.0", "RDB 14 of Redis 8.8.0",
-                                 "can take: 13\n", "hashes whose fields expire: 2",
-                                 "\"far\" in database 256"};
+                                 "can take: 17\n", "arrays: 1", "\"far\" in database 256"};
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         cr_assert_not_null(strstr(text, lines[i]), "%s", text);
     free(text);

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""An operator raises a cluster of feature level 19, whose nodes have moved, and of which one is dead.
+"""An operator raises old clusters whose nodes have moved, and of which one is down.
 
 The test has its own network, because the nodes dial the addresses of the archive.
 """
@@ -12,15 +12,15 @@ from tests.cluster.lib.namespaces import enter_namespaces
 from tests.cluster.lib.processes import ADMIN, run
 from tests.cluster.lib.waiting import wait_until
 
-FIRST, SECOND, DEAD = NODES = 1, 4, 5  # Two nodes of the archive were replaced.
+FIRST, SECOND, DEAD = 1, 4, 5  # The nodes of the archive of level 19.
 
 
-def unpack(cluster):
-    with tarfile.open("tests/released/7624546.tar.xz") as tar:
+def unpack(cluster, commit, nodes):
+    with tarfile.open(f"tests/released/{commit}.tar.xz") as tar:
         tar.extractall(cluster.dir)
     cluster.id = json.loads((cluster.dir / "cluster.json").read_text())["cluster"]
     cluster.settings["insecure"] = True  # It stores users without keys.
-    for position, node in enumerate(NODES, 1):
+    for position, node in enumerate(nodes, 1):
         (cluster.dir / f"s{position}").rename(cluster.dir / f"data{node}")
         cluster.storages[node] = None
 
@@ -38,10 +38,11 @@ def tools_name_the_upgrade(cluster):
 
 
 def an_old_cluster_is_raised(cluster):
-    unpack(cluster)
+    unpack(cluster, "7624546", (FIRST, SECOND, DEAD))
     for node in FIRST, SECOND:
         cluster.start(node, node)
     cluster.wait_problem("upgrade_needed")
+    cluster.wait_logged(FIRST, "event=upgrade_needed")
     for node in FIRST, SECOND:
         assert "after `torc-admin upgrade" in cluster.admin("node", "address", node, cluster.at(node), expect=0)[1]
     assert sorted(cluster.problems()) == [("node_silent", DEAD), ("upgrade_needed", None)], cluster.problems()
@@ -55,9 +56,28 @@ def an_old_cluster_is_raised(cluster):
     cluster.admin("upgrade", "--yes", "--without", DEAD, expect=0)
     cluster.start_router(cluster.addresses())
     wait_until(cluster.serves, "the raised cluster serves")
-    assert "upgrade_needed" not in dict(cluster.problems())
+    cluster.wait_problem_ends("upgrade_needed")
+    cluster.wait_logged(FIRST, "event=level_raised node=1")
+
+
+def the_first_count_finds_lost_keys(cluster):
+    """Data of level 3 has no checksums. The node with the hole comes late, so that it does not lead the count."""
+    unpack(cluster, "c16b9f9", (1, 2, 3))
+    subprocess.run(["tests/cluster/shard/holes/lose_keys", cluster.dir / "data3/state", "1", "1"], check=True)
+    for node in 1, 2:
+        cluster.start(node, node)
+    for node in 1, 2:
+        cluster.admin("node", "address", node, cluster.at(node), expect=0)
+    cluster.admin("upgrade", "--yes", "--without", 3, expect=0)
+    cluster.leader_of(1)
+    cluster.start(3, 3)
+    cluster.admin("node", "address", 3, cluster.at(3), expect=0)
+    cluster.wait_problem("replica_differs", 3)
+    cluster.admin("replica", "replace", 1, 3, "--yes", expect=0)
+    cluster.wait_problem_ends("replica_differs")
+    cluster.admin("verify", expect=0)
 
 
 enter_namespaces("--map-root-user --net", "unshare --map-root-user --net true", "nested network namespaces")
 subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-run(an_old_cluster_is_raised)
+run(an_old_cluster_is_raised, the_first_count_finds_lost_keys)

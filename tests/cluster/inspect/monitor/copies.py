@@ -51,7 +51,10 @@ def a_moved_vnode_differs(cluster, prometheus):
     cluster.wait_logged(1, "event=copy_differs node=1 vnode=0 from=1 to=2")
     cluster.wait_logged(1, "event=moves_paused")
     prometheus.wait_for(("TorcCopyDiffers", cluster.http(1)))
-    assert "1 of 400 keys differ" in cluster.admin("move", "compare")[1]
+    # The replica with the hole then finds it by its checksums, and leaves the lead to one that has all keys.
+    cluster.wait_logged(HOLE, f"event=rows_damaged node={HOLE} group=2")
+    lead(cluster, 2, 2)
+    assert "0 of 400 keys differ" in cluster.admin("move", "compare")[1]
     cluster.admin("rebalance", "--resume", "--yes", expect=0)
     cluster.wait_problem_ends("copy_differs")
     prometheus.wait_for_end(("TorcCopyDiffers", cluster.http(1)))

@@ -6,7 +6,10 @@ cc_binary(
     name = "lose_keys",
     testonly = True,
     srcs = ["lose_keys.c"],
-    visibility = ["//tests/cluster/inspect/monitor:__pkg__"],
+    visibility = [
+        "//tests/cluster/change/upgrade:__pkg__",
+        "//tests/cluster/inspect/monitor:__pkg__",
+    ],
     deps = [
         "//lib/base",
         "//shard/store/driver:rocks",

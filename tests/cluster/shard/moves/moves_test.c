@@ -187,7 +187,7 @@ static void order(struct test *test, unsigned round)
     Torc__Wire__Map *map = map_now(test);
     Torc__Wire__SetTargets set = TORC__WIRE__SET_TARGETS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    CLUSTER_CHECK(map->feature_level >= 2 && map->ring->n_targets == map->ring->n_owners);
+    CLUSTER_CHECK(map->ring->n_targets == map->ring->n_owners);
     for (size_t i = 0; i < MOVED; i++) {
         vnodes[i] = (uint32_t)(i * (map->ring->n_owners / MOVED) + round);
         targets[i] = map->ring->owners[vnodes[i]] % SHARDS + 1;

@@ -13,7 +13,8 @@ enum { NODE_ROUNDS_MAX = 4 }; /* A group with more work than this in one turn wa
 enum {
     STOPPED_RETRY_MS = 5
 }; /* A stopped replica has no timers, and looks so often until it is at rest. */
-enum { REPLAY_INTERVAL_MS = 1 }; /* Not 0, because the replay may wait for the store. */
+/* The replay may wait for a slow read of the store, and must not keep the node awake meanwhile. */
+enum { REPLAY_INTERVAL_MS = 5 };
 
 /* A replica keeps its buffers between turns, so that a steady load allocates nothing. Each kind of
  * buffer may keep so many bytes in all replicas together. */

@@ -291,6 +291,10 @@
     X(ORDER_NOT_EXCLUSIVE, "other commands change shards and vnodes beside an order")              \
     X(ORDER_STALE_STEP, "the map takes a step that was planned before a cancel")                   \
     X(ORDER_IGNORES_DEAD, "an order keeps waiting for nodes that were declared dead")              \
+    X(OLD_LOGS_UNMARKED_VOTES, "a node votes before its old data is marked with a served level")   \
+    X(OLD_LOGS_MAP_SERVES, "a node serves with a map of an old level")                             \
+    X(OLD_LOGS_SWEEP_KEEPS_ROWS, "the sweep keeps the outdated rows of the index of expiries")     \
+    X(OLD_LOGS_DATABASES_UNCOUNTED, "the keys of old levels are not counted by their databases")   \
     X(OVERLOAD_RATE_IGNORED, "a node proposes writes faster than its store takes them")            \
     X(OVERLOAD_FOLLOWER_IGNORED, "a leader does not slow down for a follower's store")             \
     X(OVERLOAD_DELETES_WAIT, "deletes wait behind paced writes")                                   \

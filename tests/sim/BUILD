@@ -3,6 +3,20 @@ load("//tests:mutants.bzl", "mutants_binary")
 
 package(default_visibility = ["//visibility:private"])
 
+# The functions that old_logs/old_release.c wraps.
+WRAPPED_FOR_OLD_LOGS = [
+    "node_awaits_upgrade",
+    "node_gates_pass",
+    "node_place",
+    "node_runs_group",
+    "node_serves",
+    "router_map_read",
+    "shard_counts_are_filled",
+    "shard_empty_ranges_note",
+    "shard_first_count_is_settled",
+    "txn_coordinator_begin",
+]
+
 # Whole clusters from one seed: the cores of the product, without ZeroMQ and RocksDB.
 cc_library(
     name = "world",
@@ -107,6 +121,9 @@ cc_library(
         "map.c",
         "narrowing.c",
         "network.c",
+        "old_logs/check.c",
+        "old_logs/old_release.c",
+        "old_logs/run.c",
         "options.c",
         "overload/load.c",
         "overload/plan.c",
@@ -167,6 +184,7 @@ cc_library(
         "moves.h",
         "narrowing.h",
         "network.h",
+        "old_logs/old_logs.h",
         "operator.h",
         "options.h",
         "overload/load.h",
@@ -197,6 +215,7 @@ cc_library(
         "witness.h",
         "zones.h",
     ],
+    linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_FOR_OLD_LOGS],
     deps = [
         "//admin/change/recover:run",
         "//admin/data/cut:reader",
@@ -224,6 +243,7 @@ cc_library(
         "//shard/machine",
         "//shard/move",
         "//shard/node",
+        "//shard/node/core",
         "//shard/node/health",
         "//shard/placement",
         "//shard/store/log",
@@ -232,11 +252,13 @@ cc_library(
         "//shard/store/state:gather",
         "//shard/store/state:intake",
         "//shard/store/state:kv_int",
+        "//shard/txn",
         "//tests/lib/history",
         "//tests/lib/history:cycles",
         "//tests/lib/presets:courier",
         "//tests/lib/presets:node",
         "//tests/lib/presets:router",
+        "//tests/sim/planted:wrap",
         "//tests/sim/store:sim_device",
         "//tests/sim/store:sim_kv",
         "//tests/unit/ring/cluster:random_map",
@@ -424,6 +446,24 @@ sh_test(
     for name, seeds, tags in [
         ("orders_test", "1..8", []),
         ("orders_long_test", "1..200", ["long"]),
+    ]
+]
+
+# The nodes start on the disks of an old release, and the operator raises the level.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--old-logs " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("old_logs_test", "--consensus mixed --seeds 1..40", []),
+        ("old_logs_long_test", "--consensus mixed --seeds 1..400", ["long"]),
+        ("old_logs_raft_long_test", "--consensus raft --seeds 1..100", ["long"]),
+        ("old_collections_test", "--collections --consensus mixed --seeds 1..8", []),
+        ("old_collections_long_test", "--collections --consensus mixed --seeds 1..100", ["long"]),
     ]
 ]
 

@@ -37,6 +37,7 @@ static const char help[] =
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
     "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
     "  --history             a recorder writes points into an archive; goes with each of these\n"
+    "  --old-logs            the disks come from an old release; goes only with --collections\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "  --overload            more writes than the disks take; goes with no other scenario\n"
     "  --orders              grow, shrink and replace; goes with no other scenario\n"
@@ -113,6 +114,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--overload", AT(narrowing.overload), 0, 0},
                                       {"--orders", AT(narrowing.orders), 0, 0},
+                                      {"--old-logs", AT(narrowing.old_logs), 0, 0},
                                       {"--partial", AT(narrowing.partial), 0, 0},
                                       {"--long", AT(narrowing.long_transactions), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
@@ -233,6 +235,10 @@ static void check(const struct sim_arguments *arguments)
     if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
                         n->long_transactions || n->history || n->confirm || n->faults != 0))
         refuse("--overload goes with no other scenario, and with no faults");
+    if (n->old_logs &&
+        (n->zones || n->recover || n->bitmaps || n->caches || n->bandwidth || n->overload ||
+         n->long_transactions || n->history || n->confirm || n->three_phase))
+        refuse("--old-logs goes with no other scenario than --collections");
     struct sim_narrowing rest = *n;
     rest.partial = false;
     rest.seconds = rest.clients = 0;

@@ -59,6 +59,7 @@ static uint32_t add_proposal(struct sim *sim, const struct sim_host *host,
         check_decided_value(sim, host, record->group, record->slot, value, "is taught");
     sim_protocol_of(sim, record->group)->proposed(sim, host, record, &added);
     check_effects_proposed(sim, record, &added);
+    check_level_proposed(sim, host, record);
     return ledger_add(sim->ledger, ledger_slot(sim->ledger, record->group, record->slot), &added);
 }
 

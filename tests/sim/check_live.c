@@ -70,8 +70,10 @@ static uint64_t least_wait_us(const struct sim *sim, const struct sim_task *task
 void check_outcome_not_early(struct sim *sim, const struct sim_task *task,
                              const struct router_outcome *outcome)
 {
-    bool read_only = outcome->reason != NULL && strcmp(outcome->reason, CLIENT_READ_ONLY) == 0;
-    bool given_up = !read_only && outcome != &client_no_time &&
+    bool is_refused =
+        outcome->reason != NULL && (strcmp(outcome->reason, CLIENT_READ_ONLY) == 0 ||
+                                    strcmp(outcome->reason, CLIENT_NEEDS_UPGRADE) == 0);
+    bool given_up = !is_refused && outcome != &client_no_time &&
                     (outcome->type == ROUTER_UNKNOWN || outcome->type == ROUTER_NOTHING_DONE);
     bool too_late = outcome->reason != NULL &&
                     strncmp(outcome->reason, CLIENT_TOO_LATE, strlen(CLIENT_TOO_LATE)) == 0;

@@ -7,6 +7,7 @@
  * mark keeps older versions of torc from misreading what the node stores from then on.
  * shard/node/core/level.c keeps this rule.
  */
+#include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
@@ -55,6 +56,7 @@ void check_node_map(struct sim *sim, struct sim_host *host)
         sim_fail(sim, "map", "node %u takes a map of level %u, and its data is marked with %u",
                  host->id, map->feature_level, host->superblock.feature_level);
     host->map_version = map->version;
+    sim->old_logs.awaits_raise &= map->feature_level < TORC_LEVEL_SERVED;
     sim->coverage->maps_taken++;
     check_content(sim, host, map);
     check_recover_map(sim, map);

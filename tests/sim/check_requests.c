@@ -87,6 +87,7 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
         sim_fail(sim, "confirm", "node %u answers a write with a claim", host->id);
     if (answer->status != WIRE_DONE)
         return;
+    check_level_executed(sim, host);
     if (!request->writes) {
         /* Its keys may belong to another group by now. */
         if (claim != NULL)

@@ -95,8 +95,7 @@ static void check_index(struct sim *sim, const struct sim_host *host, char lette
     store_iterator_free(rows);
 }
 
-/* Returns true if the group has left feature level 13 behind, and has swept its index since. */
-static bool is_swept(const struct sim_host *host, uint32_t group)
+bool check_rows_is_swept(const struct sim_host *host, uint32_t group)
 {
     uint8_t key[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
     struct shard_machine_info info;
@@ -138,7 +137,7 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
         same = shard_data_read(stored.bytes, &data) == TORC_OK && due_ms(&data) == expiry_ms;
         store_value_release(&stored);
     }
-    if (!same && is_swept(host, group))
+    if (!same && check_rows_is_swept(host, group))
         sim_fail(sim, "agreement", "group %u: node %u has an outdated index row for key %.*s",
                  group, host->id, (int)key.size, (const char *)key.data);
     if (same && data.version != version)
@@ -157,8 +156,7 @@ static void check_index_rows(struct sim *sim, const struct sim_host *host, uint3
     store_iterator_free(rows);
 }
 
-/* Returns true if the node's state must equal that of the others. */
-static bool must_agree(const struct sim *sim, const struct sim_host *host, uint32_t group)
+bool check_rows_must_agree(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     const struct sim_host *leads = &sim->hosts[sim->leaders[group] - 1];
     return host->node != NULL && host->identity == SIM_GENUINE && !host->lost &&
@@ -175,7 +173,7 @@ void check_rows(struct sim *sim)
             continue; /* The group was removed before it had a leader. */
         for (uint32_t i = 0; i < members->replica_count; i++) {
             const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
-            if (!must_agree(sim, host, g))
+            if (!check_rows_must_agree(sim, host, g))
                 continue;
             check_index(sim, host, 'd', g);
             check_index(sim, host, SHARD_PAGE_SPACE, g);

@@ -230,6 +230,10 @@ void check_work(struct sim *sim, const struct sim_host *host, const struct shard
 
 /* check_rows.c */
 void check_rows(struct sim *sim); /* At rest. */
+/* Returns true if the node's state must equal that of the others. */
+bool check_rows_must_agree(const struct sim *sim, const struct sim_host *host, uint32_t group);
+/* Returns true if the group has left feature level 13 behind, and has swept its index since. */
+bool check_rows_is_swept(const struct sim_host *host, uint32_t group);
 /* Iterates over one key space of a group on the host. */
 struct store_iterator *check_rows_iterate(const struct sim_host *host, char letter, uint32_t group);
 

@@ -388,6 +388,8 @@ void client_done(void *context, void *call, uint32_t part, const struct router_o
     check_outcome_not_early(sim, task, outcome);
     bool answered = outcome->type == ROUTER_ANSWERED;
     if (answered)
+        check_level_answered(sim, task);
+    if (answered)
         sim_histogram_add(&sim->figures[wire_op_writes(task->op.type) ? SIM_WRITE_US : SIM_READ_US],
                           sim->now_us - task->asked_us);
     bool error = answered && outcome->result->kind == WIRE_RESULT_ERROR;

@@ -27,10 +27,11 @@ enum {
 
 /* How the reasons of these outcomes begin. A request may only be given up before its deadline if
  * the group's clock is ahead, if a nearly full disk refuses it, or if it could no longer finish in time. */
-#define CLIENT_TOO_LATE   "the request arrived too late"
-#define CLIENT_OVERLOADED "the shard is overloaded"
-#define CLIENT_READ_ONLY  "read-only"
-#define CLIENT_NO_TIME    "no expiry can be set"
+#define CLIENT_TOO_LATE      "the request arrived too late"
+#define CLIENT_OVERLOADED    "the shard is overloaded"
+#define CLIENT_READ_ONLY     "read-only"
+#define CLIENT_NEEDS_UPGRADE "needs the upgrade"
+#define CLIENT_NO_TIME       "no expiry can be set"
 
 /* Stands for the refusal of an expiry by a node that does not know the time. */
 extern const struct router_outcome client_no_time;

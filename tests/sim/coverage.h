@@ -28,8 +28,9 @@ enum sim_need {
     SIM_LONG_BATCH = SIM_LONG | SIM_BATCH,
     SIM_OF_CACHES =
         128, /* Batches with --caches have to take these paths, and no others, from 40 seeds on. */
-    SIM_OF_HISTORY = 256, /* The same for batches with --history. */
-    SIM_OF_ORDERS = 512,  /* The same for batches with --orders, from 200 seeds on. */
+    SIM_OF_HISTORY = 256,   /* The same for batches with --history. */
+    SIM_OF_ORDERS = 512,    /* The same for batches with --orders, from 200 seeds on. */
+    SIM_OF_OLD_LOGS = 1024, /* The same for batches with --old-logs, from 40 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -98,6 +99,16 @@ enum sim_need {
     X(incarnations_taken, SIM_BATCH) /* A node's own disk came back after its copy. */             \
     X(second_inits_refused, true)    /* A wiped node refused to become a second cluster. */        \
     X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \
+    /* The logs of an old release. */                                                              \
+    X(old_entries, SIM_OF_OLD_LOGS)                                                                \
+    X(old_swaps, false)                                                                            \
+    X(old_collections_written, false)                                                              \
+    X(old_levels_raised, SIM_OF_OLD_LOGS) /* From one old level to another. */                     \
+    X(old_replicas_behind, SIM_OF_OLD_LOGS)                                                        \
+    X(old_tails_undecided, SIM_OF_OLD_LOGS)                                                        \
+    X(old_transactions_prepared, SIM_OF_OLD_LOGS)                                                  \
+    X(old_commands_refused, SIM_OF_OLD_LOGS) /* A router has asked for the upgrade. */             \
+    X(old_moves_under_way, SIM_OF_OLD_LOGS)                                                        \
     /* Calls of the drivers that are not part of every turn. */                                    \
     X(node_stops, true)        /* Planned stops that ended with an exit. */                        \
     X(node_stops_judged, true) /* The node led a group when it got the signal. */                  \

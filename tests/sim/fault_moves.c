@@ -219,6 +219,8 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
         send_orders(sim, &orders);
         return;
     }
+    if (map->feature_level < CLUSTER_LEVEL_CLOSES)
+        return; /* No release has removed a group without closing it. */
     Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
     change.id = group;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -285,6 +287,13 @@ static void change_map(struct sim *sim, const struct cluster_map *map)
     else if (sim->moves.removed_group != 0 && kind < 14)
         remove_group(sim, map);
     else
+        set_targets(sim, map);
+}
+
+void moves_order_any(struct sim *sim)
+{
+    const struct cluster_map *map = moves_map(sim);
+    if (map != NULL)
         set_targets(sim, map);
 }
 

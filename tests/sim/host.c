@@ -360,6 +360,8 @@ static void recall_seen(struct sim_host *host)
 void host_start(struct sim *sim, struct sim_host *host)
 {
     TORC_ASSERT(host->node == NULL);
+    if (sim->old_logs.release == SIM_OLD_RELEASE_STOPS)
+        return;
     host->life++;
     uint64_t batch;
     end_expired_faults(sim, host);
@@ -509,6 +511,7 @@ static void check_sent(struct sim *sim, const struct sim_host *host, const struc
         return;
     }
     check_vote(sim, host, envelope);
+    check_level_sent(sim, host, envelope);
     witness_sent(sim, host, envelope);
     if (wire_type_has_replies(envelope->type))
         check_reply_sent(sim, host, head, envelope);
@@ -769,6 +772,14 @@ static void note_seen(struct sim_host *host, uint32_t from, const struct wire_en
         host->told_starts[from] = envelope->incarnation;
 }
 
+/* A node refuses to relay published messages until its cluster is upgraded. */
+static bool is_no_relay_yet(struct sim *sim, const struct sim_host *host, struct sim_head head,
+                            const struct wire_envelope *envelope)
+{
+    return shard_node_awaits_upgrade(host->node) &&
+           forwarded_original(sim, envelope, &head).type == WIRE_TYPE_RELAY;
+}
+
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope)
 {
@@ -788,7 +799,8 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
         watch_clocks(sim, host, envelope->node, envelope->wall_ms);
     if (status == TORC_OK && envelope->type == WIRE_TYPE_CONSENSUS)
         host->stop.heard_ms[head->from] = host_now_ms(sim, host);
-    if (status == TORC_STALE || status == TORC_FOREIGN)
+    if (status == TORC_STALE || status == TORC_FOREIGN ||
+        (status == TORC_DENIED && is_no_relay_yet(sim, host, *head, envelope)))
         sim->coverage->messages_refused++;
     else if (status != TORC_OK)
         sim_fail(sim, "codec", "node %u refuses a message of type %s: %s", host->id,

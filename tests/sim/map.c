@@ -35,7 +35,9 @@ static void make_groups(struct sim *sim)
     map->next_replica = 1;
     for (uint32_t g = 0; g <= options->groups; g++) {
         map->groups[g].id = g;
-        map->groups[g].consensus = map_consensus(sim, g);
+        map->groups[g].consensus = map->feature_level >= CLUSTER_LEVEL_PROTOCOLS
+                                       ? map_consensus(sim, g)
+                                       : CLUSTER_CONSENSUS_PAXOS;
         map->groups[g].replica_count = options->replicas;
         for (uint32_t i = 0; i < options->replicas; i++)
             map->groups[g].replicas[i] = (struct cluster_map_replica){.id = map->next_replica++,
@@ -108,6 +110,8 @@ void map_tool_send_as(struct sim *sim, uint32_t life, uint32_t to, enum wire_typ
 
 void map_change(struct sim *sim, Torc__Wire__Place *place)
 {
+    if (sim->old_logs.awaits_raise && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
+        return; /* The other commands refuse such a cluster. */
     place->id = ++sim->tool_number;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         if (sim->hosts[i].node != NULL && sim->hosts[i].identity != SIM_LEFT_OUT)

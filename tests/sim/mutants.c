@@ -75,7 +75,7 @@ static const char all_checkers[] =
     "goodput rebound unknown debt reader deleter copy outcomes "
     "served prompt flapping verdict readiness kept repaired "
     "bank expiring flushes hot indexes journal listing model progress ranges recover serial skew "
-    "swaps watch fields removal";
+    "swaps watch fields removal levels migrations";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -222,6 +222,12 @@ static bool is_of_orders(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_ORDER_IGNORES_DEAD;
 }
 
+static bool is_of_old_logs(const struct mutant *mutant)
+{
+    return strncmp(mutant->name, "OLD_LOGS_", strlen("OLD_LOGS_")) == 0 ||
+           mutant->other == TORC_MUTANT_INDEX_ROW_KEPT;
+}
+
 static bool is_of_history(const struct mutant *mutant)
 {
     return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
@@ -241,7 +247,8 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
         return seed % 2 == 0; /* The calm runs. */
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
-        is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant))
+        is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant) ||
+        is_of_old_logs(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -289,6 +296,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.overload = is_of_overload(mutant),
                                             .narrowing.partial = is_of_partial(mutant),
                                             .narrowing.orders = is_of_orders(mutant),
+                                            .narrowing.old_logs = is_of_old_logs(mutant),
                                             .narrowing.seconds = seconds,
                                             .narrowing.bandwidth = is_of_bandwidth(mutant),
                                             .narrowing.long_transactions = is_of_long(mutant)};

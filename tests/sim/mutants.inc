@@ -71,7 +71,7 @@
     {"RECORD_NOT_ASKED", EFFECTS, 72}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
     {"REFUSAL_UNRECORDED", EFFECTS, 69}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
     {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 13}, {"INDEX_ROW_MISSING", "agreement sums", 15},
-    {"INDEX_ROW_KEPT", "agreement liveness", 8}, {"INDEX_VERSION_WRONG", "agreement liveness", 3},
+    {"INDEX_VERSION_WRONG", "agreement liveness", 3},
     {"APPEND_REFUSED", "linearizability", 0}, {"TTL_TOO_LONG", "expiry", 6},
     {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", 0},
     {"TTL_LOST", "expiry", 5}, {"EXPIRING_PUT_SKIPPED", "expiry", 7},
@@ -346,6 +346,14 @@
 {"PARTIAL_FAILURES_STAY", "verdict", 12},
 {"PARTIAL_ALWAYS_READY", "readiness", 10},
 {"PARTIAL_ONE_SHARD_UNREADY", "readiness", 11},
+
+/* Old logs. The seeds are those of runs with --old-logs. Only levels below 14 leave outdated rows in the index of
+ * expiries. */
+{"OLD_LOGS_UNMARKED_VOTES", "levels", 1},
+{"OLD_LOGS_MAP_SERVES", "levels", 1},
+{"OLD_LOGS_SWEEP_KEEPS_ROWS", "agreement", 1},
+{"OLD_LOGS_DATABASES_UNCOUNTED", "sums", 1},
+{"INDEX_ROW_KEPT", "agreement liveness", 1},
 
 /* Indexes of names. */
 {"INDEX_MISSES_WRITES", "indexes", 4},

@@ -83,8 +83,6 @@
 {"RETRY_WITH_NEW_ID", SAME, 3},
 {"CREDIT_IGNORED", SAME, 6},
 {"DELETE_IN_BATCH_UNSEEN", SAME, 13},
-/* Only clusters below feature level 14 have outdated rows in the index, and these runs begin at the newest level. */
-{"INDEX_ROW_KEPT", NULL, 0},
 {"INDEX_VERSION_WRONG", SAME, 95},
 {"INDEX_ROW_MISSING", SAME, 13},
 {"APPEND_REFUSED", SAME, 109},

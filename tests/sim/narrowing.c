@@ -28,7 +28,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
            n->caches || n->bandwidth || n->confirm || n->history || n->overload || n->partial ||
-           n->orders;
+           n->orders || n->old_logs;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -62,6 +62,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_orders(options);
     if (narrowing->history)
         sim_options_draw_history(options);
+    if (narrowing->old_logs)
+        sim_options_draw_old_logs(options);
     if (narrowing->confirm)
         sim_options_draw_confirm(options);
     set(&options->nodes, narrowing->nodes);
@@ -120,6 +122,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --confirm");
     if (narrowing->history)
         fprintf(out, " --history");
+    if (narrowing->old_logs)
+        fprintf(out, " --old-logs");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

@@ -26,6 +26,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool partial;           /* See partial/run.h. */
     bool confirm;           /* See sim_options_draw_confirm. */
     bool history;           /* See recording.h. */
+    bool old_logs;          /* See old_logs/old_logs.h. */
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */

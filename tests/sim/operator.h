@@ -18,7 +18,7 @@ struct sim_host;
 
 /* map.c: `init`. */
 void map_make(struct sim *sim);
-/* Returns the enum cluster_consensus of a group. */
+/* Returns the enum cluster_consensus that the operator wants for a group. */
 uint32_t map_consensus(const struct sim *sim, uint32_t group);
 /* Sends the first map to the nodes without one, and again until all have it. */
 void map_send(struct sim *sim);
@@ -35,7 +35,10 @@ void map_change(struct sim *sim, Torc__Wire__Place *place);
 
 /* upgrade.c: `upgrade`, which raises the feature level. */
 uint32_t upgrade_first_level(const struct sim *sim);
-void upgrade_begin(struct sim *sim);
+void upgrade_begin(
+    struct sim *sim); /* In the runs that want an upgrade from the previous release. */
+void upgrade_begin_in(struct sim *sim, uint64_t us, uint32_t level);
+void upgrade_give_up(struct sim *sim);
 void upgrade_continue(struct sim *sim);
 
 /* fault_moves.c: moves of vnodes, `shard add` and `shard remove`. */
@@ -47,6 +50,8 @@ const struct cluster_map *moves_map(const struct sim *sim);
 void moves_note_group(struct sim *sim, const struct sim_host *host);
 /* Asks for another owner of a vnode. */
 void moves_order(struct sim *sim, uint32_t vnode, uint32_t target);
+/* The same for some vnodes, as the operator does at random times. */
+void moves_order_any(struct sim *sim);
 
 /* fault_repairs.c: `node` and `replica`, and crashes at the steps of these changes. */
 bool repairs_are_wanted(const struct sim *sim);

@@ -325,6 +325,17 @@ void sim_options_draw_history(struct sim_options *options)
     options->chaos_us = draw(&drawn, 6000000, COLLECTIONS_CHAOS_US_MAX);
 }
 
+/* The old release and the raise come before the usual time with faults, which can therefore be short. */
+void sim_options_draw_old_logs(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6F6C64));
+    if (chance(&drawn, 400))
+        options->faults |= UINT64_C(1) << SIM_FAULT_moves;
+    if (options->groups == 1 && chance(&drawn, 700))
+        options->groups = 2;
+    options->chaos_us = draw(&drawn, 1000000, 8000000);
+}
+
 /* A confirmation can be wrong where a leader is deposed, voters change, or a log is damaged. */
 void sim_options_draw_confirm(struct sim_options *options)
 {

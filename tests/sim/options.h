@@ -124,6 +124,8 @@ void sim_options_draw_bandwidth(struct sim_options *options);
 void sim_options_draw_long(struct sim_options *options);
 /* The same for --history. */
 void sim_options_draw_history(struct sim_options *options);
+/* The same for --old-logs. */
+void sim_options_draw_old_logs(struct sim_options *options);
 /* The same for --confirm, after all others. */
 void sim_options_draw_confirm(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);

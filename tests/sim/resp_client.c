@@ -161,6 +161,8 @@ static struct router_outcome outcome_of_error(struct sim *sim, const struct sim_
         return (struct router_outcome){.type = ROUTER_UNKNOWN, .reason = reason};
     if (resp_begins(text, get ? "TIMEOUT no answer: " : "TIMEOUT nothing was done: "))
         return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = reason};
+    if (check_level_refused(sim, text))
+        return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = CLIENT_NEEDS_UPGRADE};
     if (resp_begins(text, "MISCONF "))
         return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = CLIENT_READ_ONLY};
     if (resp_begins(text, "ERR refused: " CLIENT_NO_TIME))

@@ -18,7 +18,7 @@
  *   recording.h a recorder and its archive    overload/   more writes than the disks take
  *   partial/   one lasting fault             resize/     orders to grow, shrink and replace
  *   access.h   the access record              settings.h  settings that change at run time
- *   indexes.h  the indexes of names
+ *   indexes.h  the indexes of names           old_logs/   disks of an old release
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -39,6 +39,7 @@
 #include "tests/sim/figures.h"
 #include "tests/sim/host.h"
 #include "tests/sim/moves.h"
+#include "tests/sim/old_logs/old_logs.h"
 #include "tests/sim/partial/fault.h"
 #include "tests/sim/partial/verdict.h"
 #include "tests/sim/recover.h"
@@ -92,6 +93,11 @@ struct sim {
     char addresses[SIM_NODES_MAX][CLUSTER_ADDRESS_SIZE];
     const char *seeds[SIM_NODES_MAX]; /* The same, for routers to begin with. */
     uint64_t tool_number;             /* The number of the last message of the operator's tool. */
+    struct { /* The level that `upgrade` asks for, and when it asks next. */
+        uint32_t level;
+        uint64_t at_us;
+    } upgrade;
+    struct sim_old_logs old_logs;
 
     /* The network. */
     bool cut[SIM_PLACES_MAX][SIM_PLACES_MAX]; /* [from][to] */

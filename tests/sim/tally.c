@@ -66,6 +66,9 @@ static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
     bool is_long = tally->coverage.long_runs > 0;
+    if (tally->coverage.old_entries > 0)
+        return need == SIM_OF_OLD_LOGS && counters(tally)[row] == 0 &&
+               tally->seeds >= TALLY_COLLECTIONS_SEEDS;
     if (tally->coverage.orders_given > 0)
         return need == SIM_OF_ORDERS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_SMOKE_SEEDS;

@@ -65,6 +65,8 @@ static const struct trace_kind {
     {"blow", TRACE_COURSE, {"step", "kind", NULL}},
     {"reported time", TRACE_COURSE, {"group", "ms", NULL}},
     {"reported vnode", TRACE_COURSE, {"vnode", NULL, NULL}},
+    {"upgrade", TRACE_COURSE, {"level", "only marks", NULL}},
+    {"present release", TRACE_COURSE, {"first old level", "last", "without node"}},
     {"open", TRACE_COURSE, {NULL}},
     {"new group", TRACE_COURSE, {"group", NULL, NULL}},
     {"remove group", TRACE_COURSE, {"group", NULL, NULL}},

@@ -277,6 +277,7 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
         sim->seeds[i] = sim->addresses[i];
         host_init(sim, i);
     }
+    old_logs_draw(sim);
     map_make(sim);
     ledger_init(sim);
     check_moves_begin(sim);
@@ -501,6 +502,8 @@ static void reach_rest_without_stages(struct sim *sim)
 uint64_t sim_run(struct sim *sim)
 {
     create_cluster(sim);
+    if (sim->options.narrowing.old_logs)
+        old_logs_run(sim);
     if (sim->options.narrowing.history)
         recording_begin(sim);
     if (recover_is_wanted(sim))
@@ -529,6 +532,8 @@ uint64_t sim_run(struct sim *sim)
     if (sim->options.narrowing.history)
         recording_end(sim);
     reach_rest_without_stages(sim);
+    if (sim->options.narrowing.old_logs)
+        check_migrations_end(sim);
     if (sim->options.narrowing.collections) {
         jobs_run_collections(sim);
         check_expired_fields_go(sim);

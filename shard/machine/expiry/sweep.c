@@ -8,6 +8,7 @@
  *
  *     u8 format, 7 zero, u64 the clock at the beginning, then the index key at which the sweep goes on
  */
+#include "lib/base/mutant.h"
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/requests/requests_int.h"
 
@@ -87,7 +88,7 @@ static enum torc_status row_check(struct shard_run *run, const struct shard_inde
         return status;
     bool is_outdated = !row.stored || shard_row_due_ms(&row) != item->expiry_ms;
     shard_row_release(&row);
-    if (is_outdated)
+    if (is_outdated && !TORC_MUTANT(OLD_LOGS_SWEEP_KEEPS_ROWS))
         shard_index_delete(run, item->expiry_ms, token, item->key);
     return TORC_OK;
 }

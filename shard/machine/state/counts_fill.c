@@ -2,6 +2,7 @@
  * Counts the rows that were stored below feature level 23 (counts.h). Each entry FILL_COUNTS takes the next rows in
  * the order of their tokens. Writes keep the counts of the tokens that the fill has passed.
  */
+#include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/counts_int.h"
 
@@ -25,7 +26,7 @@ static void row_count(struct base_builder *found, uint32_t vnode, struct base_by
     const struct base_key key = base_key_read(stored);
     if (key.kind != BASE_KEY_NAMED && key.kind != BASE_KEY_FLUSH)
         found_add(found, vnode, SHARD_COUNT_NO_KEYS);
-    else if (key.database != 0)
+    else if (key.database != 0 && !TORC_MUTANT(OLD_LOGS_DATABASES_UNCOUNTED))
         found_add(found, vnode, key.database);
     if (shard_counted_row_of(row).is_timed)
         found_add(found, vnode, SHARD_COUNT_TIMED);

@@ -20,7 +20,7 @@ cc_library(
         "//shard/node/routers:__pkg__",
         "//shard/node/status:__pkg__",
         "//shard/node/usage:__pkg__",
-        "//tests/sim/planted:__pkg__",
+        "//tests/sim:__subpackages__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -11,22 +11,24 @@
  *
  * The replay must not wait: after a crash, the log of shard 0 may have the only copy of the map.
  */
+#include "lib/base/mutant.h"
 #include "lib/base/version.h"
 #include "shard/node/core/core.h"
 
 static bool is_marked(const struct node_core *node)
 {
-    return node->level.stored >= TORC_LEVEL_SERVED;
+    return node->level.stored >= TORC_LEVEL_SERVED || TORC_MUTANT(OLD_LOGS_UNMARKED_VOTES);
 }
 
 bool node_serves(const struct node_core *node)
 {
-    return is_marked(node) && node->map.feature_level >= TORC_LEVEL_SERVED;
+    return is_marked(node) && node->map.version > 0 && !node_awaits_upgrade(node);
 }
 
 bool node_awaits_upgrade(const struct node_core *node)
 {
-    return node->map.version > 0 && node->map.feature_level < TORC_LEVEL_SERVED;
+    return node->map.version > 0 && node->map.feature_level < TORC_LEVEL_SERVED &&
+           !TORC_MUTANT(OLD_LOGS_MAP_SERVES);
 }
 
 bool node_runs_group(const struct node_core *node, uint32_t group)

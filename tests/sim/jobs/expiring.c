@@ -159,7 +159,7 @@ static void step_send(struct job *job)
 
 bool expiring_begin(struct job *job)
 {
-    if (is_of_field(job) && !job_is_served(job))
+    if (is_of_field(job) && !job_has_level(job, CLUSTER_LEVEL_FIELDS))
         return false;
     if (job_rushes(job) || sim_chance(job->sim, 500)) {
         step_send(job);

@@ -5,28 +5,34 @@
 #include "tests/sim/jobs/jobs_int.h"
 #include "tests/sim/stream.h"
 
+#define FROM(level) CLUSTER_LEVEL_##level
 static const struct workload {
     const char *checker;
     bool (*begin)(struct job *job);
+    uint32_t level; /* With --old-logs: the lowest one that has what the workload relies on. */
 } workloads[] = {
     /* Lists prove most, so they are drawn twice as often. */
-    {"serial", lists_begin}, {"serial", lists_begin}, {"bank", bank_begin},
-    {"skew", skew_begin},    {"hot", hot_begin},      {"watch", flash_begin},
-    {"model", model_begin},  {"swaps", swaps_begin},  {"expiring", expiring_begin},
+    {"serial", lists_begin, FROM(GUARDS)},      {"serial", lists_begin, FROM(GUARDS)},
+    {"bank", bank_begin, FROM(DATABASES)},      {"skew", skew_begin, FROM(DATABASES)},
+    {"hot", hot_begin, FROM(DATABASES)},        {"watch", flash_begin, FROM(GUARDS)},
+    {"model", model_begin, FROM(DATABASES)},    {"swaps", swaps_begin, FROM(DATABASES)},
+    {"expiring", expiring_begin, FROM(GUARDS)},
 };
-static const struct workload journal = {"journal", journal_begin};
-static const struct workload types = {"types", types_begin}, queues = {"queues", queues_begin};
-static const struct workload fields = {"fields", fields_begin};
-static const struct workload ranges = {"ranges", ranges_begin};
-static const struct workload flushes = {"flushes", flushes_begin};
-static const struct workload listing = {"listing", listing_begin};
-static const struct workload bitmaps = {"bitmaps", bitmaps_begin};
-static const struct workload phases = {"expiring", expiring_begin};
+static const struct workload journal = {"journal", journal_begin, FROM(DATABASES)};
+static const struct workload types = {"types", types_begin, FROM(COLLECTIONS)};
+static const struct workload queues = {"queues", queues_begin, FROM(COLLECTIONS)};
+static const struct workload fields = {"fields", fields_begin, FROM(FIELDS)};
+static const struct workload ranges = {"ranges", ranges_begin, FROM(COSTS)};
+static const struct workload flushes = {"flushes", flushes_begin, FROM(COSTS)};
+static const struct workload listing = {"listing", listing_begin, FROM(SAFE)};
+static const struct workload bitmaps = {"bitmaps", bitmaps_begin, FROM(COSTS)};
+static const struct workload phases = {"expiring", expiring_begin, FROM(FIELDS)};
 /* Each run with --long adds one of these. The last two need --collections. */
-static const struct workload long_workloads[] = {{"walks", walks_begin},
-                                                 {"swaps", swaps_begin},
-                                                 {"bulk", bulk_begin},
-                                                 {"cursors", cursors_begin}};
+static const struct workload long_workloads[] = {{"walks", walks_begin, FROM(STAGES)},
+                                                 {"swaps", swaps_begin, FROM(STAGES)},
+                                                 {"bulk", bulk_begin, FROM(STAGES)},
+                                                 {"cursors", cursors_begin, FROM(STAGES)}};
+#undef FROM
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 
 void jobs_init(struct sim *sim)
@@ -91,12 +97,13 @@ bool job_has_level(const struct job *job, uint32_t level)
 {
     const struct router_map *map =
         router_courier_map(sim_router_courier(&job->sim->routers[job->client->router]));
-    return job->client->stream->accepted && map != NULL && map->feature_level >= level;
+    return job->client->stream->accepted && map != NULL && map->feature_level >= level &&
+           job->sim->old_logs.level >= level;
 }
 
 bool job_is_served(const struct job *job)
 {
-    return job_has_level(job, TORC_LEVEL_SERVED);
+    return job_has_level(job, TORC_LEVEL_MIN);
 }
 
 static const struct workload *collections_workload_draw(struct sim *sim)
@@ -138,7 +145,7 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
 {
     uint64_t most = sim->options.operations_max;
     bool rushes = is_rush(sim), only_journal = recover_is_ahead(sim);
-    if (!sim->routers[client->router].is_whole ||
+    if (!sim->routers[client->router].is_whole || sim->old_logs.level < CLUSTER_LEVEL_DATABASES ||
         (!rushes && !only_journal && !sim_chance(sim, sim->jobs->share)))
         return false;
     if (!rushes && !only_journal && plain_pipeline_ask(sim, client))
@@ -166,7 +173,7 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
         struct job *job = job_new(sim, client, i, workload->checker);
         job->workload = workload;
         job->is_last = i + 1 == count;
-        if (!workload->begin(job))
+        if (workload->level > sim->old_logs.level || !workload->begin(job))
             continue;
         sim->operations_asked++;
         i++;

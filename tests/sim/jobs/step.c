@@ -292,6 +292,7 @@ static bool says_nothing_done(const struct job *job, const struct resp_reply *re
         return job->takes_words || job->writes_pages ||
                job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
     return says(reply, "TIMEOUT ") || says(reply, "MISCONF ") ||
+           (reply->type == '-' && check_level_refused(job->sim, reply->bytes)) ||
            says(reply, "ERR refused: " CLIENT_NO_TIME);
 }
 

@@ -9,6 +9,7 @@
  * Two swaps in a row bring all versions back. An EXEC must notice them all the same, and a script must not
  * keep what it has read between them.
  */
+#include "lib/base/version.h"
 #include "tests/sim/jobs/jobs_int.h"
 
 #include "lib/base/key.h"
@@ -145,6 +146,8 @@ static void swapped(struct job *job)
     swaps->pairs[job->swaps.pair].ended++;
     swaps->pairs[job->swaps.pair].done += job->outcome == HISTORY_OK;
     job->sim->coverage->databases_swapped += job->outcome == HISTORY_OK;
+    job->sim->coverage->old_swaps +=
+        job->outcome == HISTORY_OK && !job_has_level(job, TORC_LEVEL_SERVED);
     job->swaps.must_fail |= job->swaps.saw_key && job->outcome == HISTORY_OK;
     if (job->swaps.swaps_left > 0) {
         swap(job);
@@ -158,7 +161,9 @@ static void swapped(struct job *job)
 
 static void watched(struct job *job)
 {
-    job->swaps.saw_key = job->outcome == HISTORY_OK && job_number(job, 0) != 0;
+    /* Below that level, EXEC compares only versions. */
+    job->swaps.saw_key = job->outcome == HISTORY_OK && job_number(job, 0) != 0 &&
+                         job_has_level(job, CLUSTER_LEVEL_GUARDS);
     swap(job);
 }
 

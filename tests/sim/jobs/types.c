@@ -338,8 +338,8 @@ static void command_draw(struct job *job)
     enum naive_type type = sim_chance(job->sim, 50)   ? NAIVE_NONE
                            : sim_chance(job->sim, 10) ? type_draw(job->sim)
                                                       : family->types[job->types.key];
-    bool is_timed = type == NAIVE_HASH && family->has_timed_fields && job_is_served(job) &&
-                    sim_chance(job->sim, 450);
+    bool is_timed = type == NAIVE_HASH && family->has_timed_fields &&
+                    job_has_level(job, CLUSTER_LEVEL_FIELDS) && sim_chance(job->sim, 450);
     const char *const *choices = is_timed ? timed_forms : forms[type];
     uint32_t count = 0;
     while (choices[count] != NULL)

@@ -17,6 +17,7 @@
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/forward.h"
 
 enum {
     HOST_POOL_SIZE = 64 << 20,
@@ -773,11 +774,14 @@ static void note_seen(struct sim_host *host, uint32_t from, const struct wire_en
 }
 
 /* A node refuses to relay published messages until its cluster is upgraded. */
-static bool is_no_relay_yet(struct sim *sim, const struct sim_host *host, struct sim_head head,
+static bool is_no_relay_yet(struct sim *sim, const struct sim_host *host,
                             const struct wire_envelope *envelope)
 {
-    return shard_node_awaits_upgrade(host->node) &&
-           forwarded_original(sim, envelope, &head).type == WIRE_TYPE_RELAY;
+    struct wire_forwarded forwarded;
+    if (envelope->type == WIRE_TYPE_FORWARD &&
+        wire_forward_read(sim->arena, envelope, &forwarded) == TORC_OK)
+        envelope = &forwarded.inner;
+    return envelope->type == WIRE_TYPE_RELAY && shard_node_awaits_upgrade(host->node);
 }
 
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
@@ -800,7 +804,7 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
     if (status == TORC_OK && envelope->type == WIRE_TYPE_CONSENSUS)
         host->stop.heard_ms[head->from] = host_now_ms(sim, host);
     if (status == TORC_STALE || status == TORC_FOREIGN ||
-        (status == TORC_DENIED && is_no_relay_yet(sim, host, *head, envelope)))
+        (status == TORC_DENIED && is_no_relay_yet(sim, host, envelope)))
         sim->coverage->messages_refused++;
     else if (status != TORC_OK)
         sim_fail(sim, "codec", "node %u refuses a message of type %s: %s", host->id,

@@ -31,22 +31,29 @@ cc_library(
     ],
 )
 
-READER = [
-    "client",
-    "overlay",
-    "reader",
-    "scan",
-    "snapshot",
-    "unix_time",
-    "values",
-    "walk",
-]
-
 # Reads the rows of a cut. It does no I/O, so the simulator runs it too.
 cc_library(
     name = "reader",
-    srcs = [name + ".c" for name in READER],
-    hdrs = [name + ".h" for name in READER],
+    srcs = [
+        "client.c",
+        "overlay.c",
+        "reader.c",
+        "scan.c",
+        "snapshot.c",
+        "unix_time.c",
+        "values.c",
+        "walk.c",
+    ],
+    hdrs = [
+        "client.h",
+        "overlay.h",
+        "reader.h",
+        "scan.h",
+        "snapshot.h",
+        "unix_time.h",
+        "values.h",
+        "walk.h",
+    ],
     deps = [
         ":instant",
         "//lib/base",

@@ -30,5 +30,6 @@ torc_unit_test(
         "//tests/lib:scratch",
         "//tests/lib:trio_map",
         "//tests/lib:trio_txn",
+        "//tests/sim/store:sim_kv",
     ],
 )

@@ -12,6 +12,7 @@
 #include "tests/lib/scratch.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
+#include "tests/sim/store/sim_kv.h"
 
 enum { KEYS = 8, SHARDS = 3, DELAYS = 20 /* A transaction takes fewer ms. */ };
 
@@ -221,6 +222,25 @@ Test(cut_walk, a_lost_row_fails_the_walk, .init = start)
     trio_run(trio, 5000);
     cr_assert_neq(trio_leader(trio, shard), leader);
     cr_assert_eq(size_of_values(), KEYS, "%s", walk.failure.text);
+    trio_free(trio);
+}
+
+/* Pieces come by a GET, which has no range. */
+Test(cut_walk, an_unreadable_piece_costs_its_replica_too, .init = start)
+{
+    static const uint8_t bytes[30000];
+    struct trio_answer answer;
+    const struct wire_op op = {.type = WIRE_OP_APPEND,
+                               .key = base_bytes_text("a"),
+                               .value = base_bytes_of(bytes, sizeof(bytes))};
+    uint32_t shard = trio_group_of(trio, "a"), leader = trio_leader(trio, shard);
+    cr_assert(trio_request(trio, leader, 2, &op, 100, &answer));
+    trio_run(trio, 5000);
+    store_kv_flush(trio_kv(trio, leader));
+    store_sim_kv_corrupt(trio_kv(trio, leader), base_bytes_text("b"), base_bytes_text("c"));
+    cr_assert_eq(size_of_values(), SIZE_MAX);
+    trio_run(trio, 5000);
+    cr_assert_eq(size_of_values(), KEYS + sizeof(bytes), "%s", walk.failure.text);
     trio_free(trio);
 }
 

@@ -109,6 +109,29 @@ static bool others_heard_from_node_1(void *context)
     return answers[1].heard_node == 1 && answers[2].heard_node == 1;
 }
 
+/* The node first marks its data with the map's level, and asks for the map again. */
+static bool node_1_takes_the_map(void *context)
+{
+    const struct admin_map_spec *spec = context;
+    struct wire_envelope envelope;
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    CLUSTER_CHECK(admin_map_make(spec, &init.map) == NULL);
+    const struct admin_question question = {.address = spec->nodes[0].address,
+                                            .type = WIRE_TYPE_INIT,
+                                            .body = &init.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = CLIENT_MS};
+    struct admin_caller *caller = admin_caller_new(&spec->cluster);
+    CLUSTER_CHECK(admin_caller_ask(caller, &question, &envelope) == TORC_OK);
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
+    const bool is_taken = result != NULL && result->status == TORC_OK;
+    torc__wire__result__free_unpacked(result, NULL);
+    admin_caller_free(caller);
+    admin_map_free(init.map);
+    return is_taken;
+}
+
 /* An earlier `init` ended when only node 1 had its map, so that cluster never served. */
 static void unfinished_init_is_repeated(void)
 {
@@ -123,18 +146,7 @@ static void unfinished_init_is_repeated(void)
         snprintf(node->address, sizeof(node->address), "%s", operator.nodes[i].address);
         CLUSTER_CHECK(admin_id_read(operator.nodes[i].storage, CLUSTER_ID_DIGITS, &node->storage));
     }
-    struct wire_envelope envelope;
-    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    CLUSTER_CHECK(admin_map_make(&spec, &init.map) == NULL);
-    const struct admin_question question = {.address = spec.nodes[0].address,
-                                            .type = WIRE_TYPE_INIT,
-                                            .body = &init.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
-                                            .timeout_ms = CLIENT_MS};
-    struct admin_caller *caller = admin_caller_new(&spec.cluster);
-    CLUSTER_CHECK(admin_caller_ask(caller, &question, &envelope) == TORC_OK);
-    admin_caller_free(caller);
-    admin_map_free(init.map);
+    cluster_wait(node_1_takes_the_map, &spec, WAIT_MS, "node 1 takes the map");
     cluster_wait(others_heard_from_node_1, &spec, WAIT_MS, "node 1 speaks to the others");
     CLUSTER_CHECK(init_agreed(3, "--shards=3") == 0);
     expect_shards("\n    3 ");

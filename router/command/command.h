@@ -260,9 +260,4 @@ router_keys_function router_keys_of_georadius, router_keys_of_georadiusbymember;
 bool router_command_has_key_patterns(const struct router_command *command,
                                      const struct base_bytes *args, size_t arg_count);
 
-/* ---- document.c ---- */
-
-/* The text of docs/reference/commands.md. */
-void router_command_document(const struct router_command_table *table, struct base_builder *out);
-
 #endif /* TORC_ROUTER_COMMAND_COMMAND_H */

@@ -22,6 +22,17 @@ cc_library(
 )
 
 cc_library(
+    name = "memory_objects",
+    testonly = True,
+    srcs = ["memory_objects.c"],
+    hdrs = ["memory_objects.h"],
+    deps = [
+        "//admin/data/objects",
+        "//lib/base",
+    ],
+)
+
+cc_library(
     name = "simple_map",
     testonly = True,
     srcs = ["simple_map.c"],

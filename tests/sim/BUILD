@@ -255,6 +255,7 @@ cc_library(
         "//shard/txn",
         "//tests/lib/history",
         "//tests/lib/history:cycles",
+        "//tests/lib:memory_objects",
         "//tests/lib/presets:courier",
         "//tests/lib/presets:node",
         "//tests/lib/presets:router",

@@ -9,6 +9,7 @@
 #include "admin/services/record/recorder.h"
 #include "ring/cluster/settings.h"
 #include "shard/machine/state/journal.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"

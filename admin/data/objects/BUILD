@@ -6,12 +6,11 @@ package(default_visibility = [
     "//tests:__subpackages__",
 ])
 
-# The interface, and the stores in a directory and in memory. Needs no libcurl.
+# The interface, and the store in a directory. Needs no libcurl.
 cc_library(
     name = "objects",
     srcs = [
         "directory.c",
-        "memory.c",
         "objects.c",
     ],
     hdrs = ["objects.h"],

@@ -1,5 +1,5 @@
 /*
- * admin/data/objects -- a store of named objects: a directory, an S3 bucket, or memory. open.h opens one by its location.
+ * admin/data/objects -- a store of named objects: a directory or an S3 bucket. open.h opens one by its location.
  *
  * An object is written and read whole. Readers see all of it or nothing, and a put or a delete that has
  * succeeded survives a power failure. The store does not check the contents: callers keep their own checksums.
@@ -85,8 +85,6 @@ struct admin_objects {
 /* With `may_create`, makes the directory if it is missing, but not its parents. NULL: `failure` says why. */
 struct admin_objects *admin_objects_directory(const char *path, bool may_create,
                                               char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
-/* An empty store, which lives until its last handle is closed. */
-struct admin_objects *admin_objects_memory(void);
 /* Another handle of the same store, for another thread. It has no `is_cancelled`. Never fails. */
 struct admin_objects *admin_objects_twin(struct admin_objects *objects);
 /* NULL is a no-op. */

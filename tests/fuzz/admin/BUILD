@@ -22,6 +22,7 @@ torc_fuzz_test(
         "//admin/services/standby:loader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
+        "//tests/lib:memory_objects",
         "//tests/unit/lib/collection:on_machine",
     ],
 )

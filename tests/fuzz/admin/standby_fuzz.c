@@ -7,6 +7,7 @@
 #include "lib/base/version.h"
 #include "shard/machine/state/settings.h"
 #include "tests/lib/machine_fixture.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/lib/collection/on_machine.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -496,6 +496,7 @@ cc_binary(
     srcs = ["commands_document.c"],
     deps = [
         "//lib/base",
+        "//router/command",
         "//router/dispatch",
     ],
 )

@@ -12,6 +12,7 @@ torc_program_test(
         "//admin/data/objects:open",
         "//admin/data/objects:s3",
         "//lib/base:thread",
+        "//tests/lib:memory_objects",
         "//tests/lib:scratch",
     ],
 )

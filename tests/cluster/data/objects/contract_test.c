@@ -9,6 +9,7 @@
 #include "admin/data/objects/s3.h"
 #include "lib/base/prng.h"
 #include "lib/base/thread.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/lib/scratch.h"
 
 enum { WRITERS = 4, ROUNDS = 15 };

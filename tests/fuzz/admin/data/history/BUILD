@@ -8,6 +8,7 @@ torc_fuzz_test(
         "//admin/data/history/extract",
         "//admin/data/history/time",
         "//tests/fuzz:input",
+        "//tests/lib:memory_objects",
         "//tests/unit/admin/data/history:model",
     ],
 )

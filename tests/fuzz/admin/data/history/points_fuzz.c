@@ -12,6 +12,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "tests/fuzz/input.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/admin/data/history/model.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -26,6 +26,7 @@ cc_library(
         "//admin/data/history/check",
         "//admin/data/history/extract",
         "//lib/base:criterion",
+        "//tests/lib:memory_objects",
         "//tests/lib:scratch",
     ],
 )

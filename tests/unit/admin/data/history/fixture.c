@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "admin/data/history/extract/merge.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/lib/scratch.h"
 
 /* ---- The spy ---- */

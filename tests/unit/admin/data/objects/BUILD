@@ -8,6 +8,7 @@ load("//tests:defs.bzl", "torc_unit_test")
             "//admin/data/objects",
             "//admin/data/objects:open",
             "//admin/data/objects:s3",
+            "//tests/lib:memory_objects",
             "//tests/lib:scratch",
         ],
     )

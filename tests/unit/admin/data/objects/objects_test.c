@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "tests/lib/memory_objects.h"
+
 static const struct admin_objects_calls *real;
 
 static enum admin_objects_status put_always(struct admin_objects *objects, const char *name,

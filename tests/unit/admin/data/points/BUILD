@@ -6,6 +6,7 @@ torc_unit_test(
     deps = [
         "//admin/data/history/time",
         "//tests/lib:counting",
+        "//tests/lib:memory_objects",
         "//tests/unit/admin/data/history:model",
     ],
 )

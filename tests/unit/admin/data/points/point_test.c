@@ -4,6 +4,7 @@
 
 #include "lib/base/hash.h"
 #include "tests/lib/counting.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/admin/data/history/model.h"
 
 static struct model model;

@@ -12,6 +12,7 @@ cc_library(
         "//admin/services/record:core",
         "//lib/base:criterion",
         "//ring",
+        "//tests/lib:memory_objects",
         "//tests/lib:trio_map",
     ],
 )

@@ -1,6 +1,7 @@
 /* Points and images of a healthy cluster, and the recorder's claim on it. */
 #include <stdio.h>
 
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/admin/services/record/rig.h"
 
 TestSuite(recorder, .init = rig_set_up, .fini = rig_tear_down);

@@ -6,6 +6,7 @@
 #include "admin/data/history/read/reader.h"
 #include "lib/base/prng.h"
 #include "ring/token.h"
+#include "tests/lib/memory_objects.h"
 
 enum { PATIENCE_MS = 40000, VALUE_SIZE_MAX = 65536 };
 

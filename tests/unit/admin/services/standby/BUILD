@@ -22,6 +22,7 @@ cc_library(
         "//ring/cluster",
         "//shard/machine",
         "//tests/lib:machine_fixture",
+        "//tests/lib:memory_objects",
         "//tests/lib:trio_map",
         "//tests/unit/lib/collection:on_machine",
     ],
@@ -37,6 +38,7 @@ torc_unit_test(
         name = name,
         deps = [
             "//admin/services/standby:loader",
+            "//tests/lib:memory_objects",
             "//tests/lib:trio",
         ],
     )

@@ -9,6 +9,7 @@
 #include "ring/token.h"
 #include "shard/machine/expiry/purge.h"
 #include "shard/machine/format/pieces.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/lib/collection/on_machine.h"
 
 enum { PAGE_SIZE = 128, OBJECT_SIZE = 3000, KEYS = 60, COLLECTIONS = 4 };

@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "tests/lib/memory_objects.h"
+
 static struct admin_objects *objects;
 
 static void spool_write(uint64_t id, uint32_t count, bool finishes)

@@ -15,6 +15,7 @@
 #include "lib/collection/head.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
+#include "tests/lib/memory_objects.h"
 #include "tests/unit/lib/collection/lines.h"
 
 enum { PATIENCE_MS = 30000, MARK_TRY_MS = 30 };

@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "tests/lib/memory_objects.h"
+
 /* Also with threads, and also if a lane is dropped while they work. */
 Test(admin_history_fetcher, objects_come_in_their_order)
 {

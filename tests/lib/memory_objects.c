@@ -1,11 +1,11 @@
-/*
- * A store in memory, for tests and the simulator: a sorted array, which all twins share under a mutex.
- */
+/* A sorted array, which all twins share under a mutex. */
+#include "tests/lib/memory_objects.h"
+
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/data/objects/objects.h"
+#include "lib/base/search.h"
 
 struct object {
     char name[ADMIN_OBJECT_NAME_SIZE];
@@ -39,15 +39,7 @@ static enum admin_objects_status unlock(struct contents *contents, enum admin_ob
 /* Returns the place of the first object whose name is not less. */
 static size_t place_of(const struct contents *contents, const char *name)
 {
-    size_t low = 0, high = contents->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcmp(contents->objects[middle]->name, name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, contents->count, strcmp(contents->objects[i]->name, name) < 0);
 }
 
 static bool is_at(const struct contents *contents, size_t at, const char *name)

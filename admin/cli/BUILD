@@ -15,6 +15,7 @@ cc_library(
         "//lib/base:jansson",
         "//lib/base:log",
         "//lib/base:program",
+        "//lib/base:system",
         "//lib/base:wording",
         "//lib/wire:proto",
         "//ring/cluster",

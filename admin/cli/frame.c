@@ -10,6 +10,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/program.h"
 
@@ -124,10 +125,8 @@ void admin_agree_name_cluster(const char *where, const uint8_t id[ADMIN_AGREE_ID
     static const uint8_t unknown[ADMIN_AGREE_ID_SIZE];
     if (where != NULL)
         snprintf(cluster_where, sizeof(cluster_where), "%s", where);
-    if (id == NULL || memcmp(id, unknown, sizeof(unknown)) == 0)
-        return;
-    for (size_t i = 0; i < ADMIN_AGREE_ID_SIZE; i++)
-        snprintf(cluster_id + 2 * i, 3, "%02x", id[i]);
+    if (id != NULL && memcmp(id, unknown, sizeof(unknown)) != 0)
+        base_hex_write(id, ADMIN_AGREE_ID_SIZE, cluster_id);
 }
 
 bool admin_has_terminal(void)

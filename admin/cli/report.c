@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/level_refusal.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/units.h"
@@ -262,14 +263,10 @@ const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_
 
 uint64_t admin_now_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    return base_clock_ms(CLOCK_MONOTONIC);
 }
 
 uint64_t admin_unix_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    return base_clock_ms(CLOCK_REALTIME);
 }

@@ -34,6 +34,7 @@ cc_library(
         "//lib/base",
         "//lib/base:descriptors",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/base:whole_file",
         "//lib/monitor",
         "//lib/monitor:clients",

@@ -173,6 +173,44 @@ enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *a
     return TORC_OK;
 }
 
+enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char *address,
+                                         uint32_t node, const Torc__Wire__StatusRequest *request,
+                                         unsigned timeout_ms, struct wire_envelope *ret_answer,
+                                         Torc__Wire__StatusReply **ret_reply)
+{
+    const struct admin_question question = {.address = address,
+                                            .node = node,
+                                            .type = WIRE_TYPE_STATUS_REQUEST,
+                                            .body = &request->base,
+                                            .answer_type = WIRE_TYPE_STATUS,
+                                            .timeout_ms = timeout_ms};
+    struct wire_envelope own, *answer = ret_answer != NULL ? ret_answer : &own;
+    enum torc_status status = admin_caller_ask(caller, &question, answer);
+    if (status != TORC_OK)
+        return status;
+    *ret_reply = torc__wire__status_reply__unpack(NULL, answer->body.size, answer->body.data);
+    return *ret_reply != NULL ? TORC_OK : TORC_MALFORMED;
+}
+
+enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const char *address,
+                                              bool wants_callers, unsigned timeout_ms,
+                                              Torc__Wire__Diagnostics **ret_reply)
+{
+    Torc__Wire__Diagnose request = TORC__WIRE__DIAGNOSE__INIT;
+    request.wants_callers = wants_callers;
+    const struct admin_question question = {.address = address,
+                                            .type = WIRE_TYPE_DIAGNOSE,
+                                            .body = &request.base,
+                                            .answer_type = WIRE_TYPE_DIAGNOSTICS,
+                                            .timeout_ms = timeout_ms};
+    struct wire_envelope answer;
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK)
+        return status;
+    *ret_reply = torc__wire__diagnostics__unpack(NULL, answer.body.size, answer.body.data);
+    return *ret_reply != NULL ? TORC_OK : TORC_MALFORMED;
+}
+
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status)
 {
     static const char *const silences[] = {
@@ -181,6 +219,8 @@ const char *admin_caller_failure(const struct admin_caller *caller, enum torc_st
         [NET_SILENCE_UNRESOLVED] = ADMIN_UNRESOLVED,
         [NET_SILENCE_NAME_SERVER] = ADMIN_UNRESOLVED " in time",
     };
+    if (status == TORC_MALFORMED)
+        return "gives an answer that cannot be read";
     if (status != TORC_TIMEOUT || caller->client == NULL)
         return torc_status_text(status);
     enum net_silence silence = net_client_silence(caller->client);

@@ -56,6 +56,16 @@ enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *a
                                       uint64_t known_version, unsigned timeout_ms,
                                       Torc__Wire__MapReply **ret_reply) TORC_MUST_CHECK;
 
+/* These ask as admin_caller_ask does, and decode the answer. After TORC_OK, free the reply with its
+ * free_unpacked. `ret_answer` may be NULL. */
+enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char *address,
+                                         uint32_t node, const Torc__Wire__StatusRequest *request,
+                                         unsigned timeout_ms, struct wire_envelope *ret_answer,
+                                         Torc__Wire__StatusReply **ret_reply) TORC_MUST_CHECK;
+enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const char *address,
+                                              bool wants_callers, unsigned timeout_ms,
+                                              Torc__Wire__Diagnostics **ret_reply) TORC_MUST_CHECK;
+
 /* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
  * "does not answer" (static memory). */
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);

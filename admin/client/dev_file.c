@@ -8,6 +8,7 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/base/whole_file.h"
 #include "ring/cluster/map.h"
 
@@ -147,8 +148,7 @@ int admin_dev_store(const struct admin_dev *dev)
 
 static bool is_id(const char *text)
 {
-    return strlen(text) == ADMIN_ID_TEXT_SIZE - 1 &&
-           strspn(text, "0123456789abcdef") == ADMIN_ID_TEXT_SIZE - 1;
+    return base_hex_is_lower(base_bytes_text(text), ADMIN_ID_TEXT_SIZE - 1);
 }
 
 /* Reads the fields of cluster.json into *dev. Returns NULL, or what is wrong. */

@@ -66,21 +66,13 @@ static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const ch
                                            const char **ret_failure)
 {
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    const struct admin_question question = {.address = address,
-                                            .type = WIRE_TYPE_STATUS_REQUEST,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_STATUS,
-                                            .timeout_ms = ASK_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, ret_answer);
-    Torc__Wire__StatusReply *reply =
-        status != TORC_OK
-            ? NULL
-            : torc__wire__status_reply__unpack(NULL, ret_answer->body.size, ret_answer->body.data);
-    if (reply != NULL && reply->storage.len == WIRE_ID_SIZE)
+    Torc__Wire__StatusReply *reply = NULL;
+    enum torc_status status = admin_caller_ask_status(caller, address, 0 /* node */, &request,
+                                                      ASK_MS, ret_answer, &reply);
+    if (status == TORC_OK && reply->storage.len == WIRE_ID_SIZE)
         return reply;
     torc__wire__status_reply__free_unpacked(reply, NULL);
-    *ret_failure = status == TORC_OK ? "gives an answer that cannot be read"
-                                     : admin_caller_failure(caller, status);
+    *ret_failure = admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status);
     return NULL;
 }
 

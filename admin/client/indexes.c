@@ -1,7 +1,6 @@
 #include "admin/client/indexes.h"
 
-#include <ctype.h>
-#include <stdlib.h>
+#include "lib/base/hex.h"
 
 /* ---- Progress ---- */
 
@@ -82,10 +81,10 @@ const char *admin_prefix_parse(const char *text, struct wire_index *index)
             return "a prefix is no pattern: give user: for the keys user:*. If the names "
                    "themselves have * or ?, write \\x2a or \\x3f";
         if (byte == '\\') {
-            if (text[1] != 'x' || !isxdigit((uint8_t)text[2]) || !isxdigit((uint8_t)text[3]))
+            if (text[1] != 'x' ||
+                !base_hex_read(base_bytes_of(text + 2, strnlen(text + 2, 2)), 1, &byte))
                 return "a backslash in a prefix must begin \\xNN, the byte with two hexadecimal "
                        "digits; \\x5c is the backslash itself";
-            byte = (uint8_t)strtoul((char[]){text[2], text[3], '\0'}, NULL, 16);
             text += 3;
         }
         if (index->prefix_size == WIRE_INDEX_PREFIX_MAX)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 /* A busy process has its loop, and about as much work in its other threads. */
 enum { BUSY_PROCESS_CPUS = 2, GROWTH_MAX = 4 };
@@ -14,16 +15,11 @@ enum { BUSY_PROCESS_CPUS = 2, GROWTH_MAX = 4 };
     "UNIT "                                                                                        \
     "CPUQuota=`"
 
-static size_t lower(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Nodes and routers each get half of the idle CPUs, since more work for one kind is more for the other. */
 static size_t wanted_count(size_t present, uint32_t idle_cpus, size_t most)
 {
     size_t added = idle_cpus / 2 / BUSY_PROCESS_CPUS;
-    return lower(present + (added > 0 ? added : 1), lower(GROWTH_MAX * present, most));
+    return base_min(present + (added > 0 ? added : 1), base_min(GROWTH_MAX * present, most));
 }
 
 /* ---- Nodes ---- */
@@ -95,7 +91,7 @@ const char *admin_loop_node_remedy(const struct admin_status *status,
     if (present == 0) /* torc-setup always writes host_ports. */
         return "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
                "run `torc-admin grow ADDRESS`";
-    size_t most = lower(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->n_nodes);
+    size_t most = base_min(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->n_nodes);
     if (members > 0 && members < present)
         (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
                        "its machine has nodes that have not joined, so run `torc-admin grow %s`",

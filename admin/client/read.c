@@ -1,10 +1,8 @@
 #include "admin/client/read.h"
 
-#include <sys/random.h>
-
 #include "admin/client/lookup.h"
 #include "lib/base/alloc.h"
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "ring/cluster/map.h"
 
 enum { READ_TIMEOUT_MS = 2000 };
@@ -38,8 +36,7 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
                            struct wire_answer *ret_answer)
 {
     struct wire_client_id client;
-    ssize_t drawn = getrandom(&client, sizeof(client), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(client));
+    base_entropy_fill(&client, sizeof(client));
     client.high = WIRE_LOADER_HIGH; /* The operator may look at an unfinished restore. */
     size_t capacity = WIRE_REQUEST_HEADER_SIZE;
     for (uint16_t i = 0; i < reading->op_count; i++)

@@ -47,21 +47,14 @@ static void reply_ask(struct admin_caller *caller, struct admin_status_node *nod
         return;
     }
     request.id = index + 1;
-    struct admin_question question = {.address = node->address,
-                                      .node = id,
-                                      .type = WIRE_TYPE_STATUS_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_STATUS,
-                                      .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    if (status == TORC_OK) {
-        *ret_cluster = answer.cluster;
-        node->proxy = answer.proxy;
-        node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    enum torc_status status = admin_caller_ask_status(
+        caller, node->address, id, &request, ADMIN_STATUS_TIMEOUT_MS, &answer, &node->reply);
+    if (status != TORC_OK) {
+        node->reason = admin_caller_failure(caller, status);
+        return;
     }
-    if (node->reply == NULL)
-        node->reason =
-            status == TORC_OK ? "its answer cannot be read" : admin_caller_failure(caller, status);
+    *ret_cluster = answer.cluster;
+    node->proxy = answer.proxy;
 }
 
 static void node_ask(struct admin_caller *caller, size_t index, void *context)

@@ -12,6 +12,7 @@
 #include "admin/client/level.h"
 #include "admin/client/name_wait.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "ring/cluster/addresses.h"
 #include "ring/cluster/codec.h"
 
@@ -36,26 +37,14 @@ int admin_command_line_read(const struct admin_usage *usage, const char *json_he
 
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id)
 {
-    struct wire_id id;
-    if (size != 2 * WIRE_ID_SIZE)
-        return false;
-    for (size_t i = 0; i < size; i++) {
-        const char *digit = memchr("0123456789abcdef", text[i], 16);
-        if (digit == NULL)
-            return false;
-        unsigned value = (unsigned)(*digit <= '9' ? *digit - '0' : *digit - 'a' + 10);
-        id.bytes[i / 2] = (uint8_t)(i % 2 == 0 ? value << 4 : id.bytes[i / 2] | value);
-    }
-    *ret_id = id;
-    return true;
+    const struct base_bytes digits = base_bytes_of(text, size);
+    return base_hex_is_lower(digits, 2 * WIRE_ID_SIZE) &&
+           base_hex_read(digits, WIRE_ID_SIZE, ret_id->bytes);
 }
 
 const char *admin_id_text(const uint8_t *bytes, size_t size, char buffer[33])
 {
-    buffer[0] = '\0';
-    for (size_t i = 0; i < size && i < WIRE_ID_SIZE; i++)
-        snprintf(buffer + 2 * i, 3, "%02x", bytes[i]);
-    return buffer;
+    return base_hex_write(bytes, size < WIRE_ID_SIZE ? size : WIRE_ID_SIZE, buffer);
 }
 
 static int addresses_read(const char *text, struct admin_target *target)

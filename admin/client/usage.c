@@ -180,20 +180,12 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
     struct asking *asking = context;
     const struct admin_status_node *node = &asking->status->nodes[index];
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    struct wire_envelope answer;
     if (node->reply == NULL)
         return;
     request.id = index + 1;
     request.usage = true;
-    struct admin_question question = {.address = node->address,
-                                      .node = node->reply->node,
-                                      .type = WIRE_TYPE_STATUS_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_STATUS,
-                                      .timeout_ms = USAGE_TIMEOUT_MS};
-    if (admin_caller_ask(caller, &question, &answer) == TORC_OK)
-        asking->replies[index] =
-            torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    (void)!admin_caller_ask_status(caller, node->address, node->reply->node, &request,
+                                   USAGE_TIMEOUT_MS, NULL, &asking->replies[index]);
 }
 
 /* Replaces the table, which may be all zero. Returns false if a node that had answered for `status` has not

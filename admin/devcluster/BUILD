@@ -27,6 +27,7 @@ cc_library(
         "//lib/base",
         "//lib/base:cgroup",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//ring",
         "//ring/cluster:map",
         "//router/acl",

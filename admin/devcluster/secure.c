@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/slice.h"
 #include "router/acl/user.h"
 #include "admin/configure/access/admission.h"
 #include "admin/configure/access/record.h"
@@ -165,11 +166,6 @@ int admin_secure_admit_router(const struct admin_dev *dev)
 
 /* ---- Clients ---- */
 
-static bool begins_with(const char *text, const char *word)
-{
-    return strncmp(text, word, strlen(word)) == 0;
-}
-
 bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 {
     char ca_cert[PATH_MAX], password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
@@ -184,13 +180,13 @@ bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
         tls_probe(&(struct tls_probe){dev->port, ca_cert, question, timeout_ms}, text);
     if (result == TLS_PROBE_REFUSED)
         printf("note: the router does not take a client that has only %s: %s\n", ca_cert, text);
-    else if (begins_with(text, "-WRONGPASS"))
+    else if (base_starts_with(text, "-WRONGPASS"))
         printf("note: %s/" ADMIN_SECURE_PASSWORD
                " no longer admits the user default; if you delete "
                "the file, the next `up` sets a new password\n",
                dev->dir);
-    return result == TLS_PROBE_REFUSED || begins_with(text, "-WRONGPASS") ||
-           begins_with(text, "+OK");
+    return result == TLS_PROBE_REFUSED || base_starts_with(text, "-WRONGPASS") ||
+           base_starts_with(text, "+OK");
 }
 
 void admin_secure_print_client(const struct admin_dev *dev, FILE *out)

@@ -8,16 +8,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
-#include "lib/base/assert.h"
 #include "lib/base/cgroup.h"
 #include "admin/devcluster/secure.h"
+#include "lib/base/entropy.h"
+#include "lib/base/hex.h"
 
 enum { PROGRAM_OUTPUT_SIZE_MAX = 16384 };
 
@@ -186,15 +186,14 @@ int admin_dev_check_node_ports(const struct admin_dev *dev, uint32_t first)
 
 static bool id_text_valid(const char *text)
 {
-    return strspn(text, "0123456789abcdef") == ADMIN_ID_TEXT_SIZE - 1;
+    return strspn(text, BASE_HEX_DIGITS) == ADMIN_ID_TEXT_SIZE - 1;
 }
 
 static void id_make(char ret_text[ADMIN_ID_TEXT_SIZE])
 {
     uint8_t bytes[(ADMIN_ID_TEXT_SIZE - 1) / 2];
-    TORC_ASSERT(getrandom(bytes, sizeof(bytes), 0) == (ssize_t)sizeof(bytes));
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
+    base_entropy_fill(bytes, sizeof(bytes));
+    base_hex_write(bytes, sizeof(bytes), ret_text);
 }
 
 int admin_dev_format_node(struct admin_dev *dev, const struct admin_binaries *binaries,

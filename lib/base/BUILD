@@ -140,6 +140,7 @@ cc_library(
     visibility = [":shells"],
     deps = [
         ":base",
+        ":system",
         ":thread",
     ],
 )

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum { LINE_SIZE = 2 * PATH_MAX, MIB = 1 << 20 };
 
@@ -17,11 +18,6 @@ enum { LINE_SIZE = 2 * PATH_MAX, MIB = 1 << 20 };
 
 /* Returns the limit that the files of one control group state. */
 typedef uint64_t limit_reader(const char *directory);
-
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static FILE *open_in(const char *directory, const char *name)
 {
@@ -71,9 +67,9 @@ static uint64_t inherited_memory_in(const char *directory)
 /* Above memory.high the kernel does not end the process, but almost stops it. */
 static uint64_t memory_in(const char *directory)
 {
-    return lower(
-        lower(number_in(directory, "memory.limit_in_bytes", 0), inherited_memory_in(directory)),
-        lower(number_in(directory, "memory.max", 0), number_in(directory, "memory.high", 0)));
+    return base_min(
+        base_min(number_in(directory, "memory.limit_in_bytes", 0), inherited_memory_in(directory)),
+        base_min(number_in(directory, "memory.max", 0), number_in(directory, "memory.high", 0)));
 }
 
 static uint64_t processors_of(uint64_t quota_us, uint64_t period_us)
@@ -85,7 +81,7 @@ static uint64_t processors_of(uint64_t quota_us, uint64_t period_us)
 
 static uint64_t processors_in(const char *directory)
 {
-    return lower(
+    return base_min(
         processors_of(number_in(directory, "cpu.cfs_quota_us", 0),
                       number_in(directory, "cpu.cfs_period_us", 0)),
         processors_of(number_in(directory, "cpu.max", 0), number_in(directory, "cpu.max", 1)));
@@ -137,7 +133,7 @@ static uint64_t lowest_below(const char *root, const char *mount_point, const ch
     uint64_t limit = read_limit(path);
     for (char *slash; (slash = strrchr(below, '/')) != NULL;) {
         *slash = '\0';
-        limit = lower(limit, read_limit(path));
+        limit = base_min(limit, read_limit(path));
     }
     return limit;
 }
@@ -157,7 +153,7 @@ static uint64_t lowest(const char *root, const char *controller, limit_reader *r
             continue;
         if (controller[0] == '\0' ? strcmp(type, "cgroup2") == 0
                                   : strcmp(type, "cgroup") == 0 && list_has(options, controller))
-            limit = lower(limit, lowest_below(root, mount_point, top, group, read_limit));
+            limit = base_min(limit, lowest_below(root, mount_point, top, group, read_limit));
     }
     fclose(file);
     return limit;
@@ -167,12 +163,12 @@ static uint64_t lowest(const char *root, const char *controller, limit_reader *r
 
 uint64_t base_cgroup_memory(const char *root)
 {
-    return lower(lowest(root, "memory", memory_in), lowest(root, "", memory_in));
+    return base_min(lowest(root, "memory", memory_in), lowest(root, "", memory_in));
 }
 
 uint64_t base_cgroup_processors(const char *root)
 {
-    return lower(lowest(root, "cpu", processors_in), lowest(root, "", processors_in));
+    return base_min(lowest(root, "cpu", processors_in), lowest(root, "", processors_in));
 }
 
 uint64_t base_cgroup_budget(const char *root, uint32_t processes)
@@ -180,6 +176,6 @@ uint64_t base_cgroup_budget(const char *root, uint32_t processes)
     TORC_ASSERT(processes > 0);
     long pages = sysconf(_SC_PHYS_PAGES), page_size = sysconf(_SC_PAGESIZE);
     uint64_t machine = pages > 0 && page_size > 0 ? (uint64_t)pages * (uint64_t)page_size : 0;
-    uint64_t budget = lower(machine, base_cgroup_memory(root)) / 2 / processes / MIB * MIB;
+    uint64_t budget = base_min(machine, base_cgroup_memory(root)) / 2 / processes / MIB * MIB;
     return budget > BASE_MEMORY_MIN ? budget : BASE_MEMORY_MIN;
 }

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/log_json.h"
 #include "lib/base/log_limit.h"
@@ -89,20 +90,13 @@ static size_t end_line(char line[BASE_LOG_LINE_SIZE_MAX], size_t used, const cha
     return prefix_size + used + 1;
 }
 
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* An operator who asks for debug lines wants all of them. */
 static bool limit_admits(enum base_log_level level, const char *event)
 {
     if (log_queue == NULL || level == BASE_LOG_DEBUG)
         return true;
     pthread_mutex_lock(&limit_lock);
-    bool admits = base_log_limit_admits(&limit, event, now_ms());
+    bool admits = base_log_limit_admits(&limit, event, base_clock_ms(CLOCK_BOOTTIME));
     pthread_mutex_unlock(&limit_lock);
     return admits;
 }
@@ -183,7 +177,7 @@ static void log_suppressed_until(uint64_t until_ms)
 
 void base_log_suppressed(void)
 {
-    log_suppressed_until(now_ms());
+    log_suppressed_until(base_clock_ms(CLOCK_BOOTTIME));
 }
 
 static void end_log(void)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/alloc.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 enum { QUEUE_HEAD_SIZE = 2, QUEUE_WAIT_PERIOD_US = 1000 * 1000 };
@@ -28,13 +29,6 @@ struct base_log_queue {
     uint64_t waited_us;   /* and how long threads have waited in it. */
     uint8_t ring[BASE_LOG_QUEUE_SIZE]; /* Each line follows its size, in QUEUE_HEAD_SIZE bytes. */
 };
-
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
 
 static uint8_t *byte_at(struct base_log_queue *queue, uint64_t position)
 {
@@ -60,7 +54,7 @@ static bool write_line(struct base_log_queue *queue, const char *line, size_t si
         }
     }
     pthread_mutex_lock(&queue->lock);
-    queue->progress_us = now_us();
+    queue->progress_us = base_clock_us(CLOCK_MONOTONIC);
     return size == 0;
 }
 
@@ -147,7 +141,7 @@ static void wait_within_budget(struct base_log_queue *queue, uint64_t began_us)
     if (stalled || queue->waited_us >= budget_us)
         return;
     wait_for_lines(queue, began_us, budget_us - queue->waited_us);
-    queue->waited_us += now_us() - began_us;
+    queue->waited_us += base_clock_us(CLOCK_MONOTONIC) - began_us;
 }
 
 void base_log_queue_add(struct base_log_queue *queue, const char *line, size_t size, bool urgent)
@@ -157,7 +151,7 @@ void base_log_queue_add(struct base_log_queue *queue, const char *line, size_t s
     if (queue->added - queue->done + QUEUE_HEAD_SIZE + size > capacity) {
         queue->dropped++;
     } else {
-        uint64_t began_us = now_us();
+        uint64_t began_us = base_clock_us(CLOCK_MONOTONIC);
         if (queue->done == queue->added)
             queue->progress_us = began_us;
         *byte_at(queue, queue->added++) = (uint8_t)size;

@@ -5,6 +5,7 @@
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/base/settings_int.h"
 #include "lib/base/units.h"
 
@@ -30,15 +31,6 @@ void settings_list_free(struct base_settings_list *list)
     *list = (struct base_settings_list){NULL, 0};
 }
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Accepts the spellings of YAML 1.1 and 1.2. */
 static bool bool_read(const char *text, bool *ret_value)
 {
@@ -50,21 +42,6 @@ static bool bool_read(const char *text, bool *ret_value)
         }
     }
     return false;
-}
-
-static bool id_read(const char *text, uint8_t *ret_id)
-{
-    uint8_t id[BASE_SETTINGS_ID_SIZE];
-    if (strlen(text) != 2 * sizeof(id))
-        return false;
-    for (size_t i = 0; i < sizeof(id); i++) {
-        int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        id[i] = (uint8_t)(high << 4 | low);
-    }
-    memcpy(ret_id, id, sizeof(id));
-    return true;
 }
 
 /* Appends text to a string in buffer, cutting it at the buffer's end. */
@@ -239,7 +216,7 @@ static const char *scalar_set(const struct base_settings_item *item, void *at, c
         }
         break;
     case BASE_SETTINGS_ID:
-        if (!id_read(text, at))
+        if (!base_hex_read(base_bytes_text(text), BASE_SETTINGS_ID_SIZE, at))
             break;
         return NULL;
     case BASE_SETTINGS_LIST:
@@ -360,8 +337,8 @@ void settings_value_write(const struct base_settings_item *item, const void *at,
         append(buffer, buffer_size, item->names[*(const int *)at]);
         break;
     case BASE_SETTINGS_ID:
-        for (size_t j = 0; j < BASE_SETTINGS_ID_SIZE && 2 * j + 2 < buffer_size; j++)
-            snprintf(buffer + 2 * j, buffer_size - 2 * j, "%02x", ((const uint8_t *)at)[j]);
+        append(buffer, buffer_size,
+               base_hex_write(at, BASE_SETTINGS_ID_SIZE, (char[2 * BASE_SETTINGS_ID_SIZE + 1]){0}));
         break;
     }
 }

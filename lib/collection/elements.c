@@ -3,6 +3,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "lib/collection/words.h"
 
 enum {
@@ -57,11 +58,6 @@ static struct base_bytes scored_key(struct collection *collection, double score,
     return key_make(collection_first_tree(collection), base_bytes_of(bytes, sizeof(bytes)), name);
 }
 
-static struct base_bytes behind(struct base_bytes key, size_t size)
-{
-    return base_bytes_of(key.data + size, key.size - size);
-}
-
 /* False: the item is damaged. */
 static bool element_read(struct collection_tree tree, struct collection_item item,
                          struct collection_element *ret_element)
@@ -77,7 +73,8 @@ static bool element_read(struct collection_tree tree, struct collection_item ite
         collection_trouble(collection, TORC_DAMAGED);
         return false;
     }
-    *ret_element = (struct collection_element){.name = behind(item.key, prefix), .score = 1};
+    *ret_element =
+        (struct collection_element){.name = base_slice_from(item.key, prefix), .score = 1};
     if (is_sorted(collection))
         ret_element->score = collection_score_read(is_scored ? item.key.data : item.value.data);
     else

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/collection/tree.h"
 #include "lib/value/bits.h"
@@ -18,11 +19,6 @@ static struct base_bytes key_of(struct key *key, uint64_t number)
 {
     base_put_be32(key->bytes, (uint32_t)number);
     return base_bytes_of(key->bytes, NUMBER_SIZE);
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 /* After a missing page a loop goes on, so that one round fetches all its pages. */
@@ -68,7 +64,7 @@ void collection_string_read(struct collection *string, uint64_t offset, size_t c
 {
     uint64_t piece_size = collection_string_piece_size(string);
     uint64_t length = collection_string_length(string);
-    size_t inside = (size_t)smaller(count, length - smaller(offset, length));
+    size_t inside = (size_t)base_min(count, length - base_min(offset, length));
     if (inside < count)
         memset(to + inside, 0, count - inside);
     if (inside > 0 && !collection_is_long_string(string)) {
@@ -78,7 +74,7 @@ void collection_string_read(struct collection *string, uint64_t offset, size_t c
     for (size_t done = 0, size; done < inside; done += size) {
         uint64_t at = (offset + done) % piece_size;
         struct piece piece = piece_get(string, (offset + done) / piece_size);
-        size = (size_t)smaller(inside - done, piece_size - at);
+        size = (size_t)base_min(inside - done, piece_size - at);
         if (piece.bytes.size > 0)
             memcpy(to + done, piece.bytes.data + at, size);
         else
@@ -159,7 +155,7 @@ static struct value_range blocks_want(struct collection *string, uint64_t first,
     struct key key;
     uint64_t rank = collection_tree_rank(blocks, key_of(&key, first));
     uint64_t end_rank = collection_tree_rank(blocks, key_of(&key, end));
-    struct value_range ranks = {rank, end_rank - smaller(rank, end_rank)};
+    struct value_range ranks = {rank, end_rank - base_min(rank, end_rank)};
     (void)collection_tree_want(blocks, ranks.first, ranks.count);
     return ranks;
 }
@@ -191,7 +187,7 @@ static void pieces_write(struct collection *string, uint64_t offset, struct base
     int64_t gained = 0;
     for (size_t done = 0, size; done < bytes.size && goes_on(string); done += size) {
         uint64_t at = offset + done;
-        size = (size_t)smaller(bytes.size - done, piece_size - at % piece_size);
+        size = (size_t)base_min(bytes.size - done, piece_size - at % piece_size);
         gained += piece_write(string, at, base_bytes_of(bytes.data + done, size), room);
         if (((at + size) % block_size == 0 && !TORC_MUTANT(LONG_STRING_ONE_BLOCK)) ||
             done + size == bytes.size) {
@@ -230,7 +226,7 @@ void collection_string_want(struct collection *string, uint64_t offset, uint64_t
         return;
     uint64_t first = offset / piece_size;
     uint64_t last =
-        (offset + smaller(count, COLLECTION_STRING_LENGTH_MAX - offset) - 1) / piece_size;
+        (offset + base_min(count, COLLECTION_STRING_LENGTH_MAX - offset) - 1) / piece_size;
     for (uint64_t number = first; number <= last && goes_on(string); number++) {
         (void)piece_get(string, number);
         if (number == first || number % COLLECTION_BLOCK_PIECES == 0)
@@ -246,7 +242,7 @@ static struct piece piece_with(struct collection *string, uint64_t at, uint64_t 
 {
     uint64_t piece_bits = 8 * collection_string_piece_size(string);
     *ret_bits =
-        (struct value_range){at % piece_bits, smaller(end - at, piece_bits - at % piece_bits)};
+        (struct value_range){at % piece_bits, base_min(end - at, piece_bits - at % piece_bits)};
     collection_spend(string, ret_bits->count / 8);
     return piece_get(string, at / piece_bits);
 }
@@ -307,7 +303,7 @@ int64_t collection_string_find(struct collection *string, struct value_range bit
         (void)blocks_want(string, bits.first / size, (end + size - 1) / size);
     for (uint64_t at = bits.first, next; at < end && found < 0 && string->trouble == TORC_OK;
          at = next) {
-        next = smaller(end, at - at % size + size);
+        next = base_min(end, at - at % size + size);
         if (block_ones(string, at / size) != (bit ? 0 : size))
             found = pieces_find(string, at, next, bit);
     }

@@ -4,6 +4,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/prefetch.h"
+#include "lib/base/search.h"
 
 enum {
     VARINT_SIZE_MAX = 5,
@@ -319,21 +320,20 @@ static inline uint64_t key_prefix(struct base_bytes key, const uint8_t *end)
 }
 
 /* Keys begin with a hash, a score or a time, so their prefixes decide most comparisons without a call of memcmp. */
+static inline bool key_is_before(const struct collection_page *page, size_t at,
+                                 struct base_bytes key, uint64_t prefix)
+{
+    struct base_bytes own = item_at(page, at).key;
+    uint64_t own_prefix = key_prefix(own, page->bytes.data + page->bytes.size);
+    return own_prefix != prefix ? own_prefix < prefix : base_bytes_compare(own, key) < 0;
+}
+
 size_t collection_page_search(const struct collection_page *page, size_t first,
                               struct base_bytes key)
 {
-    size_t end = page->count;
     uint64_t prefix = key.size == 0 ? 0 : key_prefix(key, key.data + key.size);
-    while (first < end) {
-        size_t middle = first + (end - first) / 2;
-        struct base_bytes other = item_at(page, middle).key;
-        uint64_t other_prefix = key_prefix(other, page->bytes.data + page->bytes.size);
-        if (other_prefix != prefix ? other_prefix < prefix : base_bytes_compare(other, key) < 0)
-            first = middle + 1;
-        else
-            end = middle;
-    }
-    return first;
+    size_t count = first < page->count ? page->count - first : 0;
+    return first + BASE_LOWER_BOUND(i, count, key_is_before(page, first + i, key, prefix));
 }
 
 /* ---- Changing ---- */

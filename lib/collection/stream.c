@@ -1,5 +1,6 @@
 #include "lib/collection/stream.h"
 
+#include "lib/base/slice.h"
 #include "lib/collection/stream_int.h"
 
 /* Marks the number that a released entry has in the place of its time. */
@@ -106,7 +107,7 @@ bool collection_group_at(struct collection *stream, uint64_t rank,
     struct record record;
     if (!record_at(stream, rank, 4, &record))
         return false;
-    *ret_group = group_of(&record, behind(record.key, 1));
+    *ret_group = group_of(&record, base_slice_from(record.key, 1));
     return true;
 }
 
@@ -169,8 +170,8 @@ bool collection_consumer_at(struct collection *stream, uint64_t rank,
     struct record record;
     if (!record_at(stream, rank, 2, &record) || !is_sound(stream, record.key.size >= OWNED_SIZE))
         return false;
-    *ret_consumer =
-        consumer_of(&record, base_get_be64(record.key.data + 1), behind(record.key, OWNED_SIZE));
+    *ret_consumer = consumer_of(&record, base_get_be64(record.key.data + 1),
+                                base_slice_from(record.key, OWNED_SIZE));
     return true;
 }
 

@@ -5,6 +5,7 @@
 #define TORC_LIB_COLLECTION_STREAM_INT_H
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 #include "lib/collection/stream.h"
 
 enum { NUMBER_SIZE = 8, ID_SIZE = 16, OWNED_SIZE = 1 + NUMBER_SIZE, FIELDS_MAX = 6 };
@@ -40,11 +41,6 @@ static inline struct base_bytes id_key(struct collection *stream, char letter, u
     return key_make(stream, letter, owner, id_write(bytes, id));
 }
 
-static inline struct base_bytes behind(struct base_bytes bytes, size_t size)
-{
-    return base_bytes_of(bytes.data + size, bytes.size - size);
-}
-
 static inline bool is_sound(struct collection *stream, bool holds)
 {
     if (!holds)
@@ -63,7 +59,8 @@ static inline bool record_read(struct collection *stream, struct collection_item
 {
     if (!is_sound(stream, item.key.size > 0 && item.value.size >= count * NUMBER_SIZE))
         return false;
-    *ret_record = (struct record){.key = item.key, .rest = behind(item.value, count * NUMBER_SIZE)};
+    *ret_record =
+        (struct record){.key = item.key, .rest = base_slice_from(item.value, count * NUMBER_SIZE)};
     for (size_t i = 0; i < count; i++)
         ret_record->numbers[i] = base_get_be64(item.value.data + i * NUMBER_SIZE);
     return true;

@@ -13,6 +13,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:uv",
         "//lib/net:tcp",
     ],

@@ -15,10 +15,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/deadline.h"
 
 enum {
@@ -186,9 +186,7 @@ static void make_room(struct http_server *server)
 /* Time that this thread has run. A pause that followed the wall clock would grow on a busy machine. */
 static uint64_t thread_us(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return base_clock_us(CLOCK_THREAD_CPUTIME_ID);
 }
 
 static void on_pause_end(uv_timer_t *timer);

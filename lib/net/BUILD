@@ -23,6 +23,7 @@ cc_library(
     srcs = ["address.c"],
     hdrs = ["address.h"],
     visibility = [":users"],
+    deps = ["//lib/base"],
 )
 
 # Listening sockets for RESP and HTTP.
@@ -112,6 +113,7 @@ cc_library(
     deps = [
         ":key",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:zmq",
     ],
 )
@@ -127,6 +129,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:thread",
     ],
 )
@@ -231,6 +234,7 @@ cc_library(
         ":probe",
         ":socket",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:zmq",
         "//lib/wire:body",
         "//lib/wire:envelope",

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/base/number.h"
+
 #define SCHEME          "tcp://"
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
@@ -27,13 +29,11 @@ static bool is_name(const char *text, size_t size_max)
 
 static bool port_read(const char *text, struct net_address *address)
 {
-    size_t digits = strspn(text, "0123456789");
-    uint32_t number = 0;
+    uint64_t number;
     address->has_port = true;
-    if (digits == 0 || digits > PORT_DIGITS_MAX || text[digits] != '\0')
+    if (strlen(text) > PORT_DIGITS_MAX ||
+        !base_number_read_unsigned(base_bytes_text(text), &number))
         return strcmp(text, "*") == 0;
-    for (size_t i = 0; i < digits; i++)
-        number = 10 * number + (uint32_t)(text[i] - '0');
     address->port = (uint16_t)number;
     return number >= 1 && number <= UINT16_MAX;
 }

@@ -1,13 +1,13 @@
 #include "lib/net/call.h"
 
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 
 #include <zmq.h>
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
+#include "lib/base/entropy.h"
 #include "lib/net/address.h"
 #include "lib/net/caller.h"
 #include "lib/net/dial.h"
@@ -65,13 +65,6 @@ struct call {
     uint64_t resend_at_ms; /* 0: not sent yet, because there is no connection. */
     bool wrong_node;       /* Another node than the receiver has answered. */
 };
-
-static uint64_t clock_ms(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 enum torc_status net_client_open(const char *address, const struct wire_id *cluster,
                                  struct net_client **ret_client)
@@ -153,8 +146,7 @@ enum net_refusal net_client_refusal(const struct net_client *client)
 static void connection_open(struct net_client *client)
 {
     struct connection *connection = &client->connection;
-    ssize_t drawn = getrandom(&connection->incarnation, sizeof(connection->incarnation), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(connection->incarnation));
+    base_entropy_fill(&connection->incarnation, sizeof(connection->incarnation));
     connection->incarnation |= 1;
     connection->socket = net_socket_dealer(client->context, CALL_QUEUE_MAX, CALL_MESSAGE_SIZE_MAX);
     TORC_ASSERT(connection->socket != NULL);
@@ -165,7 +157,7 @@ static void connection_open(struct net_client *client)
                                            .keys = client->has_keys ? &client->keys : NULL,
                                            .message_size_max = CALL_MESSAGE_SIZE_MAX,
                                            .shares_lookups = true};
-    connection->dial = net_dial_new(&config, client->address, clock_ms(CLOCK_MONOTONIC));
+    connection->dial = net_dial_new(&config, client->address, base_clock_ms(CLOCK_MONOTONIC));
 }
 
 /* Whether nothing has happened on a kept connection since its last answer. */
@@ -181,7 +173,7 @@ static void call_open(struct net_client *client, struct call *call)
     struct connection *connection = &client->connection;
     if (connection->socket != NULL && !connection_is_quiet(connection))
         connection_close(connection);
-    uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+    uint64_t now_ms = base_clock_ms(CLOCK_MONOTONIC);
     if (client->has_keys &&
         (connection->socket == NULL || now_ms - client->reloaded_ms >= CALL_RELOAD_MS)) {
         char error[NET_KEY_ERROR_SIZE];
@@ -199,7 +191,7 @@ static void call_open(struct net_client *client, struct call *call)
 
 static void call_close(struct net_client *client, const struct call *call, enum torc_status status)
 {
-    client->refusal = net_dial_refusal(call->dial, clock_ms(CLOCK_MONOTONIC));
+    client->refusal = net_dial_refusal(call->dial, base_clock_ms(CLOCK_MONOTONIC));
     client->silence = call->wrong_node                          ? NET_SILENCE_WRONG_NODE
                       : client->refusal != NET_REFUSAL_NONE     ? NET_SILENCE_REFUSED
                       : net_dial_is_unresolved(call->dial)      ? NET_SILENCE_UNRESOLVED
@@ -207,7 +199,8 @@ static void call_close(struct net_client *client, const struct call *call, enum 
                                                                 : NET_SILENCE_NODE;
     client->connection.number = call->question.number;
     if ((client->has_keys || client->target != 0) && status == TORC_OK && call->copies == 1)
-        (void)net_dial_step(call->dial, clock_ms(CLOCK_MONOTONIC)); /* Reads the last events. */
+        (void)net_dial_step(call->dial,
+                            base_clock_ms(CLOCK_MONOTONIC)); /* Reads the last events. */
     else
         connection_close(&client->connection);
 }
@@ -220,7 +213,7 @@ static void call_send(struct call *call, uint64_t now_ms)
     if (call->client->has_keys)
         net_caller_tell(call->socket, &call->client->keys.file, &call->client->tells_trust);
     call->question.number++;
-    call->question.wall_ms = clock_ms(CLOCK_REALTIME);
+    call->question.wall_ms = base_clock_ms(CLOCK_REALTIME);
     zmq_msg_t message;
     zmq_msg_init_size(&message, wire_envelope_size(&call->question));
     wire_envelope_write(&call->question, zmq_msg_data(&message));
@@ -290,8 +283,8 @@ static void call_wait(struct call *call, uint64_t now_ms, uint64_t deadline_ms)
 static enum torc_status call_run(struct call *call, zmq_msg_t *message, uint32_t timeout_ms,
                                  struct wire_envelope *ret_answer)
 {
-    uint64_t now_ms = clock_ms(CLOCK_MONOTONIC), deadline_ms = now_ms + timeout_ms;
-    for (; now_ms < deadline_ms; now_ms = clock_ms(CLOCK_MONOTONIC)) {
+    uint64_t now_ms = base_clock_ms(CLOCK_MONOTONIC), deadline_ms = now_ms + timeout_ms;
+    for (; now_ms < deadline_ms; now_ms = base_clock_ms(CLOCK_MONOTONIC)) {
         if (now_ms >= call->resend_at_ms)
             call_send(call, now_ms);
         call_wait(call, now_ms, deadline_ms);

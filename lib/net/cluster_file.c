@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "lib/base/alloc.h"
+#include "lib/base/hex.h"
 #include "lib/net/address.h"
 #include "lib/net/fields.h"
 #include "lib/net/small_file.h"
@@ -21,7 +22,8 @@ static const char *take_field(void *context, const char *name, const char *value
     struct reading *reading = context;
     struct net_cluster_file *file = &reading->file;
     if (strcmp(name, "cluster") == 0) {
-        if (reading->has_cluster || !net_fields_hex_read(value, file->cluster, NET_CLUSTER_ID_SIZE))
+        if (reading->has_cluster ||
+            !base_hex_read(base_bytes_text(value), NET_CLUSTER_ID_SIZE, file->cluster))
             return "`cluster` must be one id of 32 hexadecimal digits";
         reading->has_cluster = true;
     } else if (strcmp(name, "seeds") == 0) {
@@ -94,7 +96,7 @@ void net_cluster_file_format(const struct net_cluster_file *file, struct base_bu
     base_builder_format(out,
                         "# Every process of a torc cluster has this file. It holds no secret.\n"
                         "cluster: %s\nseeds:\n",
-                        net_fields_hex(file->cluster, NET_CLUSTER_ID_SIZE, hex));
+                        base_hex_write(file->cluster, NET_CLUSTER_ID_SIZE, hex));
     for (size_t i = 0; i < file->seed_count; i++)
         base_builder_format(out, "  - %s\n", file->seeds[i]);
     /* The keys come last, so that a rotation can append a line. */

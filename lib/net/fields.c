@@ -1,7 +1,5 @@
 #include "lib/net/fields.h"
 
-#include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 struct reader {
@@ -117,22 +115,4 @@ const char *net_fields_read(struct base_bytes text, net_field_taker *take, void 
     }
     *ret_line = reader.line;
     return flaw;
-}
-
-bool net_fields_hex_read(const char *text, uint8_t *ret_bytes, size_t size)
-{
-    if (strlen(text) != 2 * size || strspn(text, "0123456789abcdefABCDEF") != 2 * size)
-        return false;
-    for (size_t i = 0; i < 2 * size; i++) {
-        int digit = text[i] <= '9' ? text[i] - '0' : tolower((unsigned char)text[i]) - 'a' + 10;
-        ret_bytes[i / 2] = (uint8_t)(i % 2 == 0 ? digit << 4 : ret_bytes[i / 2] | digit);
-    }
-    return true;
-}
-
-const char *net_fields_hex(const uint8_t *bytes, size_t size, char *buffer)
-{
-    for (size_t i = 0; i < size; i++)
-        snprintf(buffer + 2 * i, 3, "%02x", bytes[i]);
-    return buffer;
 }

@@ -22,9 +22,4 @@ typedef const char *net_field_taker(void *context, const char *name, const char 
 const char *net_fields_read(struct base_bytes text, net_field_taker *take, void *context,
                             size_t *ret_line);
 
-/* False: the text is not 2 * size hexadecimal digits. */
-bool net_fields_hex_read(const char *text, uint8_t *ret_bytes, size_t size);
-/* `buffer` has 2 * size + 1 bytes. Returns it. */
-const char *net_fields_hex(const uint8_t *bytes, size_t size, char *buffer);
-
 #endif /* TORC_LIB_NET_FIELDS_H */

@@ -7,6 +7,7 @@
 #include <zmq.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/net/fields.h"
 #include "lib/net/small_file.h"
 
@@ -31,12 +32,12 @@ bool net_key_equal(const struct net_key *a, const struct net_key *b)
 
 const char *net_key_text(const struct net_key *key, char buffer[NET_KEY_TEXT_SIZE])
 {
-    return net_fields_hex(key->bytes, NET_KEY_SIZE, buffer);
+    return base_hex_write(key->bytes, NET_KEY_SIZE, buffer);
 }
 
 bool net_key_read(const char *text, struct net_key *ret_key)
 {
-    return net_fields_hex_read(text, ret_key->bytes, NET_KEY_SIZE);
+    return base_hex_read(base_bytes_text(text), NET_KEY_SIZE, ret_key->bytes);
 }
 
 struct reading {
@@ -53,7 +54,9 @@ static const char *take_field(void *context, const char *name, const char *value
         return "expected one line `public` and one line `secret`";
     *has = true;
     uint8_t *half = is_secret ? reading->pair.secret : reading->pair.public_half.bytes;
-    return net_fields_hex_read(value, half, NET_KEY_SIZE) ? NULL : "expected 64 hexadecimal digits";
+    return base_hex_read(base_bytes_text(value), NET_KEY_SIZE, half)
+               ? NULL
+               : "expected 64 hexadecimal digits";
 }
 
 static bool halves_match(const struct net_key_pair *pair)
@@ -119,7 +122,7 @@ enum torc_status net_key_file_write(const char *path, const struct net_key_pair 
     snprintf(text, sizeof(text),
              "# A key of torc. Keep this file secret.\npublic: %s\nsecret: %s\n",
              net_key_text(&pair->public_half, public_half),
-             net_fields_hex(pair->secret, NET_KEY_SIZE, secret));
+             base_hex_write(pair->secret, NET_KEY_SIZE, secret));
     enum torc_status status =
         net_small_file_make(path, base_bytes_of(text, strlen(text)), S_IRUSR | S_IWUSR, error);
     explicit_bzero(secret, sizeof(secret));

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
 #include "lib/base/log.h"
-#include "lib/net/fields.h"
 
 static char process_name[128];
 
@@ -15,7 +15,7 @@ void net_key_settings_supply(struct base_settings *settings, const char *cluster
     if (cluster_file[0] == '\0' || net_cluster_file_read(cluster_file, error, &file) != TORC_OK)
         return;
     base_settings_supply(settings, "cluster",
-                         net_fields_hex(file.cluster, NET_CLUSTER_ID_SIZE, text));
+                         base_hex_write(file.cluster, NET_CLUSTER_ID_SIZE, text));
     size_t size = 0;
     for (size_t i = 0; i < file.seed_count; i++)
         size += (size_t)snprintf(text + size, sizeof(text) - size, "%s%s", i == 0 ? "" : ",",
@@ -36,7 +36,7 @@ static bool check_cluster_file(const struct base_settings *settings,
     if (memcmp(ret_file->cluster, given->cluster, NET_CLUSTER_ID_SIZE) != 0)
         base_settings_flaw(settings, flaws, "cluster_file", "cluster",
                            "is of the cluster %s, but the setting `cluster` names another one",
-                           net_fields_hex(ret_file->cluster, NET_CLUSTER_ID_SIZE, id));
+                           base_hex_write(ret_file->cluster, NET_CLUSTER_ID_SIZE, id));
     return true;
 }
 

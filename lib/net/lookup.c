@@ -4,10 +4,10 @@
 #include <pthread.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 enum {
@@ -28,13 +28,6 @@ struct net_lookup {
     uint64_t began_ms;
     char host[]; /* Ends with a NUL. */
 };
-
-static uint64_t clock_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static void release_lookup(struct net_lookup *lookup)
 {
@@ -93,7 +86,7 @@ static struct net_lookup *begin_lookup(const char *host, const struct ips *earli
     TORC_ASSERT(failed == 0);
     memcpy(lookup->host, host, size);
     lookup->ips = *earlier;
-    lookup->began_ms = clock_ms();
+    lookup->began_ms = base_clock_ms(CLOCK_MONOTONIC);
     lookup->users = 2;
     if (!start_thread(lookup)) { /* If the system has no more threads, the lookup finds nothing. */
         lookup->users = 1;
@@ -156,7 +149,7 @@ bool net_lookup_is_done(struct net_lookup *lookup,
 {
     struct ips ips;
     if (!read_lookup(lookup, &ips) &&
-        (ips.count == 0 || clock_ms() - lookup->began_ms < LOOKUP_SLOW_MS))
+        (ips.count == 0 || base_clock_ms(CLOCK_MONOTONIC) - lookup->began_ms < LOOKUP_SLOW_MS))
         return false;
     memcpy(ret_ips, ips.items, sizeof(ips.items));
     *ret_count = ips.count;

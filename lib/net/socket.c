@@ -3,11 +3,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include <zmq.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 
 /*
  * libzmq 4.3.4 ends the process (`Assertion failed: !_io_error`) if it writes to a broken
@@ -118,8 +118,7 @@ void *net_socket_dealer(void *context, uint32_t queue_max, uint32_t message_size
 {
     /* The first byte of a routing id must not be zero. */
     uint8_t name[1 + SOCKET_ID_RANDOM_SIZE] = {'t'};
-    ssize_t drawn = getrandom(name + 1, SOCKET_ID_RANDOM_SIZE, 0);
-    TORC_ASSERT(drawn == SOCKET_ID_RANDOM_SIZE);
+    base_entropy_fill(name + 1, SOCKET_ID_RANDOM_SIZE);
     void *socket = zmq_socket(context, ZMQ_DEALER);
     bool done = socket != NULL && set_common(socket, queue_max, message_size_max) &&
                 set_int(socket, ZMQ_IMMEDIATE, 1) &&

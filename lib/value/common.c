@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
+#include "lib/base/minmax.h"
 
 /* ---- Answers ---- */
 
@@ -179,7 +180,7 @@ uint64_t value_range_size_max(const struct wire_op *op, uint64_t size)
     if ((first < 0) != (last < 0))
         return size;
     uint64_t count = last < first ? 1 : (uint64_t)(last - first) + 1;
-    return value_smaller((op->flags & WIRE_OP_BITS) != 0 ? count / 8 + 2 : count, size);
+    return base_min((op->flags & WIRE_OP_BITS) != 0 ? count / 8 + 2 : count, size);
 }
 
 void value_cost_write(struct value_cost *cost, uint64_t offset, uint64_t size, uint64_t limit)
@@ -187,14 +188,14 @@ void value_cost_write(struct value_cost *cost, uint64_t offset, uint64_t size, u
     if (size == 0 || size > limit || offset > limit - size)
         return;
     cost->scanned += offset > cost->size_min ? offset - cost->size_min : 0;
-    cost->size_min = value_larger(cost->size_min, offset + size);
-    cost->size_max = value_larger(cost->size_max, offset + size);
+    cost->size_min = base_max(cost->size_min, offset + size);
+    cost->size_max = base_max(cost->size_max, offset + size);
 }
 
 void value_cost_replace(struct value_cost *cost, uint64_t size)
 {
     cost->size_min = 0;
-    cost->size_max = value_larger(cost->size_max, size);
+    cost->size_max = base_max(cost->size_max, size);
 }
 
 void value_no_cost(struct value_cost *cost, const struct value_costing *of)

@@ -4,12 +4,13 @@
  */
 #include "lib/value/op_int.h"
 
+#include "lib/base/minmax.h"
 #include "lib/value/hll.h"
 
 void value_hll_add_cost(struct value_cost *cost, const struct value_costing *of)
 {
-    cost->scanned += value_smaller(cost->size_max, VALUE_HLL_SIZE_MAX);
-    value_cost_replace(cost, value_smaller(VALUE_HLL_DENSE_SIZE, of->value_size_max));
+    cost->scanned += base_min(cost->size_max, VALUE_HLL_SIZE_MAX);
+    value_cost_replace(cost, base_min(VALUE_HLL_DENSE_SIZE, of->value_size_max));
 }
 
 static void replace(struct value_run *run, const struct wire_op *op, const struct value_row *row,
@@ -34,7 +35,7 @@ void value_hll_add_run(struct value_run *run, const struct wire_op *op, const st
         return;
     }
     if (form == VALUE_HLL_SPARSE)
-        run->work += (size_t)value_smaller(row->value.size, VALUE_HLL_SIZE_MAX);
+        run->work += (size_t)base_min(row->value.size, VALUE_HLL_SIZE_MAX);
     switch (value_hll_updates_are_valid(op->value) ? value_hll_raise(old, op->value, &change)
                                                    : VALUE_HLL_DAMAGED) {
     case VALUE_HLL_SAME:

@@ -1,6 +1,7 @@
 /*
  * lib/value/numbers -- operations that add to a value that is a number in decimal digits.
  */
+#include "lib/base/minmax.h"
 #include "lib/base/number.h"
 #include "lib/value/op_int.h"
 
@@ -40,7 +41,7 @@ void value_add_run(struct value_run *run, const struct wire_op *op, const struct
 
 void value_add_decimal_cost(struct value_cost *cost, const struct value_costing *of)
 {
-    uint64_t size = value_smaller(BASE_DECIMAL_TEXT_MAX, of->value_size_max);
+    uint64_t size = base_min(BASE_DECIMAL_TEXT_MAX, of->value_size_max);
     value_cost_replace(cost, size);
     cost->answered += size;
 }

@@ -76,14 +76,4 @@ void value_cost_write(struct value_cost *cost, uint64_t offset, uint64_t size, u
 /* The operation may delete the key, or give it a value of up to `size` bytes. */
 void value_cost_replace(struct value_cost *cost, uint64_t size);
 
-static inline uint64_t value_smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static inline uint64_t value_larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 #endif /* TORC_LIB_VALUE_OP_INT_H */

@@ -4,6 +4,7 @@
 #include "lib/value/op_int.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/base/type.h"
 #include "lib/value/range.h"
@@ -158,7 +159,7 @@ static void range_write(struct value_run *run, const struct wire_op *op,
     }
     bool keeps = row->live && !TORC_MUTANT(APPEND_DROPS_TTL);
     value_answer_simple(run, WIRE_RESULT_INTEGER,
-                        value_larger(offset + op->value.size, row->value.size), run->clock);
+                        base_max(offset + op->value.size, row->value.size), run->clock);
     value_put_range(run, op->key, row, keeps ? row->expiry_ms : 0, (size_t)offset, op->value);
 }
 
@@ -184,7 +185,7 @@ void value_set_ranges_cost(struct value_cost *cost, const struct value_costing *
 void value_set_ranges_run(struct value_run *run, const struct wire_op *op,
                           const struct value_row *row)
 {
-    uint64_t end = wire_contents_end(op->value), size = value_larger(end, row->value.size);
+    uint64_t end = wire_contents_end(op->value), size = base_max(end, row->value.size);
     if (end > run->value_size_max) {
         value_answer_error(run, WIRE_ERROR_TOO_LARGE, row->version);
         return;
@@ -195,8 +196,8 @@ void value_set_ranges_run(struct value_run *run, const struct wire_op *op,
 
 void value_append_cost(struct value_cost *cost, const struct value_costing *of)
 {
-    uint64_t size = value_smaller(cost->size_max + of->op->value.size, of->value_size_max);
-    cost->size_max = value_larger(cost->size_max, size);
+    uint64_t size = base_min(cost->size_max + of->op->value.size, of->value_size_max);
+    cost->size_max = base_max(cost->size_max, size);
 }
 
 /* APPEND is a SET_RANGE at the value's end that also creates an empty value. */

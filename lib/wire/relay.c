@@ -1,6 +1,7 @@
 #include "lib/wire/relay.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 #define SHARDED_BIT (UINT32_C(1) << 31)
 #define CLIENTS_BIT (UINT32_C(1) << 30)
@@ -51,15 +52,6 @@ bool wire_relay_batch_is_valid(struct base_bytes batch)
     return batch.size == 0;
 }
 
-static bool prefix_take(struct base_bytes *rest, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (rest->size < size || memcmp(rest->data, prefix, size) != 0)
-        return false;
-    *rest = base_bytes_of(rest->data + size, rest->size - size);
-    return true;
-}
-
 static bool is_event_name(struct base_bytes name)
 {
     enum { NAME_SIZE_MAX = 32 };
@@ -75,14 +67,14 @@ static bool is_event(const struct wire_published *message)
 {
     struct base_bytes rest = message->channel;
     size_t digits = 0;
-    bool is_by_key = prefix_take(&rest, "__keyspace@");
+    bool is_by_key = base_slice_skip(&rest, "__keyspace@");
     if (message->is_sharded || message->is_for_clients ||
-        (!is_by_key && !prefix_take(&rest, "__keyevent@")))
+        (!is_by_key && !base_slice_skip(&rest, "__keyevent@")))
         return false;
     while (digits < rest.size && rest.data[digits] >= '0' && rest.data[digits] <= '9')
         digits++;
     rest = base_bytes_of(rest.data + digits, rest.size - digits);
-    return digits > 0 && prefix_take(&rest, "__:") &&
+    return digits > 0 && base_slice_skip(&rest, "__:") &&
            is_event_name(is_by_key ? message->text : rest);
 }
 

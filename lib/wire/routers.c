@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/number.h"
 
 const char *wire_router_state_name(enum wire_router_state state)
 {
@@ -59,14 +60,13 @@ struct wire_router_address wire_router_address_of(const char *text)
 {
     const struct wire_router_address none = {0};
     size_t size = strlen(text), digits = size;
-    uint32_t port = 0;
+    uint64_t port = 0;
     while (digits > 0 && text[digits - 1] >= '0' && text[digits - 1] <= '9')
         digits--;
     if (!wire_router_text_fits(text) || digits < 2 || text[digits - 1] != ':' ||
         size - digits > 5 || memchr(text, '/', size) != NULL)
         return none;
-    for (size_t i = digits; i < size; i++)
-        port = 10 * port + (uint32_t)(text[i] - '0');
+    (void)base_number_read_unsigned(base_bytes_text(text + digits), &port); /* No digits: 0. */
     struct base_bytes host = base_bytes_of(text, digits - 1);
     if (host.size > 2 && text[0] == '[' && text[host.size - 1] == ']')
         host = base_bytes_of(text + 1, host.size - 2);

@@ -1,9 +1,6 @@
 #include "lib/wire/skim.h"
 
-static struct base_bytes after(struct base_bytes bytes, size_t size)
-{
-    return base_bytes_of(bytes.data + size, bytes.size - size);
-}
+#include "lib/base/slice.h"
 
 static bool request_take(struct wire_skim *skim)
 {
@@ -14,8 +11,8 @@ static bool request_take(struct wire_skim *skim)
     if (size < WIRE_REQUEST_HEADER_SIZE || size > skim->requests.size)
         return false;
     skim->op_count = base_get_le16(at + 2);
-    skim->ops = after(base_bytes_of(at, size), WIRE_REQUEST_HEADER_SIZE);
-    skim->requests = after(skim->requests, size);
+    skim->ops = base_slice_from(base_bytes_of(at, size), WIRE_REQUEST_HEADER_SIZE);
+    skim->requests = base_slice_from(skim->requests, size);
     return true;
 }
 
@@ -35,7 +32,7 @@ static bool op_take(struct wire_skim *skim, struct wire_op *ret_op)
             .a = base_get_le64(at + 12),
             .key = base_bytes_of(at + WIRE_OP_HEADER_SIZE, key_size),
             .value = base_bytes_of(at + WIRE_OP_HEADER_SIZE + key_size, value_size)};
-    skim->ops = after(skim->ops, size);
+    skim->ops = base_slice_from(skim->ops, size);
     skim->op_count--;
     return true;
 }

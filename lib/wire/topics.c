@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/glob.h"
 #include "lib/base/hash.h"
+#include "lib/base/search.h"
 
 static uint64_t hash_of(const struct wire_topics *topics, enum wire_topic_kind kind,
                         struct base_bytes name)
@@ -171,15 +172,7 @@ uint64_t wire_topics_count(const struct wire_topics *topics, enum wire_topic_kin
 
 size_t wire_topics_behind(const struct wire_topics *topics, uint64_t version)
 {
-    size_t low = 0, high = topics->log_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (topics->log[middle].version <= version)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, topics->log_count, topics->log[i].version <= version);
 }
 
 uint64_t wire_topics_receivers(const struct wire_topics *topics,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 /* Time is counted in ticks, so that a weighted sum fits into 64 bits whatever the horizon. */
 enum { PARTS = 12, TICKS_PER_PART = 256, ROWS = PARTS + 4 };
@@ -67,33 +68,18 @@ struct edge {              /* One number in the part before a gap, or in the par
     uint64_t now, earlier; /* `earlier` is one horizon older. */
 };
 
-static uint64_t smaller(uint64_t one, uint64_t other)
-{
-    return one < other ? one : other;
-}
-
-static uint64_t larger(uint64_t one, uint64_t other)
-{
-    return one > other ? one : other;
-}
-
-static uint64_t excess(uint64_t number, uint64_t bound)
-{
-    return number > bound ? number - bound : 0;
-}
-
 /* Estimates a number in a gap from its value one horizon earlier. The value moves only as far as the nearer edge, so
  * a burst at one edge does not fill the gap. And it moves no further than an edge has, so a cycle keeps its peaks. */
 static uint64_t estimate(uint64_t earlier, const struct edge edges[2])
 {
     uint64_t below = UINT64_MAX, above = UINT64_MAX, rise = 0, fall = 0;
     for (const struct edge *edge = edges; edge < edges + 2; edge++) {
-        below = smaller(below, excess(edge->now, earlier));
-        above = smaller(above, excess(earlier, edge->now));
-        rise = larger(rise, excess(edge->now, edge->earlier));
-        fall = larger(fall, excess(edge->earlier, edge->now));
+        below = base_min(below, base_excess(edge->now, earlier));
+        above = base_min(above, base_excess(earlier, edge->now));
+        rise = base_max(rise, base_excess(edge->now, edge->earlier));
+        fall = base_max(fall, base_excess(edge->earlier, edge->now));
     }
-    return earlier + smaller(below, rise) - smaller(above, fall);
+    return earlier + base_min(below, rise) - base_min(above, fall);
 }
 
 /* Updates the parts that were missed before the open one. Their old samples would otherwise hide some of a lasting

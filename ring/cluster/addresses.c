@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 void cluster_addresses_fini(struct cluster_addresses *addresses)
 {
@@ -13,23 +14,19 @@ void cluster_addresses_fini(struct cluster_addresses *addresses)
     *addresses = (struct cluster_addresses){.allocator = addresses->allocator};
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 bool cluster_address_is_valid(const char *text)
 {
     for (const char *at = text; *at != '\0'; at++) {
         if (*at <= ' ' || *at > '~' || *at == '"' || *at == '\\')
             return false;
     }
-    return begins_with(text, "tcp://") && strlen(text) < CLUSTER_ADDRESS_SIZE;
+    return base_starts_with(text, "tcp://") && strlen(text) < CLUSTER_ADDRESS_SIZE;
 }
 
 bool cluster_address_is_placeholder(const char *text)
 {
-    return begins_with(text, CLUSTER_NO_ADDRESS) || begins_with(text, CLUSTER_MOVING_ADDRESS);
+    return base_starts_with(text, CLUSTER_NO_ADDRESS) ||
+           base_starts_with(text, CLUSTER_MOVING_ADDRESS);
 }
 
 bool cluster_address_overrides(const struct cluster_address *address, uint64_t map_version)

@@ -5,6 +5,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/levels.h"
 #include "lib/base/search.h"
+#include "lib/base/sift.h"
 #include "lib/base/version.h"
 
 void cluster_map_init(struct cluster_map *map, const struct base_allocator *allocator)
@@ -255,19 +256,9 @@ static const char *group_flaw(const struct cluster_map *map, const struct cluste
     return voter ? NULL : "a group has no voter";
 }
 
-/* Moves an id down a heap, which has the greatest id at its top, until no greater one is below
- * it. */
-static void sift_down(uint64_t *ids, size_t count, size_t at)
+static bool is_greater(uint64_t a, uint64_t b)
 {
-    for (size_t child; (child = 2 * at + 1) < count; at = child) {
-        if (child + 1 < count && ids[child + 1] > ids[child])
-            child++;
-        if (ids[at] >= ids[child])
-            return;
-        uint64_t id = ids[at];
-        ids[at] = ids[child];
-        ids[child] = id;
-    }
+    return a > b;
 }
 
 /* Takes ids from a heap, the greatest first, so that equal ones follow each other. Comparing all
@@ -275,11 +266,11 @@ static void sift_down(uint64_t *ids, size_t count, size_t at)
 static bool ids_distinct(uint64_t *ids, size_t count)
 {
     for (size_t at = count / 2; at-- > 0;)
-        sift_down(ids, count, at);
+        BASE_SIFT_DOWN(ids, count, at, is_greater, BASE_SIFT_UNTRACKED);
     while (count > 1) {
         uint64_t greatest = ids[0];
         ids[0] = ids[--count];
-        sift_down(ids, count, 0);
+        BASE_SIFT_DOWN(ids, count, 0, is_greater, BASE_SIFT_UNTRACKED);
         if (ids[0] == greatest)
             return false;
     }

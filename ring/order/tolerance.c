@@ -1,6 +1,7 @@
 #include "ring/order/tolerance.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/usage.h"
 
 enum {
@@ -10,19 +11,14 @@ enum {
     LOAD_NOISE_MIN = 10 * 60,    /* Ten reads per second. */
 };
 
-static uint64_t at_most(uint64_t amount, uint64_t limit)
-{
-    return amount < limit ? amount : limit;
-}
-
 /* Requests come by chance, so a count of N is off by about its root. Returns four such errors of a shard's load. */
 static uint64_t load_noise(const struct ring_balance_request *request, uint64_t span_ms)
 {
     uint64_t total = 0, root = 0;
     for (uint32_t v = 0; v < request->vnode_count; v++)
-        total += at_most(request->vnodes[v].amount, RING_BALANCE_AMOUNT_MAX);
+        total += base_min(request->vnodes[v].amount, RING_BALANCE_AMOUNT_MAX);
     uint64_t variance =
-        at_most(total / request->shard_count, CLUSTER_AMOUNT_MAX) * 60000 / (span_ms + 1);
+        base_min(total / request->shard_count, CLUSTER_AMOUNT_MAX) * 60000 / (span_ms + 1);
     for (uint64_t bit = UINT64_C(1) << 31; bit > 0; bit /= 2)
         root += (root + bit) * (root + bit) <= variance ? bit : 0;
     return LOAD_NOISE_MIN + 4 * root;

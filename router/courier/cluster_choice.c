@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
+
 enum {
     ID_TEXT_SIZE = 2 * WIRE_ID_SIZE + 1,
     BIRTH_TEXT_SIZE = 80,
@@ -18,9 +20,7 @@ void router_cluster_choice_init(struct router_cluster_choice *choice, const stru
 
 static const char *id_text(const struct wire_id *id, char buffer[ID_TEXT_SIZE])
 {
-    for (size_t i = 0; i < WIRE_ID_SIZE; i++)
-        snprintf(buffer + 2 * i, 3, "%02x", id->bytes[i]);
-    return buffer;
+    return base_hex_write(id->bytes, WIRE_ID_SIZE, buffer);
 }
 
 /* The date of a day after 1970-01-01. The year is counted from March on, so that a leap day is the

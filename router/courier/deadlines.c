@@ -6,6 +6,7 @@
 #include "router/courier/courier_int.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/sift.h"
 
 static bool ends_before(const struct router_request *a, const struct router_request *b)
 {
@@ -13,38 +14,9 @@ static bool ends_before(const struct router_request *a, const struct router_requ
                                             : a->serial < b->serial;
 }
 
-static void put(struct router_courier *courier, struct router_request *request, size_t rank)
+static void rank_set(struct router_request *request, size_t rank)
 {
-    courier->deadlines[rank] = request;
     request->deadline_rank = rank;
-}
-
-/* Searches the place of a request from the free place `rank` towards the top of the heap. Moves
- * later requests down on the way. */
-static size_t sift_up(struct router_courier *courier, const struct router_request *request,
-                      size_t rank)
-{
-    while (rank > 0 && ends_before(request, courier->deadlines[(rank - 1) / 2])) {
-        put(courier, courier->deadlines[(rank - 1) / 2], rank);
-        rank = (rank - 1) / 2;
-    }
-    return rank;
-}
-
-/* The same away from the top. Moves earlier requests up. */
-static size_t sift_down(struct router_courier *courier, const struct router_request *request,
-                        size_t rank)
-{
-    for (size_t child = 2 * rank + 1; child < courier->request_count; child = 2 * rank + 1) {
-        if (child + 1 < courier->request_count &&
-            ends_before(courier->deadlines[child + 1], courier->deadlines[child]))
-            child++;
-        if (!ends_before(courier->deadlines[child], request))
-            break;
-        put(courier, courier->deadlines[child], rank);
-        rank = child;
-    }
-    return rank;
 }
 
 void router_deadlines_add(struct router_courier *courier, struct router_request *request)
@@ -52,7 +24,8 @@ void router_deadlines_add(struct router_courier *courier, struct router_request 
     courier->deadlines =
         base_array_reserve(courier->allocator, courier->deadlines, &courier->deadline_capacity,
                            courier->request_count + 1, sizeof(struct router_request *));
-    put(courier, request, sift_up(courier, request, courier->request_count++));
+    courier->deadlines[courier->request_count] = request;
+    BASE_SIFT_UP(courier->deadlines, courier->request_count++, ends_before, rank_set);
 }
 
 void router_deadlines_remove(struct router_courier *courier, struct router_request *request)
@@ -62,8 +35,9 @@ void router_deadlines_remove(struct router_courier *courier, struct router_reque
     struct router_request *last = courier->deadlines[--courier->request_count];
     if (last == request)
         return;
-    rank = sift_up(courier, last, rank);
-    put(courier, last, sift_down(courier, last, rank));
+    courier->deadlines[rank] = last;
+    rank = BASE_SIFT_UP(courier->deadlines, rank, ends_before, rank_set);
+    BASE_SIFT_DOWN(courier->deadlines, courier->request_count, rank, ends_before, rank_set);
 }
 
 void router_deadlines_check(const struct router_courier *courier)

@@ -1,6 +1,7 @@
 #include "router/courier/waits.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum { LONG_TURN_US_MIN = 2000 };
 
@@ -187,11 +188,6 @@ static bool node_explains(const struct router_request *request)
     return false;
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The node counts whole milliseconds, so it may name more time than has passed here. Long turns of both
  * loops are known only as periods in which the message may have waited, so they get what is left. */
 static void charge_answered(struct router_courier *courier, const struct router_request *request,
@@ -203,14 +199,14 @@ static void charge_answered(struct router_courier *courier, const struct router_
     uint64_t came_us = explainer->came_us > from_us ? explainer->came_us : from_us;
     bool is_explained = seek_run(explainer, answer);
     if (is_explained) {
-        uint64_t node_us = least(explainer->run_us, came_us - from_us);
+        uint64_t node_us = base_min(explainer->run_us, came_us - from_us);
         if (node_us > 0)
             wire_waits_add_share(&trace->waits, &explainer->run, explainer->run_us, node_us);
         trace->until_us += node_us;
-        charge(trace, WIRE_CAUSE_LOOP, least(trace->until_us + explainer->unread_us, came_us));
+        charge(trace, WIRE_CAUSE_LOOP, base_min(trace->until_us + explainer->unread_us, came_us));
     }
     uint64_t loop_us = base_long_turns_within(&explainer->long_turns, from_us, came_us);
-    charge(trace, WIRE_CAUSE_ROUTER_LOOP, least(trace->until_us + loop_us, came_us));
+    charge(trace, WIRE_CAUSE_ROUTER_LOOP, base_min(trace->until_us + loop_us, came_us));
     charge(trace,
            trace->is_repeated                       ? WIRE_CAUSE_RETRIES
            : is_explained || node_explains(request) ? WIRE_CAUSE_NETWORK

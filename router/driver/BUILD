@@ -59,6 +59,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/base:uv",
         "//router/tls",
     ],
@@ -172,6 +173,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:settings",
+        "//lib/base:system",
         "//lib/base:uv",
         "//lib/monitor/driver",
         "//lib/monitor/driver:pacing_log",

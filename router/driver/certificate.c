@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 
 enum { LOOK_MS = 1000, FILE_COUNT = 3 };
@@ -45,9 +45,7 @@ struct router_certificate {
 
 static int64_t unix_s(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec;
+    return (int64_t)base_clock_read(CLOCK_REALTIME, 1);
 }
 
 static struct stamp stamp_of(const struct tls_context_config *files)

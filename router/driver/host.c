@@ -5,13 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/utsname.h>
-#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
+#include "lib/base/entropy.h"
+#include "lib/base/hex.h"
 #include "lib/base/log.h"
 #include "lib/base/notify.h"
 #include "lib/base/version.h"
@@ -81,16 +82,7 @@ struct host {
 
 static uint64_t now_us(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now); /* It also counts the time when the machine sleeps. */
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
-static uint64_t unix_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return base_clock_us(CLOCK_BOOTTIME); /* It also counts the time when the machine sleeps. */
 }
 
 /* The first event of a turn sets the time for the whole turn. */
@@ -101,7 +93,7 @@ static void on_event(void *context)
         return;
     host->turn_wanted = true;
     host->turn_began_us = now_us();
-    router_turn(host->router, host->turn_began_us, unix_us());
+    router_turn(host->router, host->turn_began_us, base_clock_us(CLOCK_REALTIME));
 }
 
 /* ---- Nodes ---- */
@@ -269,7 +261,7 @@ static void take_turn(struct host *host)
         host->turn_wanted |= router_clients_report_unread(host->clients, ready.slow_readers,
                                                           ready.slow_reader_count);
         if (host->turn_wanted) /* Without it router_ready would return the same messages again. */
-            router_turn(host->router, now_us(), unix_us());
+            router_turn(host->router, now_us(), base_clock_us(CLOCK_REALTIME));
         if (host->map_version == 0 && router_courier_map(router_courier(host->router)) != NULL) {
             log_map(host);
             report(host); /* So that `torc-admin status` shows the router as soon as it serves. */
@@ -395,12 +387,6 @@ static bool open_endpoint(struct host *host)
 
 /* ---- Beginning and end ---- */
 
-static void entropy(void *at, size_t size)
-{
-    ssize_t got = getrandom(at, size, 0); /* Up to 256 bytes are never cut short. */
-    TORC_ASSERT(got == (ssize_t)size);
-}
-
 static struct router_usage usage(void)
 {
     uv_rusage_t used = {0};
@@ -518,7 +504,7 @@ static void make_router(struct host *host)
         .process_id = (uint32_t)getpid(),
         .platform = &host->platform,
         .script_clock_us = now_us,
-        .entropy = entropy,
+        .entropy = base_entropy_fill,
         .usage = usage,
         .audit = router_audit_log,
         .audit_context = config->id,
@@ -533,10 +519,10 @@ static void make_router(struct host *host)
     router.courier.has_key = config->keys != NULL;
     if (router.courier.has_key)
         memcpy(router.courier.public_key, config->keys->own.public_half.bytes, NET_KEY_SIZE);
-    entropy(&router.courier.client, sizeof(router.courier.client));
-    entropy(&router.courier.seed, sizeof(router.courier.seed));
+    base_entropy_fill(&router.courier.client, sizeof(router.courier.client));
+    base_entropy_fill(&router.courier.seed, sizeof(router.courier.seed));
     /* The last tenth of the range is left for counting. */
-    entropy(&router.client_id_before, sizeof(router.client_id_before));
+    base_entropy_fill(&router.client_id_before, sizeof(router.client_id_before));
     router.client_id_before =
         ROUTER_CLIENT_ID_MIN + router.client_id_before % (ROUTER_CLIENT_ID_END / 10 * 9);
     host->router = router_new(base_allocator_system(), &router, now_us());
@@ -547,11 +533,10 @@ static void make_router(struct host *host)
 static void make_identity(struct host *host)
 {
     uint8_t bytes[(RUN_ID_SIZE - 1) / 2];
-    entropy(bytes, sizeof(bytes));
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        snprintf(host->run_id + 2 * i, 3, "%02x", bytes[i]);
+    base_entropy_fill(bytes, sizeof(bytes));
+    base_hex_write(bytes, sizeof(bytes), host->run_id);
     while (host->incarnation == 0)
-        entropy(&host->incarnation, sizeof(host->incarnation));
+        base_entropy_fill(&host->incarnation, sizeof(host->incarnation));
     memcpy(host->cluster.bytes, host->config->cluster, WIRE_ID_SIZE);
 }
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/base/number.h"
 #include "router/libtorc/reply.h"
+#include "router/resp/token.h"
 
 enum {
     DEPTH_MAX = 32,
@@ -14,61 +14,33 @@ enum {
 
 /* ---- Reading RESP3 ---- */
 
-static struct base_bytes bytes_take(struct base_bytes *rest, size_t size)
-{
-    struct base_bytes taken = base_bytes_of(rest->data, size);
-    *rest = base_bytes_of(rest->data + size + 2, rest->size - size - 2); /* With the line end. */
-    return taken;
-}
-
-static struct torc_value with_bytes(enum torc_value_kind kind, struct base_bytes bytes)
-{
-    return (struct torc_value){.kind = kind, .bytes = {bytes.data, bytes.size}};
-}
-
-static bool sized_read(struct base_bytes *rest, uint8_t type, int64_t number,
-                       struct torc_value *ret_value)
-{
-    size_t skipped = type == '=' ? VERBATIM_HEAD_SIZE : 0;
-    if (number < 0 || (uint64_t)number > rest->size) /* An item has at least one byte. */
-        return false;
-    size_t size = (size_t)number;
-    if (type == '*' || type == '~' || type == '%') {
-        *ret_value = (struct torc_value){.kind = type == '*'   ? TORC_VALUE_ARRAY
-                                                 : type == '~' ? TORC_VALUE_SET
-                                                               : TORC_VALUE_MAP,
-                                         .count = type == '%' ? 2 * size : size};
-        return true;
-    }
-    if ((type != '$' && type != '=') || size < skipped || rest->size - size < 2)
-        return false;
-    struct base_bytes bytes = bytes_take(rest, size);
-    *ret_value = with_bytes(TORC_VALUE_BYTES, base_bytes_of(bytes.data + skipped, size - skipped));
-    return true;
-}
+_Static_assert(TORC_VALUE_NULL == 0, "a type without a row has this kind");
+static const enum torc_value_kind kinds[UINT8_MAX + 1] = {
+    ['_'] = TORC_VALUE_NULL,   ['+'] = TORC_VALUE_STATUS,  ['-'] = TORC_VALUE_ERROR,
+    [','] = TORC_VALUE_DOUBLE, [':'] = TORC_VALUE_INTEGER, ['$'] = TORC_VALUE_BYTES,
+    ['='] = TORC_VALUE_BYTES,  ['*'] = TORC_VALUE_ARRAY,   ['~'] = TORC_VALUE_SET,
+    ['%'] = TORC_VALUE_MAP,
+};
 
 /* Reads one value without its items, and borrows its bytes. */
 static bool head_read(struct base_bytes *rest, struct torc_value *ret_value)
 {
-    const uint8_t *end = rest->size > 1 ? memchr(rest->data + 1, '\r', rest->size - 2) : NULL;
-    int64_t number;
-    if (end == NULL)
+    struct router_token token;
+    if (router_token_take(rest, SIZE_MAX, &token) != ROUTER_TOKEN_WHOLE)
         return false;
-    struct base_bytes line = bytes_take(rest, (size_t)(end - rest->data));
-    uint8_t type = line.data[0];
-    line = base_bytes_of(line.data + 1, line.size - 1);
-    if (type == '_')
-        *ret_value = (struct torc_value){.kind = TORC_VALUE_NULL};
-    else if (type == '+' || type == '-')
-        *ret_value = with_bytes(type == '+' ? TORC_VALUE_STATUS : TORC_VALUE_ERROR, line);
-    else if (type == ',')
-        *ret_value = with_bytes(TORC_VALUE_DOUBLE, line);
-    else if (!base_number_read(line, &number))
+    *ret_value = (struct torc_value){.kind = kinds[token.type]};
+    if (ret_value->kind == TORC_VALUE_NULL)
+        return token.type == '_';
+    size_t skipped = token.type == '=' ? VERBATIM_HEAD_SIZE : 0;
+    if (token.type == ':')
+        ret_value->integer = token.number;
+    else if (token.number < (int64_t)skipped)
         return false;
-    else if (type == ':')
-        *ret_value = (struct torc_value){.kind = TORC_VALUE_INTEGER, .integer = number};
+    else if (token.text.data != NULL)
+        ret_value->bytes =
+            (struct torc_bytes){token.text.data + skipped, token.text.size - skipped};
     else
-        return sized_read(rest, type, number, ret_value);
+        ret_value->count = (size_t)token.number * (token.type == '%' ? 2 : 1);
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "router/rdb/crc64.h"
 #include "router/rdb/library.h"
 #include "router/rdb/value_int.h"
@@ -34,18 +35,6 @@ enum { TRANSFER_MARK_SIZE = 40 };
 
 /* ---- The head ---- */
 
-/* 0: the bytes are not only digits. */
-static unsigned digits_read(const uint8_t *at, const uint8_t *end)
-{
-    unsigned number = 0;
-    for (; at < end; at++) {
-        if (*at < '0' || *at > '9')
-            return 0;
-        number = 10 * number + (unsigned)(*at - '0');
-    }
-    return number;
-}
-
 static enum rdb_flaw magic_read(struct rdb_file *file)
 {
     struct rdb_facts *facts = &file->facts;
@@ -61,7 +50,10 @@ static enum rdb_flaw magic_read(struct rdb_file *file)
         return RDB_FLAW_FOREIGN;
     if (magic.size < RDB_MAGIC_SIZE)
         return RDB_FLAW_TRUNCATED;
-    unsigned version = digits_read(magic.data + name.size, magic.data + magic.size);
+    uint64_t number;
+    unsigned version = base_number_read_unsigned(base_slice_from(magic, name.size), &number)
+                           ? (unsigned)number
+                           : 0;
     bool is_known = facts->is_valkey
                         ? version >= RDB_VERSION_VALKEY_MIN && version <= RDB_VERSION_VALKEY_MAX
                         : version >= RDB_VERSION_MIN && version <= RDB_VERSION_MAX;

@@ -17,6 +17,7 @@ cc_library(
         "keyspace_letters.h",
         "reply.h",
         "resp.h",
+        "token.h",
         "version.h",
     ],
     copts = TORC_CORE_COPTS,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/base/number.h"
 
 void router_resp_init(struct router_resp *resp, const struct base_allocator *allocator,
@@ -111,14 +112,6 @@ static enum line_status line_read(struct router_resp *resp, struct base_bytes in
 
 /* ---- Inline ---- */
 
-static int hex_digit(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9')
-        return byte - '0';
-    byte |= 0x20;
-    return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
-}
-
 static bool is_space(uint8_t byte)
 {
     return byte == ' ' || (byte >= '\t' && byte <= '\r');
@@ -129,10 +122,10 @@ static uint8_t unescape(struct base_bytes line, size_t *at)
 {
     static const char letters[] = "nrtba", bytes[] = "\n\r\t\b\a";
     const uint8_t *escape = line.data + *at + 1;
-    if (*escape == 'x' && *at + 3 < line.size && hex_digit(escape[1]) >= 0 &&
-        hex_digit(escape[2]) >= 0) {
+    if (*escape == 'x' && *at + 3 < line.size && base_hex_digit(escape[1]) >= 0 &&
+        base_hex_digit(escape[2]) >= 0) {
         *at += 4;
-        return (uint8_t)(hex_digit(escape[1]) * 16 + hex_digit(escape[2]));
+        return (uint8_t)(base_hex_digit(escape[1]) * 16 + base_hex_digit(escape[2]));
     }
     *at += 2;
     const char *letter = *escape == '\0' ? NULL : memchr(letters, *escape, sizeof(letters) - 1);

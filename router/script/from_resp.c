@@ -1,6 +1,7 @@
 /* Converts the reply of a command, in RESP2 or RESP3, to a Lua value. */
 #include <stdlib.h>
 
+#include "router/resp/token.h"
 #include "router/script/script_int.h"
 
 enum { DEPTH_MAX = 100 };
@@ -11,22 +12,6 @@ static void require(lua_State *lua, bool condition)
 {
     if (!condition)
         luaL_error(lua, "malformed reply of a command");
-}
-
-/* Takes `size` bytes, and the line end behind them. */
-static struct base_bytes take(lua_State *lua, struct base_bytes *rest, size_t size)
-{
-    require(lua, rest->size >= 2 && size <= rest->size - 2);
-    struct base_bytes taken = base_bytes_of(rest->data, size);
-    *rest = base_bytes_of(rest->data + size + 2, rest->size - size - 2);
-    return taken;
-}
-
-/* The C library would skip a line end before a number, but stops at the one behind it. */
-static const char *number_in(lua_State *lua, struct base_bytes line)
-{
-    require(lua, line.size > 0 && line.data[0] > ' ');
-    return (const char *)line.data;
 }
 
 /* Replaces the value on top of the stack by {name = value}. */
@@ -78,47 +63,33 @@ static void push_verbatim(lua_State *lua, struct base_bytes text)
     wrap(lua, "verbatim_string");
 }
 
-/* Pushes a value whose first line has an integer. */
-static void push_counted(lua_State *lua, struct base_bytes *rest, uint8_t type, int64_t number,
-                         int depth)
-{
-    if (type == ':') {
-        lua_pushnumber(lua, (lua_Number)number);
-    } else if (number < 0) {
-        lua_pushboolean(lua, false);
-    } else if (type == '$') {
-        router_lua_push_bytes(lua, take(lua, rest, (size_t)number));
-    } else if (type == '=') {
-        push_verbatim(lua, take(lua, rest, (size_t)number));
-    } else if (type == '|') { /* Scripts do not see attributes. */
-        push_items(lua, rest, type, (size_t)number, depth);
-        lua_pop(lua, 1);
-        push_value(lua, rest, depth + 1);
-    } else {
-        require(lua, type == '*' || type == '%' || type == '~');
-        push_items(lua, rest, type, (size_t)number, depth);
-        if (type != '*')
-            wrap(lua, type == '%' ? "map" : "set");
-    }
-}
-
 static void push_value(lua_State *lua, struct base_bytes *rest, int depth)
 {
-    require(lua, rest->size > 0 && depth <= DEPTH_MAX && lua_checkstack(lua, 8));
+    struct router_token token;
+    require(lua, depth <= DEPTH_MAX && lua_checkstack(lua, 8));
     router_lua_spend(lua, ROUTER_LUA_VALUE_UNITS);
-    uint8_t type = rest->data[0];
-    *rest = base_bytes_of(rest->data + 1, rest->size - 1);
-    const uint8_t *end = memchr(rest->data, '\r', rest->size);
-    require(lua, end != NULL);
-    struct base_bytes line = take(lua, rest, (size_t)(end - rest->data));
-    switch (type) {
+    require(lua, router_token_take(rest, SIZE_MAX, &token) == ROUTER_TOKEN_WHOLE);
+    if (token.type != ':' && token.number < 0) {
+        lua_pushboolean(lua, false);
+        return;
+    }
+    switch (token.type) {
+    case ':':
+        lua_pushnumber(lua, (lua_Number)token.number);
+        break;
+    case '$':
+        router_lua_push_bytes(lua, token.text);
+        break;
+    case '=':
+        push_verbatim(lua, token.text);
+        break;
     case '+':
     case '(':
-        router_lua_push_bytes(lua, line);
-        wrap(lua, type == '+' ? "ok" : "big_number");
+        router_lua_push_bytes(lua, token.text);
+        wrap(lua, token.type == '+' ? "ok" : "big_number");
         break;
     case '-':
-        router_lua_push_bytes(lua, line);
+        router_lua_push_bytes(lua, token.text);
         router_lua_push_error(lua, lua_tostring(lua, -1));
         lua_remove(lua, -2);
         lua_pushboolean(lua, true);
@@ -128,14 +99,22 @@ static void push_value(lua_State *lua, struct base_bytes *rest, int depth)
         lua_pushnil(lua);
         break;
     case '#':
-        lua_pushboolean(lua, line.data[0] == 't');
+        lua_pushboolean(lua, token.text.data[0] == 't');
         break;
-    case ',':
-        lua_pushnumber(lua, strtod(number_in(lua, line), NULL));
+    case ',': /* strtod would skip a line end before a number, but stops at the one behind it. */
+        require(lua, token.text.size > 0 && token.text.data[0] > ' ');
+        lua_pushnumber(lua, strtod((const char *)token.text.data, NULL));
         wrap(lua, "double");
         break;
+    case '|': /* Scripts do not see attributes. */
+        push_items(lua, rest, token.type, (size_t)token.number, depth);
+        lua_pop(lua, 1);
+        push_value(lua, rest, depth + 1);
+        break;
     default:
-        push_counted(lua, rest, type, strtoll(number_in(lua, line), NULL, 10), depth);
+        push_items(lua, rest, token.type, (size_t)token.number, depth);
+        if (token.type != '*')
+            wrap(lua, token.type == '%' ? "map" : "set");
     }
 }
 

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "lib/base/hex.h"
 #include "router/script/library_int.h"
 
 /* The first six are in the order of `punctuation`. */
@@ -49,10 +50,10 @@ static int32_t code_unit_at(const char *at)
         return -1;
     int32_t unit = 0;
     for (int i = 2; i < 6; i++) {
-        int digit = tolower((uint8_t)at[i]);
-        if (!isxdigit(digit))
+        int digit = base_hex_digit((uint8_t)at[i]);
+        if (digit < 0)
             return -1;
-        unit = 16 * unit + (isdigit(digit) ? digit - '0' : digit - 'a' + 10);
+        unit = 16 * unit + digit;
     }
     return unit;
 }

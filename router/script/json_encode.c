@@ -1,6 +1,7 @@
 /* cjson.encode */
 #include <math.h>
 
+#include "lib/base/hex.h"
 #include "router/script/library_int.h"
 
 enum { PIECE_SIZE = 1024 };
@@ -25,10 +26,9 @@ static bool is_plain(uint8_t byte)
 
 static void write_escaped(struct base_builder *out, uint8_t byte)
 {
-    static const char bytes[] = "\"\\/\b\f\n\r\t", names[] = "\"\\/bfnrt",
-                      hex[] = "0123456789abcdef";
+    static const char bytes[] = "\"\\/\b\f\n\r\t", names[] = "\"\\/bfnrt";
     const char *named = memchr(bytes, byte, sizeof(bytes) - 1);
-    char text[] = {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
+    char text[] = {'\\', 'u', '0', '0', BASE_HEX_DIGITS[byte >> 4], BASE_HEX_DIGITS[byte & 15]};
     if (named != NULL)
         text[1] = names[named - bytes];
     base_builder_append(out, base_bytes_of(text, named != NULL ? 2 : sizeof(text)));

@@ -1,29 +1,18 @@
 /* Reads a first line such as "#!lua flags=no-writes,allow-stale", or "#!lua name=mine". */
 #include <ctype.h>
 
+#include "lib/base/slice.h"
 #include "lib/base/word.h"
 #include "router/script/script_int.h"
-
-static bool is(struct base_bytes word, const char *text)
-{
-    return base_bytes_equal(word, base_bytes_text(text));
-}
-
-static struct base_bytes take(struct base_bytes *rest, size_t size)
-{
-    struct base_bytes taken = base_bytes_of(rest->data, size);
-    *rest = base_bytes_of(rest->data + size, rest->size - size);
-    return taken;
-}
 
 static struct base_bytes take_word(struct base_bytes *line)
 {
     size_t size = 0;
     while (size < line->size && !isspace(line->data[size]))
         size++;
-    struct base_bytes word = take(line, size);
+    struct base_bytes word = base_slice_take(line, size);
     while (line->size > 0 && isspace(line->data[0]))
-        take(line, 1);
+        base_slice_take(line, 1);
     return word;
 }
 
@@ -38,15 +27,17 @@ static bool read_flags(struct base_bytes flags, struct base_builder *error,
 {
     for (;;) {
         const uint8_t *comma = memchr(flags.data, ',', flags.size);
-        struct base_bytes flag = take(&flags, comma ? (size_t)(comma - flags.data) : flags.size);
-        if (is(flag, "no-writes"))
+        struct base_bytes flag =
+            base_slice_take(&flags, comma ? (size_t)(comma - flags.data) : flags.size);
+        if (base_slice_is(flag, "no-writes"))
             *access = ROUTER_SCRIPT_NO_WRITES;
-        else if (!is(flag, "allow-oom") && !is(flag, "allow-stale") && !is(flag, "no-cluster") &&
-                 !is(flag, "allow-cross-slot-keys"))
+        else if (!base_slice_is(flag, "allow-oom") && !base_slice_is(flag, "allow-stale") &&
+                 !base_slice_is(flag, "no-cluster") &&
+                 !base_slice_is(flag, "allow-cross-slot-keys"))
             return refuse(error, "Unexpected flag in script shebang: ", flag);
         if (comma == NULL)
             return true;
-        take(&flags, 1);
+        base_slice_take(&flags, 1);
     }
 }
 
@@ -60,15 +51,15 @@ bool router_script_read_shebang(struct base_bytes *text, struct base_builder *er
     const uint8_t *end = memchr(text->data, '\n', text->size);
     if (end == NULL)
         return refuse(error, "Invalid script shebang", base_bytes_text(""));
-    struct base_bytes line = take(text, (size_t)(end - text->data));
+    struct base_bytes line = base_slice_take(text, (size_t)(end - text->data));
     struct base_bytes engine = take_word(&line);
-    if (!is(engine, "#!lua"))
+    if (!base_slice_is(engine, "#!lua"))
         return refuse(error, "Unexpected engine in script shebang: ", engine);
 
     enum router_script_access access = ROUTER_SCRIPT_WRITES;
     while (line.size > 0) {
         struct base_bytes option = take_word(&line), flags = option;
-        if (flags.size < strlen("flags=") || !is(take(&flags, strlen("flags=")), "flags="))
+        if (!base_slice_skip(&flags, "flags="))
             return refuse(error, "Unknown lua shebang option: ", option);
         if (flags.size > 0 && !read_flags(flags, error, &access))
             return false;
@@ -93,13 +84,14 @@ bool router_library_read_shebang(struct base_bytes *text, struct base_builder *e
     const uint8_t *end = memchr(text->data, '\n', text->size);
     if (end == NULL)
         return refuse(error, "Invalid library metadata", nothing);
-    struct base_bytes line = take(text, (size_t)(end - text->data));
-    take(&line, strlen("#!"));
+    struct base_bytes line = base_slice_take(text, (size_t)(end - text->data));
+    base_slice_take(&line, strlen("#!"));
     struct base_bytes engine = take_word(&line);
     bool has_name = false;
     while (line.size > 0) {
         struct base_bytes option = unquoted(take_word(&line)), value = option;
-        if (value.size < strlen("name=") || !base_word_is(take(&value, strlen("name=")), "name="))
+        if (value.size < strlen("name=") ||
+            !base_word_is(base_slice_take(&value, strlen("name=")), "name="))
             return refuse(error, "Invalid metadata value given: ", option);
         if (has_name)
             return refuse(error, "Invalid metadata value, name argument was given multiple times",

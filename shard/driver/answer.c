@@ -1,8 +1,8 @@
 #include "shard/driver/answer.h"
 
 #include <string.h>
-#include <time.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/log_recent.h"
 #include "lib/net/caller.h"
 #include "lib/wire/torc.pb-c.h"
@@ -10,16 +10,13 @@
 void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
                        const ProtobufCMessage *body)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
     size_t body_size = protobuf_c_message_get_packed_size(body);
     uint8_t *message = base_alloc(base_allocator_system(), WIRE_ENVELOPE_SIZE + body_size);
     struct wire_envelope envelope = {.type = type,
                                      .node = answer->superblock->node,
                                      .incarnation = answer->superblock->incarnation,
                                      .number = answer->number,
-                                     .wall_ms = (uint64_t)now.tv_sec * 1000 +
-                                                (uint64_t)now.tv_nsec / 1000000};
+                                     .wall_ms = base_clock_ms(CLOCK_REALTIME)};
     protobuf_c_message_pack(body, message + WIRE_ENVELOPE_SIZE);
     envelope.body = base_bytes_of(message + WIRE_ENVELOPE_SIZE, body_size);
     memcpy(envelope.cluster.bytes, answer->superblock->cluster_id, WIRE_ID_SIZE);

@@ -2,9 +2,10 @@
 
 #include <getopt.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
+#include "lib/base/number.h"
 #include "lib/base/program.h"
 #include "lib/base/units.h"
 #include "lib/base/version.h"
@@ -59,29 +60,11 @@ static bool read_segment_size(const char *text, uint64_t *size)
            *size <= FORMAT_SEGMENT_SIZE_MAX;
 }
 
-/* Reads 32 hexadecimal digits; false: the text is something else. */
-static bool read_id(const char *text, uint8_t *ret_id)
-{
-    if (strlen(text) != 2 * STORE_ID_SIZE || strspn(text, "0123456789abcdefABCDEF") != strlen(text))
-        return false;
-    for (size_t i = 0; i < STORE_ID_SIZE; i++) {
-        char pair[3] = {text[2 * i], text[2 * i + 1], '\0'};
-        ret_id[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    return true;
-}
-
 /* Reads a whole decimal number from min to max; false: the text is something else. */
 static bool read_number(const char *text, uint64_t min, uint64_t max, uint64_t *ret_number)
 {
-    char *end;
-    if (text[0] < '0' || text[0] > '9')
-        return false;
-    unsigned long long number = strtoull(text, &end, 10);
-    if (*end != '\0' || number < min || number > max)
-        return false;
-    *ret_number = number;
-    return true;
+    return base_number_read_unsigned(base_bytes_text(text), ret_number) && *ret_number >= min &&
+           *ret_number <= max;
 }
 
 static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
@@ -133,7 +116,8 @@ static int parse(int argc, char **argv, struct format_arguments *ret)
     while ((option = getopt_long(argc, argv, ":hV", options, NULL)) != -1) {
         if (option == 'd')
             ret->dir = optarg;
-        else if (option == 'c' && !(cluster = read_id(optarg, ret->options.cluster_id)))
+        else if (option == 'c' && !(cluster = base_hex_read(base_bytes_text(optarg), STORE_ID_SIZE,
+                                                            ret->options.cluster_id)))
             return complain("--cluster wants 32 hexadecimal digits, not ", optarg) + 1;
         else if (option == 'f' && !(cluster = read_id_from(optarg, ret->options.cluster_id)))
             return BASE_EXIT_USAGE + 1;
@@ -205,9 +189,6 @@ int shard_driver_format(int argc, char **argv)
         fprintf(stderr, "torc-shard format: %s\n", text);
         return 1;
     }
-    printf("storage=");
-    for (size_t i = 0; i < STORE_ID_SIZE; i++)
-        printf("%02x", superblock.storage_id[i]);
-    printf("\n");
+    printf("storage=%s\n", base_hex_write(superblock.storage_id, STORE_ID_SIZE, text));
     return 0;
 }

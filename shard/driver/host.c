@@ -8,6 +8,7 @@
 
 #include "lib/base/advice.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/notify.h"
 #include "lib/base/process_events.h"
@@ -102,17 +103,10 @@ struct host {
     int exit_code;
 };
 
-static uint64_t clock_ms(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* This clock goes on while the machine sleeps, so leases end meanwhile. */
 static uint64_t now_ms(void)
 {
-    return clock_ms(CLOCK_BOOTTIME);
+    return base_clock_ms(CLOCK_BOOTTIME);
 }
 
 /* ---- Settings ---- */
@@ -396,7 +390,7 @@ static void tell_store_facts(struct host *host, uint64_t now)
 static void take_turn(struct host *host)
 {
     struct shard_node_ready ready;
-    uint64_t now = now_ms(), wall = clock_ms(CLOCK_REALTIME);
+    uint64_t now = now_ms(), wall = base_clock_ms(CLOCK_REALTIME);
     uint64_t copied_bytes =
         shard_node_counters(host->node)->snapshot_bytes - host->measured_snapshot_bytes;
     if (host->unmeasured_bytes + copied_bytes >= HOST_LOOK_SIZE)
@@ -737,7 +731,7 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
     const char *text = "";
     enum torc_status status = shard_node_new(&node, host->storage.recovery, host->storage.kv,
                                              &host->storage.pool, base_allocator_system(), now_ms(),
-                                             clock_ms(CLOCK_REALTIME), &text, &host->node);
+                                             base_clock_ms(CLOCK_REALTIME), &text, &host->node);
     if (status == TORC_DAMAGED)
         shard_refusal_begin(config, text);
     if (status != TORC_OK)

@@ -3,9 +3,8 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/random.h>
 
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "shard/store/driver/note.h"
@@ -29,9 +28,7 @@ static bool read_file(const char *dir, const struct store_note *note,
 static void add_start(struct shard_lineage_files *files, uint64_t recovered_batch)
 {
     const struct shard_driver_config *config = files->config;
-    uint64_t id;
-    ssize_t got = getrandom(&id, sizeof(id), 0); /* Never cut short up to 256 bytes. */
-    TORC_ASSERT(got == (ssize_t)sizeof(id));
+    uint64_t id = base_entropy_number();
     shard_lineage_extend(&files->lineage, recovered_batch, id);
     if (store_note_write(config->dir, &lineage_note, base_builder_bytes(&files->lineage)))
         return;

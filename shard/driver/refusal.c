@@ -1,22 +1,22 @@
 #include "shard/driver/refusal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "lib/base/advice.h"
 #include "lib/base/alloc.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/notify.h"
 #include "lib/base/troubles.h"
 #include "lib/base/version.h"
+#include "lib/base/whole_file.h"
 #include "lib/base/wording.h"
 #include "lib/monitor/driver/endpoint.h"
 #include "lib/net/net.h"
@@ -59,13 +59,6 @@ struct refusal {
     uv_signal_t terminate, interrupt;
 };
 
-static uint64_t clock_ms(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* ---- Answers ---- */
 
 static struct shard_answer answer_to(struct refusal *refusal, uint64_t route)
@@ -95,7 +88,7 @@ static void answer_status(struct refusal *refusal, uint64_t route,
     reply.storage = (ProtobufCBinaryData){
         .len = WIRE_ID_SIZE, .data = (uint8_t *)(uintptr_t)refusal->superblock->storage_id};
     reply.incarnation = refusal->superblock->incarnation;
-    reply.uptime_ms = clock_ms(CLOCK_BOOTTIME) - refusal->started_ms;
+    reply.uptime_ms = base_clock_ms(CLOCK_BOOTTIME) - refusal->started_ms;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
     reply.level_min = TORC_LEVEL_MIN;
     reply.level_max = TORC_LEVEL_MAX;
@@ -487,7 +480,7 @@ int shard_refusal_run(const struct shard_driver_config *config)
                               .trouble = trouble,
                               .renewal = is_retired ? &renewal : NULL,
                               .arena = wire_arena_new(base_allocator_system(), REFUSAL_ARENA_SIZE),
-                              .started_ms = clock_ms(CLOCK_BOOTTIME)};
+                              .started_ms = base_clock_ms(CLOCK_BOOTTIME)};
     /* Receivers take each message number of an incarnation once, and numbers begin anew here. */
     refusal.superblock->incarnation++;
     bool good =
@@ -516,15 +509,11 @@ int shard_refusal_run(const struct shard_driver_config *config)
 static char **arguments_read(void)
 {
     static char bytes[REFUSAL_ARGUMENTS_SIZE], *arguments[REFUSAL_ARGUMENTS_MAX + 1];
-    int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
-    ssize_t size = fd < 0 ? 0 : read(fd, bytes, sizeof(bytes) - 1);
-    size_t count = 0;
-    for (ssize_t at = 0; at < size && count < REFUSAL_ARGUMENTS_MAX;) {
+    size_t size, count = 0;
+    if (!base_whole_file_read("/proc/self/cmdline", bytes, sizeof(bytes) - 1, &size))
+        size = 0;
+    for (size_t at = 0; at < size && count < REFUSAL_ARGUMENTS_MAX; at += strlen(&bytes[at]) + 1)
         arguments[count++] = &bytes[at];
-        at += (ssize_t)strlen(&bytes[at]) + 1;
-    }
-    if (fd >= 0)
-        close(fd);
     return arguments;
 }
 

@@ -4,15 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "lib/base/advice.h"
-#include "lib/base/assert.h"
 #include "lib/base/descriptors.h"
+#include "lib/base/entropy.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "shard/driver/processors.h"
@@ -104,10 +103,7 @@ static uint64_t staggered(uint64_t size, uint32_t node)
 /* A seed that clients cannot guess, or they could choose keys that collide in the cache. */
 static uint64_t random_seed(void)
 {
-    uint64_t seed;
-    ssize_t got = getrandom(&seed, sizeof(seed), 0); /* Never cut short up to 256 bytes. */
-    TORC_ASSERT(got == (ssize_t)sizeof(seed));
-    return seed;
+    return base_entropy_number();
 }
 
 bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *ret_free_bytes,

@@ -1,6 +1,7 @@
 #include "shard/leader/throttle.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum {
     BURST_MS = 100, /* The bucket holds the tokens of this time. */
@@ -29,16 +30,6 @@ enum {
     BEGUN_MS = 100,
     HELD_STEP_MS_MAX = 25, /* A write that waits asks again within this time. */
 };
-
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t higher(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void shard_throttle_begin(struct shard_throttle *throttle, const struct shard_waiting *waiting,
                           uint64_t now_ms)
@@ -101,7 +92,7 @@ static void end_turn_if_done(const struct shard_throttle *throttle)
         log->holder_until_ms = 0;
         /* The log may still hold the huge writes of two other leaders. */
         log->yields_until_ms =
-            throttle->now_ms + lower(2 * (throttle->now_ms - throttle->served_ms), TURN_MS_MAX);
+            throttle->now_ms + base_min(2 * (throttle->now_ms - throttle->served_ms), TURN_MS_MAX);
     }
 }
 
@@ -133,7 +124,7 @@ uint64_t shard_throttle_cost(const struct shard_throttle *throttle, uint64_t siz
     enum { ONE = 64 };
     TORC_ASSERT(size <= SHARD_LIMIT_RATE_MAX);
     uint64_t factor = ONE * throttle->recent.stored_size / (throttle->recent.logged_size + 1);
-    return size * lower(higher(factor, ONE), (uint64_t)ONE * COST_FACTOR_MAX) / ONE;
+    return size * base_min(base_max(factor, ONE), (uint64_t)ONE * COST_FACTOR_MAX) / ONE;
 }
 
 static int64_t reserved_tokens(const struct shard_throttle *throttle)
@@ -164,9 +155,9 @@ void shard_throttle_advance(struct shard_throttle *throttle, uint64_t now_ms)
     enum { PASSED_MS_MAX = 3600 * 1000 }; /* Keeps the products within 63 bits. */
     if (now_ms <= throttle->now_ms)
         return;
-    uint64_t ms = lower(now_ms - throttle->now_ms, PASSED_MS_MAX);
+    uint64_t ms = base_min(now_ms - throttle->now_ms, PASSED_MS_MAX);
     throttle->now_ms = now_ms;
-    throttle->begun_size = throttle->begun_size * (BEGUN_MS - lower(ms, BEGUN_MS)) / BEGUN_MS;
+    throttle->begun_size = throttle->begun_size * (BEGUN_MS - base_min(ms, BEGUN_MS)) / BEGUN_MS;
     end_turn_if_done(throttle);
     if (!has_rate(throttle))
         return;
@@ -187,7 +178,7 @@ static bool rate_allows(const struct shard_throttle *throttle, enum shard_write_
 /* A write waits for the entry before its own, so far replicas cost it two round trips without any overload. */
 static uint64_t target_ms(const struct shard_throttle *throttle)
 {
-    return lower(TARGET_MS + 2 * throttle->quickest_round_ms, SMALL_WINDOW_MS);
+    return base_min(TARGET_MS + 2 * throttle->quickest_round_ms, SMALL_WINDOW_MS);
 }
 
 static void round_begin(struct shard_throttle *throttle)
@@ -200,15 +191,15 @@ static void round_begin(struct shard_throttle *throttle)
 /* A round that was in time may have had few bytes only because clients sent few, so it never shrinks the window. */
 static void round_end(struct shard_throttle *throttle)
 {
-    uint64_t ms = higher(throttle->now_ms - throttle->round.from_ms, 1),
+    uint64_t ms = base_max(throttle->now_ms - throttle->round.from_ms, 1),
              size = throttle->round.size;
     throttle->last_round_ms = ms;
     throttle->last_round_size = size;
-    throttle->quickest_round_ms = lower(throttle->quickest_round_ms, ms);
-    uint64_t shard_count = throttle->log != NULL ? higher(throttle->log->busy_count, 1) : 1;
+    throttle->quickest_round_ms = base_min(throttle->quickest_round_ms, ms);
+    uint64_t shard_count = throttle->log != NULL ? base_max(throttle->log->busy_count, 1) : 1;
     uint64_t fitting_size =
-        higher(size * target_ms(throttle) / higher(ms, ROUND_MS_MIN),
-               lower(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE / shard_count));
+        base_max(size * target_ms(throttle) / base_max(ms, ROUND_MS_MIN),
+                 base_min(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE / shard_count));
     if (ms > target_ms(throttle) || fitting_size > throttle->window_size)
         throttle->window_size = fitting_size;
     bool is_full = exceeds_window(throttle, size_under_way(throttle));
@@ -226,10 +217,11 @@ uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle)
     uint64_t size = size_under_way(throttle), last_size = throttle->last_round_size;
     bool is_holding = throttle->now_ms - throttle->held_at_ms <= HELD_STEP_MS_MAX;
     if (size <= OWN_SIZE)
-        return is_holding ? lower(throttle->last_round_ms, TARGET_MS) : 0;
+        return is_holding ? base_min(throttle->last_round_ms, TARGET_MS) : 0;
     uint64_t running_ms =
         throttle->proposed_size > 0 ? throttle->now_ms - throttle->round.from_ms : 0;
-    return higher(running_ms, throttle->last_round_ms * lower(size, last_size) / (last_size + 1));
+    return base_max(running_ms,
+                    throttle->last_round_ms * base_min(size, last_size) / (last_size + 1));
 }
 
 static bool window_allows(const struct shard_throttle *throttle, enum shard_write_kind kind)
@@ -251,7 +243,7 @@ static bool queue_allows(const struct shard_throttle *throttle, size_t size)
 void shard_throttle_drain(struct shard_throttle *throttle)
 {
     if (!shard_throttle_drains(throttle) &&
-        higher(throttle->last_round_ms, shard_throttle_delay_ms(throttle)) >
+        base_max(throttle->last_round_ms, shard_throttle_delay_ms(throttle)) >
             2 * throttle->quickest_round_ms + ROUND_MS_MIN)
         throttle->drains_until_ms = throttle->now_ms + DRAIN_MS_MAX;
 }
@@ -274,7 +266,7 @@ bool shard_throttle_is_open(const struct shard_throttle *throttle, size_t size)
 
 static void note_held(struct shard_throttle *throttle, struct shard_limit limit)
 {
-    throttle->pacing.held_ms += lower(throttle->now_ms - throttle->held_at_ms, HELD_STEP_MS_MAX);
+    throttle->pacing.held_ms += base_min(throttle->now_ms - throttle->held_at_ms, HELD_STEP_MS_MAX);
     throttle->pacing.limit = limit;
     throttle->held_at_ms = throttle->now_ms;
 }
@@ -294,7 +286,7 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
         (kind == SHARD_WRITE_HUGE ? take_huge(throttle, size)
                                   : is_in_window || throttle->round.extra_sizes[kind] < OWN_SIZE);
     if (!has_room) {
-        uint64_t rate = throttle->last_round_size * 1000 / higher(throttle->last_round_ms, 1);
+        uint64_t rate = throttle->last_round_size * 1000 / base_max(throttle->last_round_ms, 1);
         note_held(throttle,
                   (struct shard_limit){.cause = SHARD_LIMIT_LOG, .bytes_per_second = rate});
         return false;
@@ -340,14 +332,14 @@ void shard_throttle_applied(struct shard_throttle *throttle, struct shard_applie
         *recent = (struct shard_applied){recent->logged_size / 2, recent->stored_size / 2};
     recent->logged_size += sizes.logged_size;
     recent->stored_size += sizes.stored_size;
-    throttle->saved_tokens = lower(throttle->saved_tokens + sizes.stored_size / SAVED_SHARE,
-                                   throttle->waiting->size_max);
+    throttle->saved_tokens = base_min(throttle->saved_tokens + sizes.stored_size / SAVED_SHARE,
+                                      throttle->waiting->size_max);
     if (has_rate(throttle) && throttle->tokens > -tokens_of(throttle, DEBT_MS))
         throttle->tokens -= (int64_t)sizes.stored_size;
     if (throttle->proposed_size == 0)
         return; /* These were entries of another leader. */
-    throttle->proposed_size -= lower(sizes.logged_size, throttle->proposed_size);
-    throttle->round.left_size -= lower(sizes.logged_size, throttle->round.left_size);
+    throttle->proposed_size -= base_min(sizes.logged_size, throttle->proposed_size);
+    throttle->round.left_size -= base_min(sizes.logged_size, throttle->round.left_size);
     if (throttle->round.left_size > 0 && throttle->proposed_size > 0)
         return;
     throttle->round.size -= throttle->round.left_size;

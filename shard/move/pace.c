@@ -1,5 +1,7 @@
 #include "shard/move/pace.h"
 
+#include "lib/base/minmax.h"
+
 enum {
     PACE_RECENT_MS = 1000, /* The load is that of about this time. */
     PACE_BUSY_PERCENT = 67,
@@ -16,11 +18,6 @@ enum {
     NETWORK_RATE_MIN = 64 << 10, /* Moves go on, even if clients alone fill the network. */
 };
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Writes that wait show a busy loop or disk on a machine with idle processors. */
 bool move_load_is_busy(struct move_load load)
 {
@@ -33,11 +30,11 @@ uint64_t move_pace_rate(uint64_t limit, struct move_load load)
     if (limit == MOVE_PACE_AUTO || limit == MOVE_PACE_UNLIMITED)
         return 0;
     if (limit != MOVE_PACE_GENTLE)
-        return least(limit, UINT32_MAX); /* So that products with times cannot overflow. */
+        return base_min(limit, UINT32_MAX); /* So that products with times cannot overflow. */
     uint64_t count = load.processors.count == 0 ? 1 : load.processors.count;
     uint64_t rate =
         count * (move_load_is_busy(load) ? GENTLE_BUSY_PROCESSOR_RATE : GENTLE_PROCESSOR_RATE);
-    return rate < GENTLE_RATE_MIN ? GENTLE_RATE_MIN : least(rate, GENTLE_RATE_MAX);
+    return rate < GENTLE_RATE_MIN ? GENTLE_RATE_MIN : base_min(rate, GENTLE_RATE_MAX);
 }
 
 uint64_t move_pace_cost(uint64_t vnodes, uint64_t keys, uint64_t bytes)
@@ -57,7 +54,7 @@ struct move_pace move_pace_begin(uint64_t now_ms)
 void move_pace_wrote(struct move_pace *pace, uint64_t ms)
 {
     pace->waited_ms += ms;
-    pace->quickest_write_ms = least(pace->quickest_write_ms, ms);
+    pace->quickest_write_ms = base_min(pace->quickest_write_ms, ms);
 }
 
 /* The windows of the copies alone would let each pair of groups queue 2 MiB before clients' entries. So the
@@ -67,16 +64,17 @@ void move_pace_network(struct move_pace *pace, uint64_t now_ms, struct base_dela
     uint64_t passed_ms = now_ms - pace->network.spent_from_ms, rate = pace->network.rate;
     if (passed_ms < NETWORK_STEP_MS)
         return;
-    uint64_t spent_rate = least(pace->network.spent * 1000 / passed_ms, UINT32_MAX);
+    uint64_t spent_rate = base_min(pace->network.spent * 1000 / passed_ms, UINT32_MAX);
     pace->network.spent_rate = (pace->network.spent_rate + spent_rate) / 2;
     pace->network.spent = 0;
     pace->network.spent_from_ms = now_ms;
     if (delay.ms >= NETWORK_QUEUE_MS && now_ms < delay.at_ms + NETWORK_STEP_MS) {
-        rate = (rate == 0 ? pace->network.spent_rate : least(rate, pace->network.spent_rate)) / 2;
+        rate =
+            (rate == 0 ? pace->network.spent_rate : base_min(rate, pace->network.spent_rate)) / 2;
         pace->network.rate = rate < NETWORK_RATE_MIN ? NETWORK_RATE_MIN : rate;
         pace->network.queued_ms = now_ms;
     } else if (rate != 0 && now_ms - pace->network.queued_ms < NETWORK_CALM_MS) {
-        pace->network.rate = least(rate + rate / 4 + NETWORK_RATE_MIN, UINT32_MAX);
+        pace->network.rate = base_min(rate + rate / 4 + NETWORK_RATE_MIN, UINT32_MAX);
     } else {
         pace->network.rate = 0;
     }
@@ -84,7 +82,7 @@ void move_pace_network(struct move_pace *pace, uint64_t now_ms, struct base_dela
 
 static void budget_fill(struct move_pace *pace, uint64_t now_ms)
 {
-    uint64_t passed_ms = least(now_ms - pace->now_ms, 60000);
+    uint64_t passed_ms = base_min(now_ms - pace->now_ms, 60000);
     int64_t most = pace->rate == 0 ? 0 : (int64_t)(pace->rate * PACE_BURST_MS / 1000) + 1;
     /* Earlier calls have rounded off so many thousandths of a byte. */
     uint64_t fraction = pace->rate * (pace->now_ms % 1000) % 1000;
@@ -98,7 +96,7 @@ void move_pace_turn(struct move_pace *pace, uint64_t now_ms, uint64_t limit,
 {
     uint64_t measured_ms = now_ms - pace->waited_from_ms;
     if (measured_ms >= PACE_RECENT_MS) {
-        pace->load.writing_percent = (uint32_t)least(pace->waited_ms * 100 / measured_ms, 100);
+        pace->load.writing_percent = (uint32_t)base_min(pace->waited_ms * 100 / measured_ms, 100);
         pace->waited_ms = 0;
         pace->waited_from_ms = now_ms;
     }
@@ -133,7 +131,7 @@ uint64_t move_pace_wake_at(const struct move_pace *pace)
         return pace->now_ms - pace->now_ms % MOVE_PACE_PERIOD_MS + MOVE_PACE_PERIOD_MS;
     /* The gentle rate rises when the clients go. */
     uint64_t debt_ms = (uint64_t)(1 - pace->bytes) * 1000 / pace->rate + 1;
-    return pace->now_ms + least(debt_ms, PACE_RECENT_MS);
+    return pace->now_ms + base_min(debt_ms, PACE_RECENT_MS);
 }
 
 void move_pace_spend(struct move_pace *pace, uint64_t bytes)

@@ -1,6 +1,7 @@
 #include "shard/settings/memory.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum {
     MIB = 1 << 20,
@@ -19,31 +20,26 @@ enum {
     FILTER_SIZE_MAX = 512 * MIB,
 };
 
-static uint64_t at_most(uint64_t size, uint64_t size_max)
-{
-    return size < size_max ? size : size_max;
-}
-
 struct shard_memory shard_memory_split(uint64_t budget)
 {
     TORC_ASSERT(budget >= 256 * MIB);
     uint64_t unit = (budget - PROGRAM_SIZE - ENTRIES_SIZE_MIN) / UNITS / MIB * MIB;
-    uint64_t entries = at_most(2 * unit, ENTRIES_SIZE_MAX);
-    uint64_t rows = at_most(2 * unit, ROW_CACHE_SIZE_MAX);
-    uint64_t write_buffer = at_most(unit, WRITE_BUFFER_SIZE_MAX);
+    uint64_t entries = base_min(2 * unit, ENTRIES_SIZE_MAX);
+    uint64_t rows = base_min(2 * unit, ROW_CACHE_SIZE_MAX);
+    uint64_t write_buffer = base_min(unit, WRITE_BUFFER_SIZE_MAX);
     struct shard_memory split = {
         .memory_budget = budget,
         .memory_rows = rows + rows / SHARD_MEMORY_ROW_INDEX_SHARE,
-        .memory_filter = at_most(budget / FILTER_SHARE, FILTER_SIZE_MAX),
+        .memory_filter = base_min(budget / FILTER_SHARE, FILTER_SIZE_MAX),
         .memory_unflushed = SHARD_MEMORY_WRITE_BUFFERS * write_buffer,
         .memory_entries = entries > ENTRIES_SIZE_MIN ? entries : ENTRIES_SIZE_MIN,
         .memory_records = 3 * unit,
-        .memory_readers = at_most(unit + unit / 4, READERS_SIZE_MAX),
+        .memory_readers = base_min(unit + unit / 4, READERS_SIZE_MAX),
         .memory_files = unit / 2,
         .memory_other = PROGRAM_SIZE + 3 * unit,
         .row_cache_size = rows,
         .write_buffer_size = write_buffer,
-        .flush_size = at_most(2 * unit, FLUSH_SIZE_MAX),
+        .flush_size = base_min(2 * unit, FLUSH_SIZE_MAX),
     };
     uint64_t taken = split.memory_rows + split.memory_filter + split.memory_unflushed +
                      split.memory_entries + split.memory_records + split.memory_readers +

@@ -1,5 +1,6 @@
 #include "admin/change/balance/wish.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -27,8 +28,7 @@ static const char *minute_read(const char *text, uint32_t *ret_minute)
     size_t size = strspn(text, digits);
     if (size < 1 || size > 2 || text[size] != ':' || strspn(text + size + 1, digits) != 2)
         return NULL;
-    int hours = size == 1 ? text[0] - '0' : (text[0] - '0') * 10 + (text[1] - '0');
-    int minutes = (text[size + 1] - '0') * 10 + (text[size + 2] - '0');
+    long hours = strtol(text, NULL, 10), minutes = strtol(text + size + 1, NULL, 10);
     if (minutes > 59 || hours * 60 + minutes > CLUSTER_MINUTES_PER_DAY)
         return NULL;
     *ret_minute = (uint32_t)(hours * 60 + minutes);

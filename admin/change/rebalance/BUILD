@@ -20,6 +20,7 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/wire:proto",
         "//ring",
         "//ring/balancer",

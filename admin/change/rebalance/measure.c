@@ -1,13 +1,13 @@
 #include "admin/change/rebalance/measure.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/look.h"
 #include "admin/client/size.h"
 #include "admin/change/rebalance/move_compare.h"
+#include "lib/base/clock.h"
 #include "lib/base/key.h"
 
 enum {
@@ -75,13 +75,6 @@ struct reading {
     uint64_t questions, keys, bytes;
 };
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 /* Returns the median time of a question for a vnode that does not exist, or 0 if the leader does not answer. Every
  * answer has the node's whole status, which takes far longer than the rows of a small vnode. A move has no such
  * cost, so it must not count as reading. */
@@ -92,14 +85,15 @@ static uint64_t trip_measure(const struct reading *reading)
     size_t count = 0;
     request.group = reading->shard;
     request.vnode = UINT32_MAX;
-    for (; count < TRIPS && (count < 3 || now_us() < reading->until_us); count++) {
-        uint64_t from_us = now_us();
+    for (; count < TRIPS && (count < 3 || base_clock_us(CLOCK_MONOTONIC) < reading->until_us);
+         count++) {
+        uint64_t from_us = base_clock_us(CLOCK_MONOTONIC);
         Torc__Wire__StatusReply *reply =
             admin_move_rows_ask(reading->caller, reading->address, &request);
         if (reply == NULL)
             return 0;
         torc__wire__status_reply__free_unpacked(reply, NULL);
-        uint64_t us = now_us() - from_us + 1;
+        uint64_t us = base_clock_us(CLOCK_MONOTONIC) - from_us + 1;
         size_t at = count;
         for (; at > 0 && sorted_us[at - 1] > us; at--)
             sorted_us[at] = sorted_us[at - 1];
@@ -117,7 +111,7 @@ static bool vnode_read(struct reading *reading, uint32_t vnode, struct admin_pla
     bool more = true, told = true;
     request.group = reading->shard;
     request.vnode = vnode;
-    while (more && told && now_us() < reading->until_us) {
+    while (more && told && base_clock_us(CLOCK_MONOTONIC) < reading->until_us) {
         Torc__Wire__StatusReply *next =
             admin_move_rows_ask(reading->caller, reading->address, &request);
         torc__wire__status_reply__free_unpacked(page, NULL);
@@ -165,12 +159,13 @@ static void source_measure(const struct admin_status *status, struct admin_plan 
     struct reading reading = {.caller = admin_caller_new(&status->cluster),
                               .address = status->nodes[at].address,
                               .shard = shard->id,
-                              .until_us = now_us() + ms * 1000};
-    uint64_t trip_us = trip_measure(&reading), from_us = now_us();
+                              .until_us = base_clock_us(CLOCK_MONOTONIC) + ms * 1000};
+    uint64_t trip_us = trip_measure(&reading), from_us = base_clock_us(CLOCK_MONOTONIC);
     reading.until_us = from_us + ms * 1000;
     if (trip_us > 0)
         given_read(&reading, plan, shard);
-    uint64_t took_us = now_us() - from_us, trips_us = reading.questions * trip_us;
+    uint64_t took_us = base_clock_us(CLOCK_MONOTONIC) - from_us,
+             trips_us = reading.questions * trip_us;
     admin_caller_free(reading.caller);
     if (trip_us == 0)
         return;

@@ -65,17 +65,12 @@ static const char *page_flaw(const struct reader *reader, const Torc__Wire__Stat
 Torc__Wire__StatusReply *admin_move_rows_ask(struct admin_caller *caller, const char *address,
                                              Torc__Wire__VnodeRowsRequest *rows)
 {
-    struct wire_envelope answer;
+    Torc__Wire__StatusReply *reply = NULL;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     request.vnode_rows = rows;
-    struct admin_question question = {.address = address,
-                                      .type = WIRE_TYPE_STATUS_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_STATUS,
-                                      .timeout_ms = ROWS_TIMEOUT_MS};
-    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
-        return NULL;
-    return torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    (void)!admin_caller_ask_status(caller, address, 0 /* node */, &request, ROWS_TIMEOUT_MS, NULL,
+                                   &reply);
+    return reply;
 }
 
 static void page_get(struct reader *reader)

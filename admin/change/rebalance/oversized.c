@@ -79,19 +79,13 @@ struct search {
 static bool hot_name(const struct search *search, char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    struct wire_envelope answer;
+    Torc__Wire__StatusReply *reply;
     request.hot = true;
-    const struct admin_question question = {.address = search->address,
-                                            .type = WIRE_TYPE_STATUS_REQUEST,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_STATUS,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    if (admin_caller_ask(search->caller, &question, &answer) != TORC_OK)
+    if (admin_caller_ask_status(search->caller, search->address, 0 /* node */, &request,
+                                ADMIN_STATUS_TIMEOUT_MS, NULL, &reply) != TORC_OK)
         return false;
-    Torc__Wire__StatusReply *reply =
-        torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
     const Torc__Wire__HotKey *best = NULL;
-    for (size_t i = 0; reply != NULL && reply->hot != NULL && i < reply->hot->n_keys; i++) {
+    for (size_t i = 0; reply->hot != NULL && i < reply->hot->n_keys; i++) {
         const Torc__Wire__HotKey *key = reply->hot->keys[i];
         if (key->vnode == search->vnode && key->name.len > 0 &&
             (best == NULL || key->reads + key->writes > best->reads + best->writes))

@@ -5,6 +5,7 @@
 
 #include "admin/change/rebalance/plan_amounts.h"
 #include "lib/base/assert.h"
+#include "lib/base/number.h"
 #include "ring/cluster/map.h"
 #include "ring/plan/vnodes/checker.h"
 
@@ -12,13 +13,11 @@
 
 static bool number_read(const char **text, uint32_t *ret_number)
 {
-    uint64_t number = 0;
-    const char *at = *text;
-    for (; *at >= '0' && *at <= '9' && number < 1000000; at++)
-        number = number * 10 + (uint64_t)(*at - '0');
-    if (at == *text || number >= 1000000)
+    uint64_t number;
+    size_t size = strspn(*text, "0123456789");
+    if (!base_number_read_unsigned(base_bytes_of(*text, size), &number) || number >= 1000000)
         return false;
-    *text = at;
+    *text += size;
     *ret_number = (uint32_t)number;
     return true;
 }

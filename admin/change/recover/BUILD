@@ -54,6 +54,7 @@ cc_library(
         "//lib/access",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/wire:body",
     ],
 )

@@ -1,12 +1,11 @@
 #include "admin/change/recover/drive.h"
 
-#include <sys/random.h>
-
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
+#include "lib/base/entropy.h"
 #include "lib/wire/body.h"
 
 enum { ASK_MS = 1000, TICK_MS = 10, REMINDER_MS = 5000 };
@@ -99,8 +98,7 @@ void admin_recover_driver_init(struct admin_recover_driver *driver, const struct
                                           .wish = *wish,
                                           .send = post,
                                           .context = driver};
-    ssize_t drawn = getrandom(&config.id, sizeof(config.id), 0);
-    TORC_ASSERT(drawn == sizeof(config.id));
+    base_entropy_fill(&config.id, sizeof(config.id));
     config.id |= 1;
     *driver = (struct admin_recover_driver){.map = map, .run = admin_recover_run_new(&config)};
 }

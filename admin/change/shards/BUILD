@@ -15,6 +15,7 @@ cc_library(
         "//admin/client",
         "//admin/inspect/status",
         "//lib/base",
+        "//lib/base:system",
         "//ring/cluster",
         "//ring/plan/nodes",
     ],

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
@@ -14,7 +13,7 @@
 #include "admin/client/look.h"
 #include "admin/client/name_wait.h"
 #include "admin/inspect/status/order.h"
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
 
@@ -382,8 +381,7 @@ int admin_shard_add_main(int argc, char **argv)
         return code;
     additions = (struct additions){
         .count = (uint32_t)count, .replica_count = (uint32_t)replicas, .may_crowd = force};
-    ssize_t drawn = getrandom(&additions.command, sizeof(additions.command), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(additions.command));
+    base_entropy_fill(&additions.command, sizeof(additions.command));
     additions.command |= 1;
     code = admin_consensus_option(consensus, &additions.consensus);
     return code != 0 ? code : add(&add_options, &additions);

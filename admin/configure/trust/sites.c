@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "admin/client/target.h"
+#include "lib/base/slice.h"
 
 /* A profile may lie in a huge directory, and `status` must stay quick. */
 enum { ENTRIES_MAX = 2000, ID_DIGITS = 2 * NET_CLUSTER_ID_SIZE };
@@ -38,10 +39,10 @@ static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
         error[0] = '\0';
     if (status != TORC_OK)
         return 0;
-    for (size_t at = 0, end; at < file.size && count < ADMIN_SITES_MAX; at = end + 1) {
-        const uint8_t *newline = memchr(file.bytes + at, '\n', file.size - at);
-        end = newline != NULL ? (size_t)(newline - file.bytes) : file.size;
-        count += admin_id_read((const char *)file.bytes + at, end - at, &ret_ids[count]);
+    for (struct base_bytes rest = base_bytes_of(file.bytes, file.size);
+         rest.size > 0 && count < ADMIN_SITES_MAX;) {
+        struct base_bytes line = base_slice_split(&rest, '\n');
+        count += admin_id_read((const char *)line.data, line.size, &ret_ids[count]);
     }
     return count;
 }

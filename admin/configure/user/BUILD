@@ -18,6 +18,7 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:text",
+        "//lib/base:whole_file",
         "//router/acl",
     ],
 )

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "admin/cli/wait.h"
 #include "lib/access/codec.h"
@@ -11,6 +12,7 @@
 #include "admin/cli/report.h"
 #include "admin/configure/user/harm.h"
 #include "lib/base/assert.h"
+#include "lib/base/whole_file.h"
 
 enum { STALE_PAUSE_MS = 20 };
 
@@ -183,19 +185,13 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
 
 static int bytes_read(const char *path, size_t size_max, struct base_builder *out)
 {
-    bool is_input = strcmp(path, "-") == 0;
-    FILE *file = is_input ? stdin : fopen(path, "re");
-    if (file == NULL)
+    uint8_t *room = base_builder_resize(out, size_max + 1);
+    bool is_read = strcmp(path, "-") == 0
+                       ? base_read_all(STDIN_FILENO, room, size_max + 1, &out->size)
+                       : base_whole_file_read(path, room, size_max + 1, &out->size);
+    if (!is_read)
         return admin_refuse("%s cannot be read: %s", path, strerror(errno));
-    out->size = fread(base_builder_resize(out, size_max + 1), 1, size_max + 1, file);
-    int code = 0;
-    if (ferror(file))
-        code = admin_refuse("%s cannot be read: %s", path, strerror(errno));
-    else if (out->size > size_max)
-        code = admin_refuse("%s has more than %zu bytes", path, size_max);
-    if (!is_input)
-        fclose(file);
-    return code;
+    return out->size <= size_max ? 0 : admin_refuse("%s has more than %zu bytes", path, size_max);
 }
 
 int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind,

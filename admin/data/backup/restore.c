@@ -20,6 +20,7 @@
 #include "admin/client/view.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/key.h"
+#include "lib/base/minmax.h"
 #include "lib/base/units.h"
 #include "lib/collection/head.h"
 
@@ -44,23 +45,18 @@ struct restore {
     size_t key_size_max, string_size_max, page_size_max; /* The largest ones in the backup. */
 };
 
-static size_t larger(size_t a, size_t b)
-{
-    return a > b ? a : b;
-}
-
 static bool check_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
     restore->lasting += record->expiry_ms == 0 && !record->continues &&
                         !base_key_is_code(record->key) &&
                         (!record->is_collection || admin_part_times(record->value).last_ms == 0);
-    restore->key_size_max = larger(restore->key_size_max, base_key_read(record->key).name.size);
+    restore->key_size_max = base_max(restore->key_size_max, base_key_read(record->key).name.size);
     if (record->is_collection)
         restore->page_size_max =
-            larger(restore->page_size_max, admin_part_largest_page(record->value));
+            base_max(restore->page_size_max, admin_part_largest_page(record->value));
     else
-        restore->string_size_max = larger(restore->string_size_max, record->value.size);
+        restore->string_size_max = base_max(restore->string_size_max, record->value.size);
     return true;
 }
 
@@ -79,8 +75,9 @@ static int check_limits(const struct restore *restore)
         is_element ? restore->page_size_max - COLLECTION_PAGE_SLACK : restore->string_size_max;
     if (key_size <= here->key_size_max && value_size <= here->value_size_max)
         return 0;
-    base_spell_size(larger(key_size, larger(here->key_size_max, source->key_size_max)), key_text);
-    base_spell_size(larger(value_size, larger(here->value_size_max, source->value_size_max)),
+    base_spell_size(base_max(key_size, base_max(here->key_size_max, source->key_size_max)),
+                    key_text);
+    base_spell_size(base_max(value_size, base_max(here->value_size_max, source->value_size_max)),
                     value_text);
     return admin_refuse(
         "the backup has a key of %zu bytes and %s %zu, and the cluster's limits are %u and %u, "

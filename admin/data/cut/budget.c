@@ -1,6 +1,7 @@
 #include "admin/data/cut/budget.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum {
     YIELDING_TIME_PER_PAUSE = 100,
@@ -15,11 +16,6 @@ enum {
     LATE_RETRY_US = 250000,
     LATE_US = ADMIN_CUT_LATE_MS * 1000,
 };
-
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static uint64_t yielding_owed_us(const struct admin_budget *budget)
 {
@@ -58,11 +54,12 @@ struct admin_cut_wish admin_budget_begin(struct admin_budget *budget, uint64_t n
 
 static void due_set(struct admin_budget *budget, uint64_t wait_us)
 {
-    uint64_t yielding_us = later(budget->began_us + wait_us,
-                                 affordable_us(budget->yielding_paid_us, yielding_owed_us(budget)));
-    uint64_t late_us = later(budget->late_us, budget->began_us + LATE_RETRY_US);
+    uint64_t yielding_us =
+        base_max(budget->began_us + wait_us,
+                 affordable_us(budget->yielding_paid_us, yielding_owed_us(budget)));
+    uint64_t late_us = base_max(budget->late_us, budget->began_us + LATE_RETRY_US);
     budget->due_us =
-        later(base_earlier(yielding_us, late_us), affordable_us(budget->paid_us, OWED_US));
+        base_max(base_earlier(yielding_us, late_us), affordable_us(budget->paid_us, OWED_US));
 }
 
 void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcome,
@@ -73,10 +70,10 @@ void admin_budget_end(struct admin_budget *budget, enum admin_cut_outcome outcom
     paused_us = base_earlier(paused_us, (uint64_t)budget->wish.hold_ms * 1000);
     /* A late cut begins without waiting for these debts. It drops them, so that cuts come on time again as soon as
      * the nodes are quick. */
-    budget->yielding_paid_us = base_earlier(later(budget->yielding_paid_us, began_us),
+    budget->yielding_paid_us = base_earlier(base_max(budget->yielding_paid_us, began_us),
                                             began_us + yielding_owed_us(budget)) +
                                paused_us * YIELDING_TIME_PER_PAUSE;
-    budget->paid_us = later(budget->paid_us, began_us) + paused_us * TIME_PER_PAUSE;
+    budget->paid_us = base_max(budget->paid_us, began_us) + paused_us * TIME_PER_PAUSE;
     budget->has_met_long_commit |= outcome == ADMIN_CUT_LONG_COMMIT;
     if (outcome == ADMIN_CUT_TAKEN) {
         budget->late_us = began_us + budget->interval_us + LATE_US;

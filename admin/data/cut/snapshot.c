@@ -3,6 +3,7 @@
 #include "admin/data/cut/overlay.h"
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/base/search.h"
 #include "shard/txn/entry.h"
 
 #define NO_SHARD UINT32_MAX
@@ -63,16 +64,9 @@ void cut_snapshot_fini(struct cut_snapshot *snapshot)
 
 struct cut_shard *cut_snapshot_find(const struct cut_snapshot *snapshot, uint64_t id)
 {
-    size_t low = 0, high = snapshot->shard_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (snapshot->shards[middle].id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < snapshot->shard_count && snapshot->shards[low].id == id ? &snapshot->shards[low]
-                                                                         : NULL;
+    size_t at = BASE_LOWER_BOUND(i, snapshot->shard_count, snapshot->shards[i].id < id);
+    return at < snapshot->shard_count && snapshot->shards[at].id == id ? &snapshot->shards[at]
+                                                                       : NULL;
 }
 
 static uint32_t node_add(struct cut_views *views, uint32_t node)

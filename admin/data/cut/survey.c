@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "lib/base/search.h"
+
 enum { ROLE_LEADER = 3, VOTERS_MAX = CLUSTER_REPLICAS_MAX + 1 };
 
 void admin_cut_survey_fini(struct admin_cut_survey *survey)
@@ -59,15 +61,7 @@ void admin_cut_survey_sort(struct admin_cut_survey *survey)
 /* Returns the position of the shard's first replica, if it has any. */
 static size_t first_of(const struct admin_cut_survey *survey, uint32_t shard)
 {
-    size_t low = 0, high = survey->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (survey->replicas[middle].shard < shard)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, survey->count, survey->replicas[i].shard < shard);
 }
 
 static const struct admin_seen_replica *find(const struct admin_cut_survey *survey, uint32_t shard,

@@ -39,8 +39,10 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/base:text",
         "//lib/base:thread",
+        "//lib/base:whole_file",
     ],
 )
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "admin/data/objects/objects.h"
+#include "lib/base/slice.h"
 #include "lib/base/whole_file.h"
 
 #define DRAFT ".draft-"
@@ -104,13 +105,7 @@ static int open_draft(const struct admin_objects *objects, char draft[PATH_MAX])
 
 static bool write_synced(int fd, struct base_bytes bytes)
 {
-    for (size_t done = 0; done < bytes.size;) {
-        ssize_t count = write(fd, bytes.data + done, bytes.size - done);
-        if (count < 0 && errno != EINTR)
-            return false;
-        done += count < 0 ? 0 : (size_t)count;
-    }
-    return fsync(fd) == 0;
+    return base_write_all(fd, bytes) && fsync(fd) == 0;
 }
 
 static bool make_folders(const struct admin_objects *objects, char *path)
@@ -225,15 +220,8 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
                                   "cannot be read: it is larger than any object");
     size_t size = (size_t)facts.st_size < size_max ? (size_t)facts.st_size : size_max;
     base_builder_reserve(bytes, size);
-    while (bytes->size < size) {
-        ssize_t count = read(fd, bytes->data + bytes->size, size - bytes->size);
-        if (count == 0)
-            break;
-        if (count < 0 && errno != EINTR)
-            return fail(objects, name, "read");
-        bytes->size += count < 0 ? 0 : (size_t)count;
-    }
-    return ADMIN_OBJECTS_OK;
+    return base_read_all(fd, bytes->data, size, &bytes->size) ? ADMIN_OBJECTS_OK
+                                                              : fail(objects, name, "read");
 }
 
 static enum admin_objects_status get_front(struct admin_objects *objects, const char *name,
@@ -270,11 +258,6 @@ struct entries {
     char **sorted;
     size_t count, capacity;
 };
-
-static bool begins(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
 
 static int compare_names(const void *a, const void *b)
 {
@@ -316,9 +299,9 @@ static void read_entries(struct walk *walk, const char *folder, struct entries *
         if (is_folder)
             path[size++] = '/';
         path[size] = '\0';
-        if (begins(path, query->prefix) &&
+        if (base_starts_with(path, query->prefix) &&
             (strcmp(path, query->after) > 0 ||
-             (is_folder && !query->folders && begins(query->after, path)))) {
+             (is_folder && !query->folders && base_starts_with(query->after, path)))) {
             base_builder_append(&entries->texts, base_bytes_of(path, size + 1));
             entries->count++;
         }

@@ -3,11 +3,11 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/report.h"
 #include "admin/data/objects/s3_session.h"
 #include "admin/data/objects/s3_verdict.h"
+#include "lib/base/entropy.h"
 #include "lib/base/prng.h"
 
 enum {
@@ -329,9 +329,7 @@ static struct admin_objects *start(struct s3 *s3)
                                                      .twin = twin,
                                                      .close = close_handle,
                                                      .get_front = get_front};
-    uint64_t seed;
-    if (getrandom(&seed, sizeof(seed), 0) != sizeof(seed))
-        seed = admin_unix_ms();
+    uint64_t seed = base_entropy_number();
     s3->head = (struct admin_objects){.calls = &calls};
     int size = snprintf(s3->head.location, sizeof(s3->head.location), "s3://%s/%s",
                         s3->address.bucket, s3->address.prefix);

@@ -9,6 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 
 enum { POLL_MS = 100, CONNECT_MS = 10000, STALL_SIZE = 4096 };
 
@@ -112,9 +113,7 @@ static struct curl_slist *headers_of(const struct admin_s3_request *request, con
     unsigned size;
     int is_hashed = EVP_Digest(body.data, body.size, digest, &size, EVP_sha256(), NULL);
     TORC_ASSERT(is_hashed == 1);
-    for (size_t i = 0; i < size; i++)
-        snprintf(text + 2 * i, 3, "%02x", digest[i]);
-    add_header(&headers, "x-amz-content-sha256", text);
+    add_header(&headers, "x-amz-content-sha256", base_hex_write(digest, size, text));
     /* OpenSSL has no MD5 in FIPS mode. */
     if (request->method == ADMIN_S3_PUT &&
         EVP_Digest(body.data, body.size, digest, &size, EVP_md5(), NULL) == 1) {

@@ -15,6 +15,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
 #include "lib/base/text.h"
+#include "lib/base/whole_file.h"
 
 #define BLANKS " \t"
 
@@ -194,9 +195,8 @@ static void file_read(struct sources *sources, const char *name_variable, const 
     snprintf(file->path, sizeof(file->path), "%s%s", is_at_home ? home : "", name + is_at_home);
     if (access(file->path, F_OK) != 0 && (errno == ENOENT || name == default_name))
         return;
-    FILE *stream = fopen(file->path, "re");
-    size_t size = stream != NULL ? fread(file->text, 1, FILE_SIZE_MAX + 1, stream) : 0, kept = 0;
-    const char *flaw = stream == NULL || ferror(stream) ? strerror(errno)
+    size_t size = FILE_SIZE_MAX + 1, kept = 0;
+    const char *flaw = !base_whole_file_read(file->path, file->text, size, &size) ? strerror(errno)
                        : size > FILE_SIZE_MAX
                            ? "it is larger than 1 MiB"
                            : base_text_read(base_bytes_of(file->text, size), BASE_TEXT_WORDS,
@@ -204,8 +204,6 @@ static void file_read(struct sources *sources, const char *name_variable, const 
     explicit_bzero(file->text + kept, size - kept);
     if (flaw != NULL)
         fail(sources, "%.512s cannot be read: %s", file->path, flaw);
-    if (stream != NULL)
-        fclose(stream);
 }
 
 static void sources_open(struct sources *sources, char *failure)

@@ -1,7 +1,10 @@
 #include "admin/data/points/lineage.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
+#include "lib/base/slice.h"
 #include "ring/cluster/map.h"
 
 #define REWIND 10000 /* Operators type the sum, so its parts are decimal. */
@@ -24,7 +27,6 @@ uint64_t admin_history_rewinds(uint64_t lineage)
 
 enum { NOTICE_FIELDS = 3, HEX_SIZE = 16 };
 
-static const char digits[] = "0123456789abcdef";
 static const char *const labels[NOTICE_FIELDS] = {"A standby was promoted. Its source had history ",
                                                   ". The standby has the tag ",
                                                   ". The source has closed at version "};
@@ -33,34 +35,24 @@ void admin_history_notice_write(const struct admin_history_notice *notice, struc
 {
     const uint64_t fields[NOTICE_FIELDS] = {notice->history, notice->standby,
                                             notice->closed_version};
-    for (size_t i = 0; i < NOTICE_FIELDS && fields[i] != 0; i++) {
-        base_builder_text(out, labels[i]);
-        for (int shift = 60; shift >= 0; shift -= 4)
-            *base_builder_grow(out, 1) = (uint8_t)digits[fields[i] >> shift & 15];
-    }
+    for (size_t i = 0; i < NOTICE_FIELDS && fields[i] != 0; i++)
+        base_builder_format(out, "%s%016" PRIx64, labels[i], fields[i]);
 }
 
-/* Returns 0 unless the bytes from *at on have the label and a number. */
-static uint64_t field_read(struct base_bytes bytes, size_t *at, const char *label)
+/* Returns 0 unless the bytes begin with the label and a number. Takes those off. */
+static uint64_t field_read(struct base_bytes *rest, const char *label)
 {
-    size_t size = strlen(label);
-    uint64_t field = 0;
-    if (bytes.size - *at < size + HEX_SIZE || memcmp(bytes.data + *at, label, size) != 0)
+    uint64_t field;
+    if (!base_slice_skip(rest, label) || rest->size < HEX_SIZE)
         return 0;
-    for (size_t i = 0; i < HEX_SIZE; i++) {
-        const char *digit = memchr(digits, bytes.data[*at + size + i], HEX_SIZE);
-        if (digit == NULL)
-            return 0;
-        field = field << 4 | (uint64_t)(digit - digits);
-    }
-    *at += size + HEX_SIZE;
-    return field;
+    struct base_bytes digits = base_slice_take(rest, HEX_SIZE);
+    return base_hex_is_lower(digits, HEX_SIZE) && base_hex_read_u64(digits, &field) ? field : 0;
 }
 
 struct admin_history_notice admin_history_notice_read(struct base_bytes bytes)
 {
     uint64_t fields[NOTICE_FIELDS] = {0};
-    for (size_t i = 0, at = 0; i < NOTICE_FIELDS && (i == 0 || fields[i - 1] != 0); i++)
-        fields[i] = field_read(bytes, &at, labels[i]);
+    for (size_t i = 0; i < NOTICE_FIELDS && (i == 0 || fields[i - 1] != 0); i++)
+        fields[i] = field_read(&bytes, labels[i]);
     return (struct admin_history_notice){fields[0], fields[1], fields[2]};
 }

@@ -1,6 +1,7 @@
 #include "admin/data/points/names.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 
 enum { FOLDER_POINTS = 1000, FOLDER_DIGITS = 9, NUMBER_DIGITS = 12, HEX_DIGITS = 16 };
 
@@ -14,7 +15,7 @@ static void append(struct admin_history_name *name, const char *text, uint64_t n
     memcpy(name->text + at, text, size + 1);
     name->text[at + size + digits] = '\0';
     for (unsigned i = digits; i > 0; i--, number /= radix)
-        name->text[at + size + i - 1] = "0123456789abcdef"[number % radix];
+        name->text[at + size + i - 1] = BASE_HEX_DIGITS[number % radix];
     TORC_ASSERT(number == 0);
 }
 
@@ -28,13 +29,10 @@ static bool take(const char **name, const char *text, uint64_t *ret_number, unsi
     }
     *ret_number = 0;
     for (unsigned i = 0; i < digits; i++, (*name)++) {
-        char letter = **name;
-        unsigned digit = letter >= '0' && letter <= '9'   ? (unsigned)(letter - '0')
-                         : letter >= 'a' && letter <= 'f' ? (unsigned)(letter - 'a' + 10)
-                                                          : radix;
-        if (digit >= radix)
+        const char *digit = memchr(BASE_HEX_DIGITS, **name, radix);
+        if (digit == NULL)
             return false;
-        *ret_number = *ret_number * radix + digit;
+        *ret_number = *ret_number * radix + (uint64_t)base_hex_digit((uint8_t)*digit);
     }
     return true;
 }

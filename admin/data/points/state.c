@@ -1,6 +1,7 @@
 #include "admin/data/points/state.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/search.h"
 #include "ring/token.h"
 
 struct admin_history_summary admin_history_summary_of(const struct admin_history_head *head)
@@ -96,15 +97,7 @@ static int place_compare(const struct admin_history_object *a, const struct admi
 static size_t count_up_to(const struct admin_history_objects *objects,
                           const struct admin_history_object *place)
 {
-    size_t first = 0, end = objects->count;
-    while (first < end) {
-        size_t middle = first + (end - first) / 2;
-        if (place_compare(&objects->at[middle], place) <= 0)
-            first = middle + 1;
-        else
-            end = middle;
-    }
-    return first;
+    return BASE_LOWER_BOUND(i, objects->count, place_compare(&objects->at[i], place) <= 0);
 }
 
 /* Returns 0 unless the objects have all bytes of the image. */

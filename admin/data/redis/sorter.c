@@ -11,6 +11,7 @@
 #include "admin/data/backup/spool.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/sift.h"
 
 enum { RUN_HEAD_SIZE = 16, ITEM_HEAD_SIZE = 8, WAYS_MAX = 128 };
 
@@ -197,18 +198,6 @@ static bool way_is_before(const struct way *a, const struct way *b)
     return order != 0 ? order < 0 : a < b;
 }
 
-static void heap_sink(struct way **heap, size_t count, size_t at)
-{
-    for (size_t child; (child = 2 * at + 1) < count; at = child) {
-        child += child + 1 < count && way_is_before(heap[child + 1], heap[child]);
-        if (!way_is_before(heap[child], heap[at]))
-            return;
-        struct way *way = heap[at];
-        heap[at] = heap[child];
-        heap[child] = way;
-    }
-}
-
 /* Opens the runs from *offset on that fit into the memory, and moves the offset behind them. */
 static bool merge_open(struct merge *merge, uint64_t *offset)
 {
@@ -243,7 +232,7 @@ static bool merge_run(struct merge *merge, admin_item_taker take, void *context)
 {
     size_t count = merge->count;
     for (size_t i = count / 2; i > 0; i--)
-        heap_sink(merge->heap, count, i - 1);
+        BASE_SIFT_DOWN(merge->heap, count, i - 1, way_is_before, BASE_SIFT_UNTRACKED);
     while (count > 0) {
         struct way *way = merge->heap[0];
         if (!take(context, way->item))
@@ -253,7 +242,7 @@ static bool merge_run(struct merge *merge, admin_item_taker take, void *context)
             merge->heap[0] = merge->heap[--count];
         else if (!way_load(merge->sorter, way))
             return false;
-        heap_sink(merge->heap, count, 0);
+        BASE_SIFT_DOWN(merge->heap, count, 0, way_is_before, BASE_SIFT_UNTRACKED);
     }
     return true;
 }

@@ -41,6 +41,7 @@ cc_library(
         "//admin/data/backup",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/base:text",
         "//lib/base:thread",
         "//lib/base:whole_file",

@@ -14,7 +14,9 @@
 #include "admin/cli/report.h"
 #include "admin/data/source/reply.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "lib/base/text.h"
+#include "lib/base/whole_file.h"
 #include "lib/net/address.h"
 #include "router/tls/client.h"
 
@@ -94,15 +96,15 @@ static int address_read(struct admin_source *source, char *address, bool *ret_is
             "--source-password-file, --source-ask-password or " ADMIN_SOURCE_PASSWORD_VARIABLE);
     }
     struct base_bytes text = base_bytes_text(address);
-    *ret_is_tls = admin_source_text_skip(&text, "rediss://");
-    if (!*ret_is_tls && !admin_source_text_skip(&text, "redis://"))
+    *ret_is_tls = base_slice_skip(&text, "rediss://");
+    if (!*ret_is_tls && !base_slice_skip(&text, "redis://"))
         return admin_refuse("the address must be " FORM);
     if (at_sign != NULL) {
         if (!user_read(base_bytes_of(rest, (size_t)(at_sign - rest)), source->user))
             return admin_refuse("the address has no valid user before its @; it must be " FORM);
         text = base_bytes_text(at_sign + 1);
     }
-    if (!place_read(source, *ret_is_tls, admin_source_split(&text, '/')))
+    if (!place_read(source, *ret_is_tls, base_slice_split(&text, '/')))
         return admin_refuse("the address has no valid host and port; it must be " FORM
                             ". Before a port, an IPv6 address stands in brackets");
     if (text.size > 0)
@@ -130,16 +132,14 @@ static int password_set(struct admin_source *source, struct base_bytes text, con
 static int password_read(struct admin_source *source, const char *path)
 {
     uint8_t text[2 * ADMIN_SOURCE_PASSWORD_SIZE];
-    FILE *file = fopen(path, "re");
-    size_t size = file != NULL ? fread(text, 1, sizeof(text) - 1, file) : 0;
-    const char *flaw = file == NULL || ferror(file) ? strerror(errno)
-                                                    : base_text_read(base_bytes_of(text, size),
-                                                                     BASE_TEXT_VALUES, text, &size);
+    size_t size = 0;
+    const char *flaw =
+        !base_whole_file_read(path, text, sizeof(text) - 1, &size)
+            ? strerror(errno)
+            : base_text_read(base_bytes_of(text, size), BASE_TEXT_VALUES, text, &size);
     int code = flaw != NULL
                    ? admin_refuse("cannot read the file of --source-password-file: %s", flaw)
                    : password_set(source, base_bytes_of(text, size), "--source-password-file");
-    if (file != NULL)
-        fclose(file);
     explicit_bzero(text, sizeof(text));
     return code;
 }

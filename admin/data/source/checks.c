@@ -10,6 +10,7 @@
 #include "admin/data/source/psync.h"
 #include "lib/base/builder.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 /* The rates are cautious guesses, in bytes of the source's memory per second. */
 enum {
@@ -108,10 +109,10 @@ static void data_check(struct examination *exam, struct base_bytes info)
         struct base_bytes module = admin_source_info_part(value, "name");
         uint64_t database, keys;
         /* These two are part of the server. The check of the commands notices vector sets. */
-        if (admin_source_text_is(name, "module") && !admin_source_text_is(module, "lua") &&
-            !admin_source_text_is(module, "vectorset"))
+        if (base_slice_is(name, "module") && !base_slice_is(module, "lua") &&
+            !base_slice_is(module, "vectorset"))
             name_add(modules, module);
-        if (admin_source_text_skip(&name, "db") && base_number_read_unsigned(name, &database) &&
+        if (base_slice_skip(&name, "db") && base_number_read_unsigned(name, &database) &&
             base_number_read_unsigned(admin_source_info_part(value, "keys"), &keys)) {
             exam->keys += keys < FIGURE_MAX ? keys : FIGURE_MAX;
             if (database >= exam->checks->database_count &&
@@ -130,8 +131,7 @@ static void data_check(struct examination *exam, struct base_bytes info)
              "The source has loaded modules: %s. torc takes neither their values nor their "
              "commands.",
              modules);
-    if (figure(info, "maxmemory") != 0 && policy.size > 0 &&
-        !admin_source_text_is(policy, "noeviction"))
+    if (figure(info, "maxmemory") != 0 && policy.size > 0 && !base_slice_is(policy, "noeviction"))
         find(exam, "eviction", false,
              "The source evicts keys (maxmemory-policy %s). torc evicts none, so after the move "
              "only "
@@ -166,7 +166,7 @@ static bool is_write(struct admin_source_reply reply)
             return false;
     }
     while (admin_source_reply_next(&flags, &flag)) {
-        if (admin_source_text_is(flag.text, "write"))
+        if (base_slice_is(flag.text, "write"))
             return true;
     }
     return false;
@@ -181,8 +181,8 @@ static enum torc_status commands_check(struct examination *exam)
     while (status == TORC_OK && admin_source_info_next(&stats, &name, &value)) {
         char lower[COMMAND_NAME_SIZE_MAX];
         struct admin_source_reply reply;
-        if (!admin_source_text_skip(&name, "cmdstat_") || name.size > sizeof(lower) ||
-            admin_source_text_is(admin_source_info_part(value, "calls"), "0"))
+        if (!base_slice_skip(&name, "cmdstat_") || name.size > sizeof(lower) ||
+            base_slice_is(admin_source_info_part(value, "calls"), "0"))
             continue;
         for (size_t i = 0; i < name.size; i++) /* Modules may name their commands in capitals. */
             lower[i] = (char)(name.data[i] >= 'A' && name.data[i] <= 'Z' ? name.data[i] | 0x20
@@ -275,11 +275,10 @@ static uint64_t buffer_limit_read(struct base_bytes text)
 {
     uint64_t smallest = UINT64_MAX, limit;
     struct base_bytes word = {NULL, 0};
-    while (text.size > 0 && !admin_source_text_is(word, "slave") &&
-           !admin_source_text_is(word, "replica"))
-        word = admin_source_split(&text, ' ');
+    while (text.size > 0 && !base_slice_is(word, "slave") && !base_slice_is(word, "replica"))
+        word = base_slice_split(&text, ' ');
     for (int i = 0; i < 2; i++) {
-        if (base_number_read_unsigned(admin_source_split(&text, ' '), &limit) && limit != 0 &&
+        if (base_number_read_unsigned(base_slice_split(&text, ' '), &limit) && limit != 0 &&
             limit < smallest)
             smallest = limit;
     }

@@ -5,7 +5,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
+
+#include "lib/base/whole_file.h"
 
 static uint64_t room_of(const struct statvfs *facts)
 {
@@ -34,11 +35,5 @@ bool admin_source_disk_write(int fd, struct base_bytes bytes)
         errno = ENOSPC;
         return false;
     }
-    for (size_t at = 0; at < bytes.size;) {
-        ssize_t count = write(fd, bytes.data + at, bytes.size - at);
-        if (count < 0 && errno != EINTR)
-            return false;
-        at += count > 0 ? (size_t)count : 0;
-    }
-    return true;
+    return base_write_all(fd, bytes);
 }

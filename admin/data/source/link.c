@@ -11,6 +11,7 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 #include "lib/base/word.h"
 #include "router/resp/reply.h"
 #include "router/tls/client.h"
@@ -184,18 +185,18 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
                                            struct base_bytes text)
 {
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    struct base_bytes rest = text, code = admin_source_split(&rest, ' ');
-    if (admin_source_text_is(code, "NOAUTH"))
+    struct base_bytes rest = text, code = base_slice_split(&rest, ' ');
+    if (base_slice_is(code, "NOAUTH"))
         return admin_source_link_fail(link, TORC_DENIED,
                                       "wants a password. Give it by --source-password-file, "
                                       "--source-ask-password or " ADMIN_SOURCE_PASSWORD_VARIABLE);
-    if (admin_source_text_is(code, "DENIED"))
+    if (base_slice_is(code, "DENIED"))
         return admin_source_link_fail(
             link, TORC_DENIED,
             "is in protected mode, and takes only connections from its "
             "own machine. Run the tool there, or give the server a password");
     /* The user is not named: `redis://WORD@host` gives a password to some other tools. */
-    if (admin_source_text_is(code, "NOPERM"))
+    if (base_slice_is(code, "NOPERM"))
         return admin_source_link_fail(
             link, TORC_DENIED,
             "does not allow the user to run %s. Grant the right there: ACL SETUSER <user> +%s%s",
@@ -245,14 +246,14 @@ enum torc_status admin_source_receive(struct admin_source_link *link,
     while (status == TORC_OK) {
         struct base_bytes input = admin_source_link_input(link);
         size_t used = 0;
-        enum admin_source_parsed parsed = admin_source_reply_read(&scan, input, ret_reply, &used);
-        if (parsed == ADMIN_SOURCE_WHOLE) {
+        enum router_token_result parsed = admin_source_reply_read(&scan, input, ret_reply, &used);
+        if (parsed == ROUTER_TOKEN_WHOLE) {
             admin_source_link_consume(link, used);
             return ret_reply->type != ADMIN_SOURCE_ERROR
                        ? TORC_OK
                        : admin_source_link_refusal(link, link->command, ret_reply->text);
         }
-        if (parsed == ADMIN_SOURCE_MALFORMED)
+        if (parsed == ROUTER_TOKEN_MALFORMED)
             return admin_source_link_fail(link, TORC_MALFORMED,
                                           "does not answer in Redis's protocol; check the port%s",
                                           link->tls == NULL ? first_contact_advice(link) : "");
@@ -284,7 +285,7 @@ enum torc_status admin_source_ask(struct admin_source_link *link,
     TORC_ASSERT(size > 0 && size < ASKED_SIZE_MAX);
     for (struct base_bytes rest = base_bytes_text(line); rest.size > 0;) {
         TORC_ASSERT(count < ASKED_WORDS_MAX);
-        words[count++] = admin_source_split(&rest, ' ');
+        words[count++] = base_slice_split(&rest, ' ');
     }
     return admin_source_call(link, words, count, ret_reply);
 }

@@ -1,6 +1,7 @@
 #include "admin/data/source/notifications.h"
 
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 enum { FILLS_MAX = 64 }; /* A drain must end even if the server never falls silent. */
 
@@ -17,15 +18,15 @@ static bool message_take(struct admin_source_reply reply, admin_notification_tak
 {
     struct admin_source_reply kind, pattern, channel, message;
     uint64_t database;
-    if (!admin_source_reply_next(&reply, &kind) || !admin_source_text_is(kind.text, "pmessage") ||
+    if (!admin_source_reply_next(&reply, &kind) || !base_slice_is(kind.text, "pmessage") ||
         !admin_source_reply_next(&reply, &pattern) || !admin_source_reply_next(&reply, &channel) ||
         !admin_source_reply_next(&reply, &message))
         return false;
     struct base_bytes rest = channel.text;
-    const bool names_key = admin_source_text_skip(&rest, "__keyspace@");
-    if ((names_key || admin_source_text_skip(&rest, "__keyevent@")) &&
-        base_number_read_unsigned(admin_source_split(&rest, '_'), &database) &&
-        database <= UINT32_MAX && admin_source_text_skip(&rest, "_:"))
+    const bool names_key = base_slice_skip(&rest, "__keyspace@");
+    if ((names_key || base_slice_skip(&rest, "__keyevent@")) &&
+        base_number_read_unsigned(base_slice_split(&rest, '_'), &database) &&
+        database <= UINT32_MAX && base_slice_skip(&rest, "_:"))
         take(context, (struct admin_set_key){(uint32_t)database, names_key ? rest : message.text},
              names_key ? message.text : rest);
     return true;
@@ -41,7 +42,7 @@ enum torc_status admin_notifications_drain(struct admin_source_link *link,
         size_t used;
         /* The next catch-up meets a reply that is malformed or too large. */
         while (admin_source_reply_read(&scan, admin_source_link_input(link), &reply, &used) ==
-               ADMIN_SOURCE_WHOLE) {
+               ROUTER_TOKEN_WHOLE) {
             (void)message_take(reply, take, context);
             admin_source_link_consume(link, used);
         }

@@ -1,17 +1,16 @@
 #include "admin/data/source/position.h"
 
 #include "admin/data/source/reply.h"
+#include "lib/base/hex.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 bool admin_source_id_read(struct base_bytes text, char ret_id[ADMIN_SOURCE_ID_SIZE])
 {
-    char id[ADMIN_SOURCE_ID_SIZE] = "";
-    if (text.size != sizeof(id) - 1)
+    if (!base_hex_is_lower(text, ADMIN_SOURCE_ID_SIZE - 1))
         return false;
-    memcpy(id, text.data, text.size);
-    if (strspn(id, "0123456789abcdef") != text.size)
-        return false;
-    memcpy(ret_id, id, sizeof(id));
+    memcpy(ret_id, text.data, text.size);
+    ret_id[text.size] = '\0';
     return true;
 }
 
@@ -21,8 +20,8 @@ enum admin_source_verdict admin_source_position_judge(const struct admin_source_
 {
     struct base_bytes id = admin_source_info_text(info, "master_replid");
     uint64_t wanted = position->offset + 1;
-    if (id.size > 0 && !admin_source_text_is(id, position->id)) {
-        if (!admin_source_text_is(admin_source_info_text(info, "master_replid2"), position->id))
+    if (id.size > 0 && !base_slice_is(id, position->id)) {
+        if (!base_slice_is(admin_source_info_text(info, "master_replid2"), position->id))
             return ADMIN_SOURCE_UNRELATED;
         if (wanted > admin_source_info_number(info, "second_repl_offset", 0))
             return ADMIN_SOURCE_DIVERGED;
@@ -52,13 +51,13 @@ bool admin_source_peer_equal(const struct admin_source_peer *a, const struct adm
 
 bool admin_source_is_replica(struct base_bytes info)
 {
-    return admin_source_text_is(admin_source_info_text(info, "role"), "slave");
+    return base_slice_is(admin_source_info_text(info, "role"), "slave");
 }
 
 bool admin_source_is_sentinel(struct base_bytes info)
 {
-    return admin_source_text_is(admin_source_info_text(info, "redis_mode"), "sentinel") ||
-           admin_source_text_is(admin_source_info_text(info, "server_mode"), "sentinel");
+    return base_slice_is(admin_source_info_text(info, "redis_mode"), "sentinel") ||
+           base_slice_is(admin_source_info_text(info, "server_mode"), "sentinel");
 }
 
 bool admin_source_is_shutting_down(struct base_bytes info)
@@ -79,7 +78,7 @@ size_t admin_source_replicas_find(struct base_bytes info, struct admin_source_pe
     size_t count = 0;
     while (count < max && admin_source_info_next(&info, &name, &value)) {
         uint64_t number, port;
-        if (admin_source_text_skip(&name, "slave") && base_number_read_unsigned(name, &number) &&
+        if (base_slice_skip(&name, "slave") && base_number_read_unsigned(name, &number) &&
             base_number_read_unsigned(admin_source_info_part(value, "port"), &port) &&
             admin_source_peer_make(admin_source_info_part(value, "ip"), port, &ret_peers[count]))
             count++;

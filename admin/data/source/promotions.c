@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/data/source/visit.h"
+#include "lib/base/slice.h"
 
 enum {
     VISIT_INTERVAL_MS = 1000,
@@ -38,7 +39,7 @@ static void replica_visit(struct admin_source_watched *replica, const struct adm
         replica->is_promoted =
             !admin_source_is_replica(visit.info) &&
             (replica->is_promoted ||
-             admin_source_text_is(admin_source_info_text(visit.info, "master_replid2"), id));
+             base_slice_is(admin_source_info_text(visit.info, "master_replid2"), id));
         admin_source_visit_end(&visit);
     }
     if (!replica->is_promoted && now_ms - replica->listed_ms > FORGET_MS)
@@ -52,7 +53,7 @@ admin_source_promotions_look(struct admin_source_promotions *promotions,
 {
     struct admin_source_peer listed[ADMIN_SOURCE_WATCHED_MAX];
     const struct base_bytes id = admin_source_info_text(info, "master_replid");
-    if (!admin_source_text_is(id, promotions->id))
+    if (!base_slice_is(id, promotions->id))
         memset(promotions, 0, sizeof(*promotions));
     if (admin_source_is_replica(info) || !admin_source_id_read(id, promotions->id))
         return NULL;

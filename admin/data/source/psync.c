@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "router/rdb/file.h"
 
 enum {
@@ -29,7 +30,7 @@ static enum torc_status line_read(struct admin_source_link *link, struct base_by
 {
     for (;;) {
         struct base_bytes input = admin_source_link_input(link), rest = input;
-        struct base_bytes line = admin_source_split(&rest, '\n');
+        struct base_bytes line = base_slice_split(&rest, '\n');
         if (line.size > LINE_SIZE_MAX)
             return malformed(link, line);
         if (line.size == input.size) {
@@ -63,7 +64,7 @@ static enum torc_status refused(struct admin_source_link *link, enum torc_status
                                       "over, send it FAILOVER ABORT");
     for (size_t i = 0; i < sizeof(passing) / sizeof(passing[0]); i++) {
         struct base_bytes rest = text;
-        if (admin_source_text_skip(&rest, passing[i]))
+        if (base_slice_skip(&rest, passing[i]))
             return TORC_BUSY;
     }
     return admin_source_link_fail(link, TORC_UNSUPPORTED,
@@ -97,15 +98,15 @@ static enum torc_status answer_read(struct admin_source_link *link,
     if (status != TORC_OK)
         return status;
     struct base_bytes rest = line;
-    if (admin_source_text_skip(&rest, "-"))
+    if (base_slice_skip(&rest, "-"))
         return refused(link, admin_source_link_refusal(link, "psync", rest), "PSYNC", rest);
-    struct base_bytes word = admin_source_split(&rest, ' ');
-    if (from != NULL && admin_source_text_is(word, "+CONTINUE")) {
+    struct base_bytes word = base_slice_split(&rest, ' ');
+    if (from != NULL && base_slice_is(word, "+CONTINUE")) {
         *answer = (struct admin_source_answer){.position = *from};
         if (rest.size == 0 || admin_source_id_read(rest, answer->position.id))
             return TORC_OK;
-    } else if (admin_source_text_is(word, "+FULLRESYNC") &&
-               admin_source_id_read(admin_source_split(&rest, ' '), answer->position.id) &&
+    } else if (base_slice_is(word, "+FULLRESYNC") &&
+               admin_source_id_read(base_slice_split(&rest, ' '), answer->position.id) &&
                base_number_read(rest, &offset) && offset >= 0) {
         answer->has_snapshot = true;
         answer->position.offset = (uint64_t)offset;
@@ -146,7 +147,7 @@ uint64_t admin_source_major_version(struct base_bytes info)
 {
     struct base_bytes version = admin_source_info_text(info, "redis_version");
     uint64_t major;
-    return base_number_read_unsigned(admin_source_split(&version, '.'), &major) ? major : 0;
+    return base_number_read_unsigned(base_slice_split(&version, '.'), &major) ? major : 0;
 }
 
 /* From Redis 7.0 on, an offset that is no number fails behind the check of the user's rights. An older server
@@ -213,11 +214,11 @@ enum torc_status admin_source_psync_snapshot(struct admin_source_link *link,
     if (status != TORC_OK)
         return status;
     struct base_bytes rest = line;
-    if (admin_source_text_skip(&rest, "-"))
+    if (base_slice_skip(&rest, "-"))
         return admin_source_link_refusal(link, "psync", rest);
-    if (!admin_source_text_skip(&rest, "$"))
+    if (!base_slice_skip(&rest, "$"))
         return malformed(link, line);
-    bool has_mark = admin_source_text_skip(&rest, "EOF:");
+    bool has_mark = base_slice_skip(&rest, "EOF:");
     if (has_mark ? rest.size != MARK_SIZE
                  : !base_number_read_unsigned(rest, &transfer.size) || transfer.size == 0)
         return malformed(link, line);
@@ -244,7 +245,7 @@ uint64_t admin_source_psync_database(struct base_bytes start)
     uint64_t database = 0;
     rdb_bytes_skip(&input, RDB_MAGIC_SIZE);
     while (rdb_big_endian_read(&input, 1) == RDB_CODE_FACT) {
-        bool is_wanted = admin_source_text_is(rdb_string_read(&input, &name), "repl-stream-db");
+        bool is_wanted = base_slice_is(rdb_string_read(&input, &name), "repl-stream-db");
         struct base_bytes text = rdb_string_read(&input, &value);
         if (is_wanted && base_number_read_unsigned(text, &database))
             break;

@@ -8,6 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/data/source/psync.h"
 #include "admin/data/source/replica_int.h"
+#include "lib/base/slice.h"
 
 enum {
     BACKOFF_MIN_MS = 50,
@@ -388,7 +389,7 @@ bool admin_source_receiver_on_info(void *context, struct base_bytes info)
     pthread_mutex_lock(&shared->mutex);
     struct admin_source_spool_facts facts = admin_source_spool_facts(shared->spool);
     if (facts.id != 0 && !admin_source_is_replica(info) &&
-        admin_source_text_is(admin_source_info_text(info, "master_replid"), facts.synced.id)) {
+        base_slice_is(admin_source_info_text(info, "master_replid"), facts.synced.id)) {
         struct admin_source_peer peers[ADMIN_SOURCE_PEERS_MAX];
         size_t count = admin_source_replicas_find(info, peers, ADMIN_SOURCE_PEERS_MAX);
         /* A replica leaves the list just when it is promoted, so an empty list replaces the last one only later. A

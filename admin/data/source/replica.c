@@ -9,6 +9,7 @@
 
 #include "admin/data/source/replica_int.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 /* Redis takes no larger command by default. No cluster takes one so large, but its key may be excluded. */
@@ -182,15 +183,6 @@ enum torc_status admin_source_replica_seek(struct admin_source_replica *replica,
     return status;
 }
 
-static struct timespec deadline_of(uint64_t timeout_ms)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    uint64_t ns = (uint64_t)now.tv_nsec + timeout_ms % 1000 * 1000000;
-    return (struct timespec){now.tv_sec + (time_t)(timeout_ms / 1000 + ns / 1000000000),
-                             (long)(ns % 1000000000)};
-}
-
 /* Waits until the spool has bytes that the stream lacks. */
 static enum torc_status bytes_await(struct admin_source_replica *replica,
                                     const struct timespec *deadline,
@@ -217,11 +209,11 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
                                            struct admin_source_command *ret_command)
 {
     TORC_ASSERT(replica->has_sought);
-    enum admin_source_parsed parsed = admin_source_stream_next(&replica->stream, ret_command);
-    if (parsed == ADMIN_SOURCE_WHOLE)
+    enum router_token_result parsed = admin_source_stream_next(&replica->stream, ret_command);
+    if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
-    const struct timespec deadline = deadline_of(timeout_ms);
-    while (parsed == ADMIN_SOURCE_PARTIAL) {
+    const struct timespec deadline = base_clock_after(timeout_ms);
+    while (parsed == ROUTER_TOKEN_PARTIAL) {
         enum torc_status status = bytes_await(replica, &deadline, error);
         if (status == TORC_OK)
             status = piece_read(replica, error);
@@ -229,7 +221,7 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
             return status;
         parsed = admin_source_stream_next(&replica->stream, ret_command);
     }
-    if (parsed == ADMIN_SOURCE_WHOLE)
+    if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
     char shown[ADMIN_SOURCE_SHOWN_SIZE];
     snprintf(

@@ -2,53 +2,37 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 enum { LINE_SIZE_MAX = 64 * 1024 };
 
 /* Reads one value at *at, but of an array only the head. Moves *at only if that is whole. */
-static enum admin_source_parsed value_read(struct base_bytes input, size_t *at,
+static enum router_token_result value_read(struct base_bytes input, size_t *at,
                                            struct admin_source_reply *value)
 {
-    size_t left = input.size - *at;
-    if (left == 0)
-        return ADMIN_SOURCE_PARTIAL;
-    const uint8_t *line = input.data + *at;
-    if (line[0] == '\0' || strchr("+-:$*", line[0]) == NULL)
-        return ADMIN_SOURCE_MALFORMED;
-    const uint8_t *feed = memchr(line, '\n', left < LINE_SIZE_MAX ? left : LINE_SIZE_MAX);
-    if (feed == NULL)
-        return left < LINE_SIZE_MAX ? ADMIN_SOURCE_PARTIAL : ADMIN_SOURCE_MALFORMED;
-    if (feed[-1] != '\r')
-        return ADMIN_SOURCE_MALFORMED;
-    size_t size = (size_t)(feed - line) + 1;
-    struct base_bytes text = base_bytes_of(line + 1, size - 3);
-    int64_t number = 0;
-    if (line[0] == '+' || line[0] == '-') {
-        *value = (struct admin_source_reply){
-            .type = line[0] == '+' ? ADMIN_SOURCE_STATUS : ADMIN_SOURCE_ERROR, .text = text};
-    } else if (!base_number_read(text, &number) ||
-               (line[0] != ':' && (number < -1 || number > UINT32_MAX))) {
-        return ADMIN_SOURCE_MALFORMED;
-    } else if (line[0] == ':') {
-        *value = (struct admin_source_reply){.type = ADMIN_SOURCE_INTEGER, .number = number};
-    } else if (number == -1) {
+    static const char types[] = {
+        [ADMIN_SOURCE_STATUS] = '+', [ADMIN_SOURCE_ERROR] = '-', [ADMIN_SOURCE_INTEGER] = ':',
+        [ADMIN_SOURCE_BULK] = '$',   [ADMIN_SOURCE_NULL] = '$',  [ADMIN_SOURCE_ARRAY] = '*'};
+    if (*at == input.size)
+        return ROUTER_TOKEN_PARTIAL;
+    struct base_bytes rest = base_slice_from(input, *at);
+    struct router_token token;
+    const char *type = memchr(types, rest.data[0], sizeof(types));
+    enum router_token_result result =
+        type == NULL ? ROUTER_TOKEN_MALFORMED : router_token_take(&rest, LINE_SIZE_MAX, &token);
+    if (result != ROUTER_TOKEN_WHOLE)
+        return result;
+    if (token.type != ':' && token.number == -1)
         *value = (struct admin_source_reply){.type = ADMIN_SOURCE_NULL};
-    } else if (line[0] == '*') {
-        *value = (struct admin_source_reply){.type = ADMIN_SOURCE_ARRAY, .number = number};
-    } else {
-        if (left - size < (uint64_t)number + 2)
-            return ADMIN_SOURCE_PARTIAL;
-        text = base_bytes_of(line + size, (size_t)number);
-        size += text.size + 2;
-        if (line[size - 2] != '\r' || line[size - 1] != '\n')
-            return ADMIN_SOURCE_MALFORMED;
-        *value = (struct admin_source_reply){.type = ADMIN_SOURCE_BULK, .text = text};
-    }
-    *at += size;
-    return ADMIN_SOURCE_WHOLE;
+    else
+        *value = (struct admin_source_reply){.type = (enum admin_source_reply_type)(type - types),
+                                             .text = token.text,
+                                             .number = token.type == '$' ? 0 : token.number};
+    *at = input.size - rest.size;
+    return ROUTER_TOKEN_WHOLE;
 }
 
-enum admin_source_parsed admin_source_reply_read(struct admin_source_scan *scan,
+enum router_token_result admin_source_reply_read(struct admin_source_scan *scan,
                                                  struct base_bytes input,
                                                  struct admin_source_reply *ret_reply,
                                                  size_t *ret_used)
@@ -58,20 +42,20 @@ enum admin_source_parsed admin_source_reply_read(struct admin_source_scan *scan,
     if (scan->at == 0)
         scan->values_left = 1;
     while (scan->values_left > 0) {
-        enum admin_source_parsed parsed = value_read(input, &scan->at, &value);
-        if (parsed != ADMIN_SOURCE_WHOLE)
+        enum router_token_result parsed = value_read(input, &scan->at, &value);
+        if (parsed != ROUTER_TOKEN_WHOLE)
             return parsed;
         scan->values_left--;
         if (value.type == ADMIN_SOURCE_ARRAY)
             scan->values_left += (uint64_t)value.number;
     }
     size_t head_size = 0;
-    enum admin_source_parsed parsed = value_read(input, &head_size, ret_reply);
-    TORC_ASSERT(parsed == ADMIN_SOURCE_WHOLE);
+    enum router_token_result parsed = value_read(input, &head_size, ret_reply);
+    TORC_ASSERT(parsed == ROUTER_TOKEN_WHOLE);
     ret_reply->items = base_bytes_of(input.data + head_size, scan->at - head_size);
     *ret_used = scan->at;
     scan->at = 0;
-    return ADMIN_SOURCE_WHOLE;
+    return ROUTER_TOKEN_WHOLE;
 }
 
 bool admin_source_reply_next(struct admin_source_reply *array, struct admin_source_reply *ret_item)
@@ -81,8 +65,8 @@ bool admin_source_reply_next(struct admin_source_reply *array, struct admin_sour
     size_t used = 0;
     if (array->type != ADMIN_SOURCE_ARRAY || array->number == 0)
         return false;
-    enum admin_source_parsed parsed = admin_source_reply_read(&scan, items, ret_item, &used);
-    TORC_ASSERT(parsed == ADMIN_SOURCE_WHOLE); /* The whole array was checked. */
+    enum router_token_result parsed = admin_source_reply_read(&scan, items, ret_item, &used);
+    TORC_ASSERT(parsed == ROUTER_TOKEN_WHOLE); /* The whole array was checked. */
     array->items = base_bytes_of(items.data + used, items.size - used);
     array->number--;
     return true;
@@ -94,11 +78,11 @@ bool admin_source_info_next(struct base_bytes *info, struct base_bytes *ret_name
                             struct base_bytes *ret_value)
 {
     while (info->size > 0) {
-        struct base_bytes line = admin_source_split(info, '\n');
+        struct base_bytes line = base_slice_split(info, '\n');
         if (line.size > 0 && line.data[line.size - 1] == '\r')
             line.size--;
         if (line.size > 0 && line.data[0] != '#') {
-            *ret_name = admin_source_split(&line, ':');
+            *ret_name = base_slice_split(&line, ':');
             *ret_value = line;
             return true;
         }
@@ -110,7 +94,7 @@ struct base_bytes admin_source_info_text(struct base_bytes info, const char *nam
 {
     struct base_bytes found, value;
     while (admin_source_info_next(&info, &found, &value)) {
-        if (admin_source_text_is(found, name))
+        if (base_slice_is(found, name))
             return value;
     }
     return base_bytes_text("");
@@ -127,42 +111,20 @@ uint64_t admin_source_info_number(struct base_bytes info, const char *name, uint
 struct base_bytes admin_source_info_part(struct base_bytes value, const char *name)
 {
     while (value.size > 0) {
-        struct base_bytes part = admin_source_split(&value, ',');
-        if (admin_source_text_is(admin_source_split(&part, '='), name))
+        struct base_bytes part = base_slice_split(&value, ',');
+        if (base_slice_is(base_slice_split(&part, '='), name))
             return part;
     }
     return base_bytes_text("");
 }
 
+uint64_t admin_source_info_part_number(struct base_bytes value, const char *name)
+{
+    uint64_t number;
+    return base_number_read_unsigned(admin_source_info_part(value, name), &number) ? number : 0;
+}
+
 /* ---- Texts ---- */
-
-struct base_bytes admin_source_split(struct base_bytes *text, char separator)
-{
-    struct base_bytes all = *text;
-    const uint8_t *found = all.size == 0 ? NULL : memchr(all.data, separator, all.size);
-    if (found == NULL) {
-        text->size = 0;
-        return all;
-    }
-    size_t size = (size_t)(found - all.data);
-    *text = base_bytes_of(found + 1, all.size - size - 1);
-    return base_bytes_of(all.data, size);
-}
-
-bool admin_source_text_is(struct base_bytes text, const char *word)
-{
-    return base_bytes_equal(text, base_bytes_text(word));
-}
-
-bool admin_source_text_skip(struct base_bytes *text, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (text->size < size || !admin_source_text_is(base_bytes_of(text->data, size), prefix))
-        return false;
-    if (size > 0)
-        *text = base_bytes_of(text->data + size, text->size - size);
-    return true;
-}
 
 bool admin_source_text_has(struct base_bytes text, const char *part)
 {

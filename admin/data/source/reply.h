@@ -5,6 +5,7 @@
 #define TORC_ADMIN_DATA_SOURCE_REPLY_H
 
 #include "lib/base/bytes.h"
+#include "router/resp/token.h"
 
 enum admin_source_reply_type {
     ADMIN_SOURCE_STATUS,
@@ -23,8 +24,6 @@ struct admin_source_reply {
     struct base_bytes items; /* These items, for admin_source_reply_next. */
 };
 
-enum admin_source_parsed { ADMIN_SOURCE_WHOLE, ADMIN_SOURCE_PARTIAL, ADMIN_SOURCE_MALFORMED };
-
 /* Remembers how much of a reply was checked, so that one that arrives in pieces costs linear time. It is all
  * zero before a reply, and again after a whole one. */
 struct admin_source_scan {
@@ -34,7 +33,7 @@ struct admin_source_scan {
 
 /* Reads the reply at the beginning of `input`. After PARTIAL, call again with more bytes behind the same
  * ones. After WHOLE, *ret_used is the reply's size. Allocates nothing, and does not recurse. */
-enum admin_source_parsed admin_source_reply_read(struct admin_source_scan *scan,
+enum router_token_result admin_source_reply_read(struct admin_source_scan *scan,
                                                  struct base_bytes input,
                                                  struct admin_source_reply *ret_reply,
                                                  size_t *ret_used);
@@ -53,14 +52,11 @@ struct base_bytes admin_source_info_text(struct base_bytes info, const char *nam
 uint64_t admin_source_info_number(struct base_bytes info, const char *name, uint64_t otherwise);
 /* Returns one part of a value such as "keys=3,expires=0", or no bytes. */
 struct base_bytes admin_source_info_part(struct base_bytes value, const char *name);
+/* Returns 0 if the part is missing, or is no number. */
+uint64_t admin_source_info_part_number(struct base_bytes value, const char *name);
 
 /* ---- Texts ---- */
 
-/* Takes the bytes before the first `separator` off the text, and that byte too. Without one, takes all. */
-struct base_bytes admin_source_split(struct base_bytes *text, char separator);
-bool admin_source_text_is(struct base_bytes text, const char *word);
-/* Takes the prefix off the text. False: the text begins otherwise, and stays as it is. */
-bool admin_source_text_skip(struct base_bytes *text, const char *prefix);
 bool admin_source_text_has(struct base_bytes text, const char *part);
 
 enum { ADMIN_SOURCE_SHOWN_SIZE = 256 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "lib/net/address.h"
 
 /* Before the primary's host: the Sentinel's host, port, id and epoch, and the primary's name. */
@@ -41,9 +42,9 @@ enum torc_status admin_source_sentinel_hear(struct admin_source_link *link,
     if (!item_at(reply, 2, &hello))
         return TORC_MALFORMED;
     for (int i = 0; i < HELLO_FIELDS_SKIPPED; i++)
-        (void)admin_source_split(&hello.text, ',');
-    const struct base_bytes host = admin_source_split(&hello.text, ',');
-    return base_number_read_unsigned(admin_source_split(&hello.text, ','), &port) &&
+        (void)base_slice_split(&hello.text, ',');
+    const struct base_bytes host = base_slice_split(&hello.text, ',');
+    return base_number_read_unsigned(base_slice_split(&hello.text, ','), &port) &&
                    admin_source_peer_make(host, port, ret_primary)
                ? TORC_OK
                : TORC_MALFORMED;

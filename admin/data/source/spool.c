@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,8 +16,10 @@
 #include "admin/data/source/reply.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
+#include "lib/base/entropy.h"
 #include "lib/base/hash.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "lib/base/whole_file.h"
 
 #define HEAD_NAME      "spool-head"
@@ -227,8 +228,7 @@ static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOU
         struct base_bytes rest = base_bytes_text(entry->d_name);
         struct stat file;
         uint64_t offset;
-        if (admin_source_text_skip(&rest, SEGMENT_PREFIX) &&
-            base_number_read_unsigned(rest, &offset) &&
+        if (base_slice_skip(&rest, SEGMENT_PREFIX) && base_number_read_unsigned(rest, &offset) &&
             strcmp(segment_name(offset, name), entry->d_name) == 0 &&
             fstatat(spool->dir_fd, name, &file, 0) == 0)
             segment_add(spool, (struct segment){offset, (uint64_t)file.st_size});
@@ -436,10 +436,8 @@ bool admin_source_spool_commit(struct admin_source_spool *spool,
                                              .has_snapshot = true,
                                              .synced = *position,
                                              .size = spool->file_size};
-    while (facts.id == 0) {
-        if (getrandom(&facts.id, sizeof(facts.id), 0) != (ssize_t)sizeof(facts.id))
-            return fail(spool, "name", error);
-    }
+    while (facts.id == 0)
+        facts.id = base_entropy_number();
     if (!file_sync(spool, error) || !head_write(spool, &facts, error))
         return false;
     fd_close(&spool->fd);

@@ -30,28 +30,28 @@ void admin_source_stream_add(struct admin_source_stream *stream, struct base_byt
     base_builder_append(&stream->input, piece);
 }
 
-enum admin_source_parsed admin_source_stream_next(struct admin_source_stream *stream,
+enum router_token_result admin_source_stream_next(struct admin_source_stream *stream,
                                                   struct admin_source_command *ret_command)
 {
     size_t size = 0;
     if (stream->flaw != NULL)
-        return ADMIN_SOURCE_MALFORMED;
+        return ROUTER_TOKEN_MALFORMED;
     if (stream->used == stream->input.size)
-        return ADMIN_SOURCE_PARTIAL;
+        return ROUTER_TOKEN_PARTIAL;
     struct base_bytes input =
         base_bytes_of(stream->input.data + stream->used, stream->input.size - stream->used);
     /* A source sends only arrays. The parser would take any other bytes for an inline command. */
     enum router_resp_status status =
         input.data[0] == '*' ? router_resp_read(&stream->resp, input, &size) : ROUTER_RESP_ERROR;
     if (status == ROUTER_RESP_MORE)
-        return ADMIN_SOURCE_PARTIAL;
+        return ROUTER_TOKEN_PARTIAL;
     if (status == ROUTER_RESP_ERROR || stream->resp.arg_count == 0) {
         stream->flaw = stream->resp.error != NULL ? stream->resp.error : "no command begins there";
-        return ADMIN_SOURCE_MALFORMED;
+        return ROUTER_TOKEN_MALFORMED;
     }
     stream->used += size;
     stream->offset += size;
     *ret_command =
         (struct admin_source_command){stream->resp.args, stream->resp.arg_count, stream->offset};
-    return ADMIN_SOURCE_WHOLE;
+    return ROUTER_TOKEN_WHOLE;
 }

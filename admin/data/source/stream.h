@@ -31,7 +31,7 @@ void admin_source_stream_fini(struct admin_source_stream *stream);
 /* Copies the next bytes. Call it at first, and after PARTIAL. */
 void admin_source_stream_add(struct admin_source_stream *stream, struct base_bytes piece);
 /* The command is valid until the stream's next call. After MALFORMED, the result stays the same. */
-enum admin_source_parsed admin_source_stream_next(struct admin_source_stream *stream,
+enum router_token_result admin_source_stream_next(struct admin_source_stream *stream,
                                                   struct admin_source_command *ret_command);
 
 #endif /* TORC_ADMIN_DATA_SOURCE_STREAM_H */

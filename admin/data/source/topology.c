@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/data/source/promotions.h"
+#include "lib/base/slice.h"
 #include "lib/net/address.h"
 
 enum { HELLO_WAIT_MS = 8000 };
@@ -58,7 +59,7 @@ static bool primary_check(struct admin_source_topology *topology)
     /* FAILOVER pauses the writers, so the source would pass for quiet. */
     const struct base_bytes state = admin_source_info_text(visit.info, "master_failover_state");
     bool stays = !admin_source_is_replica(visit.info) &&
-                 (state.size == 0 || admin_source_text_is(state, "no-failover"));
+                 (state.size == 0 || base_slice_is(state, "no-failover"));
     (void)admin_source_show(admin_source_info_text(visit.info, "master_replid"), topology->id);
     neighbours_note(topology, &visit);
     admin_source_visit_end(&visit);
@@ -77,11 +78,11 @@ static bool replica_check(struct admin_source_topology *topology,
         is_replica = admin_source_is_replica(visit.info);
         is_writable = admin_source_info_number(visit.info, "slave_read_only", 1) == 0;
         /* Behind NAT, the address may lead to an unrelated server. */
-        is_related = admin_source_text_is(
+        is_related = base_slice_is(
             admin_source_info_text(visit.info, is_replica ? "master_replid" : "master_replid2"),
             topology->id);
         if (is_related &&
-            admin_source_text_is(admin_source_info_text(visit.info, "master_link_status"), "up"))
+            base_slice_is(admin_source_info_text(visit.info, "master_link_status"), "up"))
             (void)admin_source_primary_find(visit.info, &replica->primary);
         if (is_related)
             neighbours_note(topology, &visit);

@@ -8,6 +8,7 @@
 #include "admin/data/source/link.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 #include "lib/base/thread.h"
 
 enum { LOOK_MS = 200 };
@@ -35,8 +36,8 @@ static void failover_end(struct admin_source_watcher *watcher, struct base_bytes
 {
     struct admin_source_peer replica;
     struct admin_source_reply reply;
-    bool waits = admin_source_text_is(admin_source_info_text(info, "master_failover_state"),
-                                      "waiting-for-sync");
+    bool waits =
+        base_slice_is(admin_source_info_text(info, "master_failover_state"), "waiting-for-sync");
     watcher->leaves_failover =
         waits && (watcher->leaves_failover || admin_source_replicas_find(info, &replica, 1) > 0);
     if (!waits || watcher->leaves_failover)

@@ -19,6 +19,7 @@ cc_library(
         "//admin/cli",
         "//lib/base",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/base:text",
         "//lib/base:whole_file",
         "//router:torc_h",

@@ -12,6 +12,7 @@
 #include "lib/base/alloc.h"
 #include "lib/base/builder.h"
 #include "lib/base/hash.h"
+#include "lib/base/hex.h"
 #include "lib/base/whole_file.h"
 
 enum { HASH_DIGITS = 16, DIGEST_SIZE_MAX = 1 << 30 };
@@ -55,15 +56,10 @@ static bool head_read(const char *line, struct admin_digest *digest, size_t *ret
 
 static bool entry_read(const uint8_t *line, size_t size, struct admin_digest_entry *ret_entry)
 {
-    uint64_t hash = 0;
-    if (size < HASH_DIGITS + 2 || line[HASH_DIGITS] != '\t')
+    uint64_t hash;
+    if (size < HASH_DIGITS + 2 || line[HASH_DIGITS] != '\t' ||
+        !base_hex_read_u64(base_bytes_of(line, HASH_DIGITS), &hash))
         return false;
-    for (size_t i = 0; i < HASH_DIGITS; i++) {
-        const char *digit = strchr("0123456789abcdef", line[i]);
-        if (line[i] == '\0' || digit == NULL)
-            return false;
-        hash = hash << 4 | (uint64_t)(digit[0] <= '9' ? digit[0] - '0' : digit[0] - 'a' + 10);
-    }
     *ret_entry = (struct admin_digest_entry){
         base_bytes_of(line + HASH_DIGITS + 1, size - HASH_DIGITS - 1), hash};
     return true;

@@ -4,12 +4,12 @@
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <sys/random.h>
 
 #include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "lib/base/hash.h"
 #include "lib/base/log.h"
 #include "router/torc.h"
@@ -247,8 +247,7 @@ static int entry_compare(struct torc *torc, const struct admin_digest_entry *ent
  * shards. */
 static int sample_compare(struct torc *torc, const struct admin_digest *digest, size_t sample_count)
 {
-    uint64_t first;
-    TORC_ASSERT(getrandom(&first, sizeof(first), 0) == sizeof(first));
+    uint64_t first = base_entropy_number();
     char example[KEY_TEXT_SIZE] = "";
     size_t changed_count = 0;
     for (size_t i = 0; i < sample_count; i++) {

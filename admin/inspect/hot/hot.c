@@ -17,20 +17,12 @@ static const char *samples_ask(struct admin_caller *caller, const struct admin_s
     if (node->reply == NULL)
         return node->reason;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    struct wire_envelope envelope;
     request.hot = true;
-    const struct admin_question question = {.address = node->address,
-                                            .node = node->reply->node,
-                                            .type = WIRE_TYPE_STATUS_REQUEST,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_STATUS,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, &envelope);
+    enum torc_status status =
+        admin_caller_ask_status(caller, node->address, node->reply->node, &request,
+                                ADMIN_STATUS_TIMEOUT_MS, NULL, ret_reply);
     if (status != TORC_OK)
         return admin_caller_failure(caller, status);
-    *ret_reply = torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    if (*ret_reply == NULL)
-        return "sends an answer that cannot be read";
     if ((*ret_reply)->hot != NULL)
         return NULL;
     return (*ret_reply)->trouble[0] != '\0' ? "takes part in nothing" : "sends no samples";

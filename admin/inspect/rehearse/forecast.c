@@ -6,6 +6,7 @@
 #include "admin/client/members.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/leaders.h"
 #include "ring/cluster/nodes.h"
 #include "ring/plan/nodes/shortfall.h"
@@ -34,11 +35,6 @@ static bool is_gone(const struct play *play, uint32_t node)
     return play->forecast->nodes[position(play, node)].is_gone;
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* ---- The loss ---- */
 
 /* The leader of the placement group decides with its own setting. If it is lost, any other voter may follow it,
@@ -56,7 +52,7 @@ static uint64_t find_replace_after(const struct play *play)
         uint64_t own_ms = admin_view_node(play->view, group->replicas[i].node)->replace_after_ms;
         if (own_ms == 0)
             return 0;
-        longest_ms = later(longest_ms, own_ms);
+        longest_ms = base_max(longest_ms, own_ms);
     }
     return longest_ms;
 }
@@ -84,7 +80,7 @@ static void lose_nodes(struct play *play, const bool *lost)
         uint64_t silent_ms = silence_of(play->view, play->map.nodes[at].id);
         play->dead_ms[at] = !forecast->nodes[at].is_gone || wait_ms == 0
                                 ? BASE_NEVER
-                                : later(wait_ms, silent_ms) - silent_ms;
+                                : base_max(wait_ms, silent_ms) - silent_ms;
     }
 }
 
@@ -150,11 +146,11 @@ static void time_copy(struct play *play, uint32_t sender, uint32_t receiver, uin
     uint64_t rate =
         cluster_repair_rate(admin_status_counter(reply, "rebuild_rate_max"), reply->processors);
     uint64_t takes_ms = bytes * 1000 / rate;
-    play->sent_ms[sender] = later(play->sent_ms[sender], play->now_ms) + takes_ms;
-    play->received_ms[receiver] =
-        later(play->received_ms[receiver], play->now_ms) + takes_ms / CLUSTER_REPAIR_RECEIVERS_MAX;
-    play->forecast->ends_ms =
-        later(play->forecast->ends_ms, later(play->sent_ms[sender], play->received_ms[receiver]));
+    play->sent_ms[sender] = base_max(play->sent_ms[sender], play->now_ms) + takes_ms;
+    play->received_ms[receiver] = base_max(play->received_ms[receiver], play->now_ms) +
+                                  takes_ms / CLUSTER_REPAIR_RECEIVERS_MAX;
+    play->forecast->ends_ms = base_max(
+        play->forecast->ends_ms, base_max(play->sent_ms[sender], play->received_ms[receiver]));
 }
 
 /* Counts the rebuild of a replica of group number `g`. The node `to` may have a replica of it already, which
@@ -173,10 +169,10 @@ static void add_rebuild(struct play *play, uint32_t g, uint32_t from, uint32_t t
     replica->knows_bytes = is_empty || (size != NULL && size->knows_bytes);
     replica->bytes = is_empty || !replica->knows_bytes ? 0 : size->bytes;
     if (said != NULL && said->rebuild != NULL)
-        replica->bytes = later(replica->bytes, said->rebuild->bytes) - said->rebuild->bytes;
+        replica->bytes = base_max(replica->bytes, said->rebuild->bytes) - said->rebuild->bytes;
     if (forecast->rebuild_count++ == 0)
         forecast->begins_ms = play->now_ms;
-    forecast->ends_ms = later(forecast->ends_ms, play->now_ms);
+    forecast->ends_ms = base_max(forecast->ends_ms, play->now_ms);
     forecast->nodes[position(play, to)].rebuilds++;
     forecast->nodes[position(play, to)].bytes += replica->bytes;
     if (replica->bytes > 0)

@@ -15,6 +15,7 @@
 #include "admin/inspect/report/events.h"
 #include "admin/inspect/status/show.h"
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 #include "lib/base/version.h"
 #include "lib/base/whole_file.h"
 #include "ring/cluster/map.h"
@@ -40,20 +41,10 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
         report->failures[index] = node->reason;
         return;
     }
-    Torc__Wire__Diagnose request = TORC__WIRE__DIAGNOSE__INIT;
-    const struct admin_question question = {.address = node->address,
-                                            .type = WIRE_TYPE_DIAGNOSE,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_DIAGNOSTICS,
-                                            .timeout_ms = ASK_MS};
-    struct wire_envelope answer;
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    if (status == TORC_OK)
-        report->answers[index] =
-            torc__wire__diagnostics__unpack(NULL, answer.body.size, answer.body.data);
-    if (report->answers[index] == NULL)
+    enum torc_status status = admin_caller_ask_diagnostics(
+        caller, node->address, false /* wants_callers */, ASK_MS, &report->answers[index]);
+    if (status != TORC_OK)
         report->failures[index] = status == TORC_DENIED ? "sends its events only to an admin key"
-                                  : status == TORC_OK   ? "gives an answer that cannot be read"
                                                         : admin_caller_failure(caller, status);
 }
 
@@ -72,12 +63,10 @@ static json_t *events_json(ProtobufCBinaryData text)
 static json_t *metrics_json(ProtobufCBinaryData text)
 {
     json_t *series = json_array();
-    for (size_t at = 0; at < text.len;) {
-        const char *line = (const char *)text.data + at, *end = memchr(line, '\n', text.len - at);
-        size_t size = end != NULL ? (size_t)(end - line) : text.len - at;
-        if (size > 0 && line[0] != '#')
-            json_array_append_new(series, json_stringn(line, size));
-        at += size + 1;
+    for (struct base_bytes rest = base_bytes_of(text.data, text.len); rest.size > 0;) {
+        struct base_bytes line = base_slice_split(&rest, '\n');
+        if (line.size > 0 && line.data[0] != '#')
+            json_array_append_new(series, json_stringn((const char *)line.data, line.size));
     }
     return series;
 }

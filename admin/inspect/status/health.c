@@ -23,6 +23,7 @@
 #include "admin/inspect/status/routers.h"
 #include "admin/inspect/status/settings.h"
 #include "admin/inspect/status/trust.h"
+#include "lib/base/slice.h"
 #include "lib/base/troubles.h"
 #include "lib/net/address.h"
 #include "lib/wire/op.h"
@@ -53,25 +54,20 @@ static struct admin_about of_replica(enum admin_code code, uint32_t node, uint32
     return (struct admin_about){.code = code, .node = node, .group = group};
 }
 
-static bool begins(const char *text, const char *beginning)
-{
-    return strncmp(text, beginning, strlen(beginning)) == 0;
-}
-
 static enum admin_code node_trouble_code(const char *trouble)
 {
-    return begins(trouble, BASE_TROUBLE_STATE_DAMAGED) ? ADMIN_STATE_DAMAGED
-           : begins(trouble, BASE_TROUBLE_REMOVED)     ? ADMIN_NODE_REMOVED
-                                                       : ADMIN_NODE_INACTIVE;
+    return base_starts_with(trouble, BASE_TROUBLE_STATE_DAMAGED) ? ADMIN_STATE_DAMAGED
+           : base_starts_with(trouble, BASE_TROUBLE_REMOVED)     ? ADMIN_NODE_REMOVED
+                                                                 : ADMIN_NODE_INACTIVE;
 }
 
 static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *replica)
 {
-    if (begins(replica->trouble, BASE_TROUBLE_REFUSES_WRITES))
+    if (base_starts_with(replica->trouble, BASE_TROUBLE_REFUSES_WRITES))
         return ADMIN_WRITES_REFUSED;
-    if (begins(replica->trouble, BASE_TROUBLE_NO_ROOM))
+    if (base_starts_with(replica->trouble, BASE_TROUBLE_NO_ROOM))
         return ADMIN_DISK_FULL;
-    if (begins(replica->trouble, BASE_TROUBLE_LOST))
+    if (base_starts_with(replica->trouble, BASE_TROUBLE_LOST))
         return ADMIN_REPLICA_LOST;
     return replica->lost ? ADMIN_STATE_DAMAGED : ADMIN_GROUP_DEGRADED;
 }

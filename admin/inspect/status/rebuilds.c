@@ -3,14 +3,10 @@
 #include <inttypes.h>
 
 #include "admin/cli/report.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/repair.h"
 
 enum { STALLED_MS_MIN = 3000 }; /* A shorter pause may be that of a slow disk, or of a low rate. */
-
-static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
 
 void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__StatusReply *reply)
 {
@@ -31,10 +27,10 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
         if (rebuild->catches_up) {
             rebuilds->catching_up++;
             rebuilds->behind_bytes += rebuild->behind_bytes;
-            catch_up_ms = longer(catch_up_ms, rebuild->catch_up_ms + 1);
+            catch_up_ms = base_max(catch_up_ms, rebuild->catch_up_ms + 1);
             continue;
         }
-        after_copy_ms = longer(after_copy_ms, rebuild->catch_up_ms);
+        after_copy_ms = base_max(after_copy_ms, rebuild->catch_up_ms);
         if (reply->replicas[i]->group == 0 || rebuild->per_mille > 1000)
             continue;
         shards_left += 1 - rebuild->per_mille / 1000.0;
@@ -48,8 +44,9 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
     /* A replica catches up while the next one is copied, so only the last catch-up adds to the time. */
     uint64_t left_ms = shards_left > 0 ? 0 : catch_up_ms;
     if (shards_per_ms > 0)
-        left_ms = longer((uint64_t)(shards_left / shards_per_ms) + 1 + after_copy_ms, catch_up_ms);
-    rebuilds->left_ms = longer(rebuilds->left_ms, left_ms); /* Nodes receive side by side. */
+        left_ms =
+            base_max((uint64_t)(shards_left / shards_per_ms) + 1 + after_copy_ms, catch_up_ms);
+    rebuilds->left_ms = base_max(rebuilds->left_ms, left_ms); /* Nodes receive side by side. */
     if (rebuilds->stalled_ms != 0 || rebuilds->missing_bytes != 0)
         rebuilds->left_ms = 0;
 }

@@ -49,17 +49,12 @@ static void notify(struct admin_caller *caller, size_t index, void *context)
         (notice->withdraws && check->was_reserved[index]))
         return;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    struct wire_envelope answer;
+    Torc__Wire__StatusReply *reply;
     request.reserve_stop_ms = notice->withdraws ? 0 : ADMIN_STOP_RESERVED_S * 1000;
     request.withdraw_stop = notice->withdraws;
-    const struct admin_question question = {.address = node->address,
-                                            .node = node->id,
-                                            .type = WIRE_TYPE_STATUS_REQUEST,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_STATUS,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    (void)status;
+    if (admin_caller_ask_status(caller, node->address, node->id, &request, ADMIN_STATUS_TIMEOUT_MS,
+                                NULL, &reply) == TORC_OK)
+        torc__wire__status_reply__free_unpacked(reply, NULL);
 }
 
 static void notify_all(const struct check *check, bool withdraws)

@@ -6,7 +6,6 @@ const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status
                           uint64_t locks_of, struct admin_txn_answer *answer)
 {
     uint32_t node;
-    struct wire_envelope envelope;
     Torc__Wire__TxnsRequest txns = TORC__WIRE__TXNS_REQUEST__INIT;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     Torc__Wire__StatusReply *reply = NULL;
@@ -14,17 +13,12 @@ const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status
     txns.locks_of = locks_of;
     request.txns = &txns;
     request.id = answer->shard;
-    const struct admin_question question = {
-        .address = admin_read_leader(status, status->map, answer->shard, &node),
-        .type = WIRE_TYPE_STATUS_REQUEST,
-        .body = &request.base,
-        .answer_type = WIRE_TYPE_STATUS,
-        .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    if (question.address == NULL)
+    const char *address = admin_read_leader(status, status->map, answer->shard, &node);
+    if (address == NULL)
         return "it has no leader";
-    if (admin_caller_ask(caller, &question, &envelope) == TORC_OK)
-        reply = torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    bool answered = reply != NULL && reply->id == request.id;
+    bool answered = admin_caller_ask_status(caller, address, 0 /* node */, &request,
+                                            ADMIN_STATUS_TIMEOUT_MS, NULL, &reply) == TORC_OK &&
+                    reply->id == request.id;
     if (answered) {
         answer->txns = reply->txns;
         reply->txns = NULL;

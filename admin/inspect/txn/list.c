@@ -11,6 +11,7 @@
 #include "admin/inspect/txn/commands.h"
 #include "admin/inspect/txn/table.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 
 enum { EXIT_INCOMPLETE = 3, LIMIT = 50, LIMIT_MAX = 100000, MISSING_SHOWN_MAX = 20 };
 
@@ -190,10 +191,11 @@ int admin_txn_show_main(int argc, char **argv)
     if (code >= 0)
         return code;
     const char *id = argv[1];
-    if (strlen(id) != ADMIN_TXN_ID_DIGITS || strspn(id, "0123456789abcdefABCDEF") != strlen(id))
+    uint64_t number;
+    if (!base_hex_read_u64(base_bytes_text(id), &number))
         return admin_refuse("'%s' is not 16 hexadecimal digits; `torc-admin txn list` has the ids",
                             id);
-    code = gather(&line.where, strtoull(id, NULL, 16), &findings);
+    code = gather(&line.where, number, &findings);
     if (code != 0)
         return code;
     json_t *txn = txn_find(findings.txns, id);

@@ -16,6 +16,7 @@ cc_library(
         "//admin/inspect/status",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//ring",
     ],
 )

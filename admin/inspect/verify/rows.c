@@ -2,12 +2,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 
 enum {
     STEP_TIMEOUT_MS = 1000,
@@ -248,7 +248,7 @@ static struct comparison comparison_of(const struct admin_status *status, uint32
                              .sums_size = (1 + status->map->ring->n_owners) * SUM_SIZE,
                              .replicas = calloc(replicas_max + 1, sizeof(struct replica))};
     TORC_ASSERT(run.replicas != NULL);
-    TORC_ASSERT(getrandom(&run.id, sizeof(run.id), 0) == sizeof(run.id));
+    base_entropy_fill(&run.id, sizeof(run.id));
     return run;
 }
 

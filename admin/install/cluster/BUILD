@@ -20,6 +20,7 @@ cc_library(
         "//lib/access",
         "//lib/base",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/base:text",
         "//lib/base:whole_file",
         "//lib/net:address",

@@ -12,6 +12,7 @@
 #include "admin/install/cluster/commands.h"
 #include "admin/install/cluster/files.h"
 #include "lib/base/log.h"
+#include "lib/base/whole_file.h"
 #include "ring/cluster/addresses.h"
 #include "lib/net/address.h"
 #include "lib/net/small_file.h"
@@ -142,12 +143,10 @@ static int kept_record_read(const struct adoption *adoption, struct access_recor
         return admin_refuse("%s", error);
     if (memcmp(cluster.cluster, adoption->map->cluster.data, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster", adoption->dir);
-    FILE *file = fopen(adoption->record_path, "rbe");
-    if (file == NULL)
+    size_t size;
+    if (!base_whole_file_read(adoption->record_path, bytes, sizeof(bytes), &size))
         return admin_refuse("cannot read %s: %s; the command without --check makes that file",
                             adoption->record_path, strerror(errno));
-    size_t size = fread(bytes, 1, sizeof(bytes), file);
-    fclose(file);
     if (access_record_decode(base_bytes_of(bytes, size), record) != TORC_OK)
         return admin_refuse("%s is damaged", adoption->record_path);
     return 0;

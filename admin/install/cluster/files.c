@@ -1,18 +1,18 @@
 #include "admin/install/cluster/files.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
-#include "lib/base/assert.h"
-#include "lib/net/fields.h"
+#include "lib/base/entropy.h"
+#include "lib/base/hex.h"
 
 const struct net_file_owner *admin_cluster_files_owner(const char *dir,
                                                        struct net_file_owner *buffer)
@@ -114,7 +114,17 @@ void admin_cluster_files_print(const char *dir)
 void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE])
 {
     uint8_t bytes[ADMIN_CLUSTER_PASSWORD_SIZE / 2];
-    ssize_t got = getrandom(bytes, sizeof(bytes), 0);
-    TORC_ASSERT(got == (ssize_t)sizeof(bytes));
-    net_fields_hex(bytes, sizeof(bytes), password);
+    base_entropy_fill(bytes, sizeof(bytes));
+    base_hex_write(bytes, sizeof(bytes), password);
+}
+
+bool admin_cluster_folder_remove(const char *dir)
+{
+    DIR *entries = opendir(dir);
+    if (entries == NULL)
+        return errno == ENOENT;
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
+        unlinkat(dirfd(entries), entry->d_name, 0);
+    closedir(entries);
+    return rmdir(dir) == 0;
 }

@@ -31,6 +31,9 @@ const struct net_file_owner *admin_cluster_files_owner(const char *dir,
                                                        struct net_file_owner *buffer);
 
 enum { ADMIN_CLUSTER_PASSWORD_SIZE = 65 };
+/* Removes a directory of plain files. True also if it is missing. False: errno has the reason. */
+bool admin_cluster_folder_remove(const char *dir);
+
 /* Draws a password of 256 bits, as hexadecimal digits. */
 void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE]);
 

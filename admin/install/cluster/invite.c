@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "lib/base/hash.h"
+#include "lib/base/hex.h"
+#include "lib/base/slice.h"
 #include "lib/base/text.h"
 
 #define HEADING "== "
@@ -18,25 +20,12 @@ enum { LINE_SIZE = 32 /* Holds the last two lines. */, INVITE_SIZE_MAX = 256 << 
 const char *const admin_invite_names[ADMIN_INVITE_FILES] = {"cluster.yaml", "cluster.key",
                                                             "router.key", "tls.key", "tls.crt"};
 
-/* Removes the prefix if the line has it. */
-static bool take_prefix(struct base_bytes *line, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (line->size < size || memcmp(line->data, prefix, size) != 0)
-        return false;
-    *line = base_bytes_of(line->data + size, line->size - size);
-    return true;
-}
-
 /* Takes the next line that is not empty off the text. */
 static bool take_line(struct base_bytes *text, struct base_bytes *ret_line)
 {
     while (text->size > 0) {
-        const uint8_t *end = memchr(text->data, '\n', text->size);
-        size_t size = end != NULL ? (size_t)(end - text->data) + 1 : text->size;
-        struct base_bytes line = base_bytes_of(text->data, size);
-        *text = base_bytes_of(text->data + size, text->size - size);
-        while (line.size > 0 && memchr(" \t\r\n", line.data[line.size - 1], 4) != NULL)
+        struct base_bytes line = base_slice_split(text, '\n');
+        while (line.size > 0 && memchr(" \t\r", line.data[line.size - 1], 3) != NULL)
             line.size--;
         *ret_line = line;
         if (line.size > 0)
@@ -73,13 +62,12 @@ void admin_retired_write(const struct admin_retired *retired, struct base_builde
 void admin_retired_read(struct base_bytes text, struct admin_retired *retired)
 {
     for (struct base_bytes line; take_line(&text, &line);) {
-        if (!take_prefix(&line, RETIRED))
+        if (!base_slice_skip(&line, RETIRED))
             continue;
-        while (take_prefix(&line, " ") && line.size >= TAG_DIGITS) {
-            char digits[TAG_DIGITS + 1] = "";
-            memcpy(digits, line.data, TAG_DIGITS);
-            admin_retired_add(retired, strtoull(digits, NULL, 16));
-            line = base_bytes_of(line.data + TAG_DIGITS, line.size - TAG_DIGITS);
+        while (base_slice_skip(&line, " ") && line.size >= TAG_DIGITS) {
+            uint64_t tag;
+            if (base_hex_read_u64(base_slice_take(&line, TAG_DIGITS), &tag))
+                admin_retired_add(retired, tag);
         }
     }
 }
@@ -121,7 +109,7 @@ void admin_invite_write(const struct admin_invite *invite, struct base_builder *
 /* Returns the file that the line begins. NULL: it begins none. */
 static struct net_small_file *file_of(struct base_bytes line, struct admin_invite *invite)
 {
-    if (!take_prefix(&line, HEADING))
+    if (!base_slice_skip(&line, HEADING))
         return NULL;
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
         if (base_bytes_equal(line, base_bytes_text(admin_invite_names[i])))
@@ -144,14 +132,14 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
             admin_retired_read(line, &invite->retired);
             continue;
         }
-        if (take_prefix(&rest, ADMIN_INVITE_END))
+        if (base_slice_skip(&rest, ADMIN_INVITE_END))
             return base_bytes_equal(line, last_line(checksum, buffer))
                        ? NULL
                        : "its checksum is wrong, so a line was changed or lost";
         checksum = base_hash_seeded(line, checksum);
         if (next != NULL) {
             file = next;
-        } else if (take_prefix(&rest, MADE) && rest.size < LINE_SIZE) {
+        } else if (base_slice_skip(&rest, MADE) && rest.size < LINE_SIZE) {
             snprintf(buffer, sizeof(buffer), "%.*s", (int)rest.size, (const char *)rest.data);
             char *end;
             invite->made_ms = strtoull(buffer, &end, 10);

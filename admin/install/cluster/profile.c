@@ -1,11 +1,9 @@
 /* The commands that make a profile and keep its certificate and invites up to date. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +19,7 @@
 #include "admin/install/cluster/review.h"
 #include "admin/install/cluster/source.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "router/tls/issue.h"
 
 enum {
@@ -453,8 +452,7 @@ static int fill(struct profile *profile, uint64_t days)
 {
     static struct admin_cluster_files files;
     char password[ADMIN_CLUSTER_PASSWORD_SIZE], path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    ssize_t got = getrandom(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, 0);
-    TORC_ASSERT(got == NET_CLUSTER_ID_SIZE);
+    base_entropy_fill(profile->cluster.cluster, NET_CLUSTER_ID_SIZE);
     files.cluster = profile->cluster;
     admin_cluster_password_make(password);
     int code = admin_cluster_files_make(profile->dir, &files);
@@ -471,17 +469,6 @@ static int fill(struct profile *profile, uint64_t days)
     return code != 0 ? code : publish(profile, true /* agreed */);
 }
 
-static void remove_unfinished(const char *dir)
-{
-    DIR *entries = opendir(dir);
-    if (entries == NULL)
-        return;
-    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
-        unlinkat(dirfd(entries), entry->d_name, 0);
-    closedir(entries);
-    rmdir(dir);
-}
-
 /* Fills another directory and renames it, so that a profile is whole or missing. */
 static int make(struct profile *profile, const char *dir, uint64_t days)
 {
@@ -495,7 +482,7 @@ static int make(struct profile *profile, const char *dir, uint64_t days)
         code = admin_refuse("cannot make the profile %s: %s; name a directory that does not exist",
                             dir, strerror(errno));
     if (code != 0)
-        remove_unfinished(profile->dir);
+        admin_cluster_folder_remove(profile->dir);
     else if (parent < 0 || fsync(parent) != 0)
         code = admin_fail("cannot sync the directory that has %s: %s", dir, strerror(errno));
     if (parent >= 0)

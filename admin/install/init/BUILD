@@ -18,6 +18,7 @@ cc_library(
         "//admin/configure/access:admission",
         "//admin/configure/access:record",
         "//lib/base",
+        "//lib/base:system",
         "//lib/net:address",
         "//lib/wire:envelope",
         "//lib/wire:proto",

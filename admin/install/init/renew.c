@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
@@ -13,7 +12,7 @@
 #include "admin/client/call.h"
 #include "admin/client/target.h"
 #include "admin/install/init/compare.h"
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "lib/wire/torc.pb-c.h"
 
 enum { ASK_MS = 1000, PAUSE_MS = 100, DIFFERENCES_SIZE = 1024 };
@@ -304,9 +303,7 @@ enum admin_renew_outcome admin_renew(struct admin_map_spec *spec,
                                .caller = admin_caller_new(&spec->cluster),
                                .reason = ret_reason,
                                .reason_size = reason_size};
-    ssize_t got = getrandom(&renewal.token, sizeof(renewal.token), 0);
-    /* getrandom returns up to 256 bytes at once. */
-    TORC_ASSERT(got == (ssize_t)sizeof(renewal.token));
+    base_entropy_fill(&renewal.token, sizeof(renewal.token));
     enum admin_renew_outcome outcome = renew(&renewal);
     if (outcome == ADMIN_RENEW_DONE && renewal.made_ms > 1)
         spec->made_ms = renewal.made_ms - 1;

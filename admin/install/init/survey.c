@@ -22,21 +22,15 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
 {
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope envelope;
-    struct admin_question question = {.address = node->address,
-                                      .type = WIRE_TYPE_STATUS_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_STATUS,
-                                      .timeout_ms = SURVEY_TIMEOUT_MS};
+    Torc__Wire__StatusReply *reply;
     memset(ret_answer, 0, sizeof(*ret_answer));
-    ret_answer->status = admin_caller_ask(caller, &question, &envelope);
+    ret_answer->status = admin_caller_ask_status(caller, node->address, 0 /* node */, &request,
+                                                 SURVEY_TIMEOUT_MS, &envelope, &reply);
     if (ret_answer->status != TORC_OK) {
         ret_answer->failure = admin_caller_failure(caller, ret_answer->status);
         return;
     }
-    Torc__Wire__StatusReply *reply =
-        torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    if (reply == NULL || reply->storage.len != WIRE_ID_SIZE ||
-        !cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
+    if (reply->storage.len != WIRE_ID_SIZE || !cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
         !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE)) {
         ret_answer->status = TORC_MALFORMED;
     } else {
@@ -50,8 +44,7 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
         ret_answer->level_max = reply->level_max;
         ret_answer->level = reply->level;
     }
-    if (reply != NULL)
-        torc__wire__status_reply__free_unpacked(reply, NULL);
+    torc__wire__status_reply__free_unpacked(reply, NULL);
 }
 
 /* Asks for the facts that the answer to MAP_REQUEST has beside the map. */

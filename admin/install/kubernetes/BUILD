@@ -37,6 +37,7 @@ cc_library(
         "//admin/install/init",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:whole_file",
         "//lib/net:key",
         "//ring/cluster",
         "//router/tls:facts",

@@ -14,6 +14,7 @@
 #include "admin/install/init/saved.h"
 #include "admin/install/kubernetes/api.h"
 #include "admin/install/kubernetes/round.h"
+#include "lib/base/whole_file.h"
 #include "lib/net/small_file.h"
 
 enum { FILES_MAX = 2, FILE_SIZE_MAX = 96 << 10, CODED_SIZE_MAX = FILE_SIZE_MAX / 3 * 4 };
@@ -62,14 +63,11 @@ static int add_file(json_t *data, const char *dir, const char *name)
 {
     static uint8_t coded[CODED_SIZE_MAX + 1];
     char path[PATH_MAX];
-    FILE *file = fopen(path_of(dir, name, path), "re");
-    if (file == NULL)
+    size_t size;
+    if (!base_whole_file_read(path_of(dir, name, path), plain, sizeof(plain), &size))
         return admin_fail("cannot read %s: %s", path, strerror(errno));
-    size_t size = fread(plain, 1, sizeof(plain), file);
-    bool is_whole = !ferror(file) && size <= FILE_SIZE_MAX;
-    fclose(file);
-    if (!is_whole)
-        return admin_fail("%s cannot be read, or has more than %d bytes", path, FILE_SIZE_MAX);
+    if (size > FILE_SIZE_MAX)
+        return admin_fail("%s has more than %d bytes", path, FILE_SIZE_MAX);
     EVP_EncodeBlock(coded, plain, (int)size);
     json_object_set_new(data, name, json_string((const char *)coded));
     return 0;

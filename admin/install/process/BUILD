@@ -10,5 +10,8 @@ cc_library(
         "//admin/install/setup:__pkg__",
         "//tests:__subpackages__",
     ],
-    deps = ["//lib/base"],
+    deps = [
+        "//lib/base",
+        "//lib/base:whole_file",
+    ],
 )

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/whole_file.h"
 
 enum { PROC_TEXT_SIZE_MAX = 4096, TAIL_BYTES_MAX = 16384 };
 
@@ -19,15 +20,11 @@ static size_t proc_read(pid_t pid, const char *name, char *buffer, size_t buffer
 {
     char path[64];
     snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    ssize_t size = read(fd, buffer, buffer_size - 1);
-    close(fd);
-    if (size < 0)
+    size_t size;
+    if (!base_whole_file_read(path, buffer, buffer_size - 1, &size))
         size = 0;
     buffer[size] = '\0';
-    return (size_t)size;
+    return size;
 }
 
 /*

@@ -22,18 +22,9 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
 {
     struct survey *survey = context;
     const struct cluster_map_node *node = &survey->rotation->map.nodes[index];
-    Torc__Wire__Diagnose request = TORC__WIRE__DIAGNOSE__INIT;
-    request.wants_callers = true;
-    const struct admin_question question = {.address = node->address,
-                                            .type = WIRE_TYPE_DIAGNOSE,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_DIAGNOSTICS,
-                                            .timeout_ms = ASK_MS};
-    struct wire_envelope answer;
-    if (status_of(survey->rotation, index) != NULL &&
-        admin_caller_ask(caller, &question, &answer) == TORC_OK)
-        survey->answers[index] =
-            torc__wire__diagnostics__unpack(NULL, answer.body.size, answer.body.data);
+    if (status_of(survey->rotation, index) != NULL)
+        (void)!admin_caller_ask_diagnostics(caller, node->address, true /* wants_callers */, ASK_MS,
+                                            &survey->answers[index]);
 }
 
 const char *admin_rotate_holder(enum access_role role)

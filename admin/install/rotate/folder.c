@@ -1,6 +1,5 @@
 #include "admin/install/rotate/folder.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -97,17 +96,6 @@ int admin_rotate_folder_open(struct admin_rotate_folder *folder, const char *pro
     return read_taken(folder);
 }
 
-static bool remove_folder(const char *dir)
-{
-    DIR *entries = opendir(dir);
-    if (entries == NULL)
-        return errno == ENOENT;
-    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;)
-        unlinkat(dirfd(entries), entry->d_name, 0);
-    closedir(entries);
-    return rmdir(dir) == 0;
-}
-
 int admin_rotate_folder_make(const struct admin_rotate_folder *folder)
 {
     struct stat facts;
@@ -130,8 +118,8 @@ static int end(const struct admin_rotate_folder *folder)
 {
     char ended[PATH_MAX];
     snprintf(ended, sizeof(ended), "%s.ended", folder->own);
-    if (!remove_folder(ended) || rename(folder->own, ended) != 0 ||
-        !base_directory_sync(folder->profile) || !remove_folder(ended))
+    if (!admin_cluster_folder_remove(ended) || rename(folder->own, ended) != 0 ||
+        !base_directory_sync(folder->profile) || !admin_cluster_folder_remove(ended))
         return admin_fail("cannot delete %s: %s", folder->own, strerror(errno));
     return 0;
 }

@@ -6,7 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/level.h"
 #include "admin/install/setup/run.h"
-#include "lib/net/fields.h"
+#include "lib/base/hex.h"
 #include "shard/store/driver/directory.h"
 
 static const struct store_directory_expectation expectation = {.feature_level_max = UINT32_MAX,
@@ -56,7 +56,7 @@ int admin_setup_data_look(const struct admin_setup_process *node,
     if (status == TORC_OK && memcmp(superblock.cluster_id, cluster->cluster, STORE_ID_SIZE) != 0)
         return admin_refuse("%s has a node of another cluster, %s; give that cluster's invite, or "
                             "another directory with --data",
-                            node->dir, net_fields_hex(superblock.cluster_id, STORE_ID_SIZE, id));
+                            node->dir, base_hex_write(superblock.cluster_id, STORE_ID_SIZE, id));
     if (status == TORC_NOT_FOUND)
         return admin_refuse("%s has other files than those of a node, and only an empty directory "
                             "is formatted; empty it, or give another one with --data",
@@ -69,7 +69,7 @@ static int format(const struct admin_setup_machine *machine, const struct admin_
 {
     const struct net_file_owner *owner = &machine->users[ADMIN_SETUP_NODE].owner;
     char id[2 * NET_CLUSTER_ID_SIZE + 1];
-    net_fields_hex(cluster->cluster, NET_CLUSTER_ID_SIZE, id);
+    base_hex_write(cluster->cluster, NET_CLUSTER_ID_SIZE, id);
     if (admin_setup_stop(machine, node) != 0 || admin_setup_make_dir(node->dir, owner) != 0)
         return 1;
     const char *const words[] = {

@@ -8,7 +8,7 @@
 #include "admin/install/cluster/retired.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/run.h"
-#include "lib/net/fields.h"
+#include "lib/base/hex.h"
 #include "router/tls/facts.h"
 #include "router/tls/inspect.h"
 
@@ -116,8 +116,8 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
         return admin_refuse("%s belongs to another cluster, %s, and the invite is for %s. Check "
                             "the machine and the profile. To give the machine's cluster up, run "
                             "`torc-setup stop`, and delete this directory and the nodes' data",
-                            machine->etc, net_fields_hex(found.cluster, NET_CLUSTER_ID_SIZE, text),
-                            net_fields_hex(invite->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+                            machine->etc, base_hex_write(found.cluster, NET_CLUSTER_ID_SIZE, text),
+                            base_hex_write(invite->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
     struct comparison both;
     bool is_successor = false;
     compare(machine, invite, &both);

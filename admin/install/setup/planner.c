@@ -1,6 +1,7 @@
 #include "admin/install/setup/planner.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/cluster/map.h"
 
 enum { PAIR_CPUS = 4, PAIRS_MAX = 8, LONE_ROUTER_CPUS = 2, REPLICAS = 3 };
@@ -25,11 +26,6 @@ static uint64_t clamp(uint64_t value, uint64_t least, uint64_t most)
     return value < least ? least : value > most ? most : value;
 }
 
-static uint64_t rest_of(uint64_t all, uint64_t taken)
-{
-    return all > taken ? all - taken : 0;
-}
-
 /* All directories get equally many nodes, so the smallest share of a disk decides. */
 static uint64_t nodes_per_directory(const struct admin_setup_resources *resources)
 {
@@ -51,7 +47,7 @@ static uint64_t count_nodes(const struct admin_setup_resources *resources, const
     uint64_t nodes = clamp(resources->cpus / PAIR_CPUS, 1, PAIRS_MAX);
     limit(&nodes,
           resources->routers == ADMIN_SETUP_UNSET ? processes / 2
-                                                  : rest_of(processes, resources->routers),
+                                                  : base_excess(processes, resources->routers),
           MEMORY_REASON, ret_reason);
     limit(&nodes, disks * nodes_per_directory(resources),
           "each node needs 16 GiB of a disk, of which 4 GiB are free", ret_reason);
@@ -81,7 +77,7 @@ struct admin_setup_counts admin_setup_planner_count(const struct admin_setup_res
     counts.routers = counts.nodes > 0
                          ? clamp(resources->cpus / PAIR_CPUS, 1, PAIRS_MAX)
                          : clamp(resources->cpus / LONE_ROUTER_CPUS, 1, ADMIN_SETUP_ROUTERS_MAX);
-    limit(&counts.routers, rest_of(resources->memory / PROCESS_MEMORY, counts.nodes),
+    limit(&counts.routers, base_excess(resources->memory / PROCESS_MEMORY, counts.nodes),
           counts.reason != NULL ? counts.reason : MEMORY_REASON, &counts.reason);
     return counts;
 }

@@ -26,6 +26,7 @@ cc_library(
         "//admin/services/frame",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/base:thread",
         "//lib/base:uv",
         "//lib/http",

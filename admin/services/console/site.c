@@ -1,12 +1,11 @@
 #include "admin/services/console/site.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/random.h>
 
 #include "admin/services/console/files.h"
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
+#include "lib/base/hex.h"
 
 /* Trusted types make the browser refuse innerHTML and its like, so stored text cannot become markup even by
  * a mistake in the page. */
@@ -18,11 +17,9 @@ const char admin_site_policy[] = "default-src 'none'; script-src 'self'; style-s
 void admin_site_init(struct admin_site *site)
 {
     uint8_t bytes[ADMIN_SITE_TOKEN_DIGITS / 2];
-    ssize_t drawn = getrandom(bytes, sizeof(bytes), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(bytes));
+    base_entropy_fill(bytes, sizeof(bytes));
     *site = (struct admin_site){.usage = base_bytes_text("null")};
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        snprintf(site->token + 2 * i, 3, "%02x", bytes[i]);
+    base_hex_write(bytes, sizeof(bytes), site->token);
 }
 
 /* A foreign page can let its own host name resolve to 127.0.0.1, but its requests then carry that name.

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "admin/cli/report.h"
 #include "admin/services/console/fields.h"
@@ -14,6 +13,7 @@
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/txn/ask.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 
 enum { TXN_SHARDS_MAX = 16, TXNS_SHOWN_MAX = 50, HOT_SHOWN_MAX = 20, GAP_MS_MAX = 2500 };
 enum { NAMING_INTERVAL_MS = 60000 }; /* Naming reads thousands of keys. */
@@ -133,13 +133,6 @@ void admin_watch_close(struct admin_watch *watch)
     json_decref(watch->names);
 }
 
-static uint64_t wall_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* Commands in the advice must name a node that answers. The one on the command line may be the dead one. */
 static void address_renew(struct admin_watch *watch)
 {
@@ -211,7 +204,7 @@ static void traffic_add(struct admin_watch *watch, json_t *state)
 
 char *admin_watch_look(struct admin_watch *watch)
 {
-    uint64_t at_ms = wall_ms();
+    uint64_t at_ms = base_clock_ms(CLOCK_REALTIME);
     admin_view_refresh(&watch->view);
     address_renew(watch);
     json_t *state = admin_health_is_known(&watch->view.status)
@@ -240,7 +233,7 @@ char *admin_watch_look(struct admin_watch *watch)
 char *admin_watch_usage(struct admin_watch *watch)
 {
     const struct admin_status *status = &watch->view.status;
-    uint64_t at_ms = wall_ms();
+    uint64_t at_ms = base_clock_ms(CLOCK_REALTIME);
     /* A node has probably just died. Waiting for it again would keep the news from the page for seconds. */
     if (watch->slow_looks == 1)
         return NULL;

@@ -19,6 +19,7 @@ cc_library(
         "//admin/services/frame",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/base:thread",
         "//lib/collection",
         "//lib/net:address",

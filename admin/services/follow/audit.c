@@ -5,6 +5,7 @@
 #include "admin/data/source/reply.h"
 #include "lib/base/hash.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "router/dispatch/commands.h"
 
 #define BIT(class) (1U << ADMIN_AUDIT_##class)
@@ -72,7 +73,7 @@ static const struct rule events[] = {
 
 static unsigned rule_find(const struct rule *rules, struct base_bytes name)
 {
-    while (rules->name != NULL && !admin_source_text_is(name, rules->name))
+    while (rules->name != NULL && !base_slice_is(name, rules->name))
         rules++;
     return rules->classes;
 }
@@ -95,12 +96,6 @@ static unsigned command_classes(struct base_bytes name)
 }
 
 /* ---- INFO ---- */
-
-static uint64_t part_number(struct base_bytes value, const char *name)
-{
-    uint64_t number;
-    return base_number_read_unsigned(admin_source_info_part(value, name), &number) ? number : 0;
-}
 
 static struct admin_audit_look counts_read(struct base_bytes info)
 {
@@ -130,18 +125,19 @@ struct admin_audit_look admin_audit_look_of(struct base_bytes info)
     struct admin_audit_look look = counts_read(info);
     struct base_bytes name, value;
     while (admin_source_info_next(&info, &name, &value)) {
-        if (!admin_source_text_skip(&name, "cmdstat_"))
+        if (!base_slice_skip(&name, "cmdstat_"))
             continue;
         const unsigned classes = command_classes(name);
         look.has_calls = true;
         /* A command that fails may have written first, so only a failed CONFIG SET does not count. */
-        const uint64_t calls = part_number(value, "calls") -
-                               (classes == BIT(CONFIG) ? part_number(value, "failed_calls") : 0);
+        const uint64_t calls =
+            admin_source_info_part_number(value, "calls") -
+            (classes == BIT(CONFIG) ? admin_source_info_part_number(value, "failed_calls") : 0);
         for (unsigned i = 0; i < ADMIN_AUDIT_CLASS_COUNT; i++)
             look.calls[i] += (classes >> i & 1) * calls;
         /* After CONFIG RESETSTAT, other counts may reach their old values again. The reset counts itself. */
-        if (admin_source_text_is(name, "config|resetstat"))
-            look.calls[ADMIN_AUDIT_CONFIG] += 1 + part_number(value, "usec");
+        if (base_slice_is(name, "config|resetstat"))
+            look.calls[ADMIN_AUDIT_CONFIG] += 1 + admin_source_info_part_number(value, "usec");
     }
     return look;
 }
@@ -162,12 +158,12 @@ void admin_audit_configure(struct admin_audit *audit, struct base_bytes letters)
 
 bool admin_audit_hear(struct admin_audit *audit, struct base_bytes event)
 {
-    if (admin_source_text_is(event, "keymiss"))
+    if (base_slice_is(event, "keymiss"))
         return false;
-    if (admin_source_text_is(event, "expired"))
+    if (base_slice_is(event, "expired"))
         audit->proven |= BIT(EXPIRY);
     /* An expiry is no change of a client, so it must not vouch for one. */
-    if (admin_source_text_is(event, "expired") || admin_source_text_is(event, "hexpired"))
+    if (base_slice_is(event, "expired") || base_slice_is(event, "hexpired"))
         return true;
     unsigned classes = rule_find(events, event);
     if (classes == 0)

@@ -8,6 +8,7 @@
 #include "admin/data/source/keys.h"
 #include "admin/services/follow/finish_int.h"
 #include "lib/base/key.h"
+#include "lib/base/slice.h"
 
 enum { COUNT_PATIENCE_MS = 2000, COUNT_POLL_MS = 25 };
 
@@ -32,7 +33,7 @@ static struct base_bytes library_field(struct admin_source_reply library, const 
 {
     struct admin_source_reply name, value;
     while (admin_source_reply_next(&library, &name) && admin_source_reply_next(&library, &value)) {
-        if (admin_source_text_is(name.text, field))
+        if (base_slice_is(name.text, field))
             return value.text;
     }
     return base_bytes_text("");

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 enum step {
     TYPE,
@@ -109,24 +110,24 @@ static struct base_bytes number_word(uint64_t number, char text[BASE_NUMBER_SIZE
 static void word_add(struct admin_contents *contents, struct base_bytes word)
 {
     size_t at = 0;
-    if (admin_source_text_is(word, "names")) {
+    if (base_slice_is(word, "names")) {
         for (size_t i = 0; i < contents->asked; i++) {
             word = name_next(contents, &at);
             base_builder_append(&contents->words, base_bytes_of(&word, sizeof(word)));
         }
         return;
     }
-    if (admin_source_text_is(word, "key"))
+    if (base_slice_is(word, "key"))
         word = contents->key;
-    else if (admin_source_text_is(word, "group"))
+    else if (base_slice_is(word, "group"))
         word = name_next(contents, &at);
-    else if (admin_source_text_is(word, "cursor"))
+    else if (base_slice_is(word, "cursor"))
         word = base_builder_bytes(&contents->cursor);
-    else if (admin_source_text_is(word, "count"))
+    else if (base_slice_is(word, "count"))
         word = number_word(contents->asked, contents->numbers[0]);
-    else if (admin_source_text_is(word, "first"))
+    else if (base_slice_is(word, "first"))
         word = number_word(contents->index, contents->numbers[0]);
-    else if (admin_source_text_is(word, "last"))
+    else if (base_slice_is(word, "last"))
         word = number_word(contents->index + contents->asked - 1, contents->numbers[1]);
     base_builder_append(&contents->words, base_bytes_of(&word, sizeof(word)));
 }
@@ -148,7 +149,7 @@ struct admin_follow_words admin_contents_ask(struct admin_contents *contents, si
     contents->asked = step == STRING ? contents->part_size : elements < most ? elements : most;
     contents->words.size = 0;
     for (struct base_bytes rest = base_bytes_text(reads[step]); rest.size > 0;)
-        word_add(contents, admin_source_split(&rest, ' '));
+        word_add(contents, base_slice_split(&rest, ' '));
     return (struct admin_follow_words){(const void *)contents->words.data,
                                        contents->words.size / sizeof(struct base_bytes)};
 }
@@ -161,7 +162,7 @@ static bool field_counts(struct base_bytes name)
     static const char *const names[] = {"name", "last-delivered-id", "last-generated-id",
                                         "max-deleted-entry-id", "entries-added"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (admin_source_text_is(name, names[i]))
+        if (base_slice_is(name, names[i]))
             return true;
     }
     return false;
@@ -245,7 +246,7 @@ static enum step type_step(struct base_bytes type)
         [STRING_SIZE] = "string", [LIST] = "list",      [SORTED_SET] = "zset",
         [SET_SIZE] = "set",       [HASH_SIZE] = "hash", [STREAM_HEAD] = "stream"};
     enum step step = TYPE;
-    while (step < END && (types[step] == NULL || !admin_source_text_is(type, types[step])))
+    while (step < END && (types[step] == NULL || !base_slice_is(type, types[step])))
         step++;
     return step; /* END: the key has just expired on both sides. */
 }
@@ -263,7 +264,7 @@ static enum step members_step(const struct admin_contents *contents, enum step s
 {
     if (contents->name_count > 0)
         return scan + 1;
-    return admin_source_text_is(base_builder_bytes(&contents->cursor), "0") ? END : scan;
+    return base_slice_is(base_builder_bytes(&contents->cursor), "0") ? END : scan;
 }
 
 /* Moves the cursor behind the page's last id. False: the range has ended, and the cursor is ready for another one. */
@@ -273,7 +274,7 @@ static bool range_continues(struct admin_contents *contents, const struct torc_v
     const struct base_bytes last = page->count == contents->asked
                                        ? text_of(&page->items[page->count - 1].items[0])
                                        : base_bytes_text(highest);
-    bool continues = !admin_source_text_is(last, highest);
+    bool continues = !base_slice_is(last, highest);
     contents->cursor.size = 0;
     base_builder_text(&contents->cursor, continues ? "(" : "0");
     if (continues)

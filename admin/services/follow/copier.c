@@ -3,7 +3,6 @@
  * keys that notifications name again. README.md says when a copy is stale.
  */
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
@@ -14,7 +13,7 @@
 #include "admin/services/follow/sweep.h"
 #include "admin/services/frame/log.h"
 #include "admin/services/frame/service.h"
-#include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 
 enum {
     TURN_MS = 100, /* A key that keeps changing is copied at most so often. */
@@ -389,8 +388,7 @@ static enum admin_follow_outcome position_take(struct copier *copier)
         return ADMIN_FOLLOW_STOPPED;
     }
     struct admin_follow_position *next = &copier->next;
-    const ssize_t size = getrandom(&run_id, sizeof(run_id), 0);
-    TORC_ASSERT(size == sizeof(run_id));
+    base_entropy_fill(&run_id, sizeof(run_id));
     *next = site->position;
     const bool keeps_copies =
         !admin_follow_site_has_recovered(site) &&

@@ -9,6 +9,7 @@
 #include "admin/services/follow/effect.h"
 #include "admin/services/frame/service.h"
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 enum {
     COMMANDS_MAX = 2000, /* As for the applier. */
@@ -74,8 +75,8 @@ static size_t piece_take(const struct copier *copier, struct base_bytes *rest,
         struct admin_source_scan scan = {0, 0};
         struct admin_source_reply command;
         size_t used = 0;
-        enum admin_source_parsed parsed = admin_source_reply_read(&scan, *rest, &command, &used);
-        TORC_ASSERT(parsed == ADMIN_SOURCE_WHOLE);
+        enum router_token_result parsed = admin_source_reply_read(&scan, *rest, &command, &used);
+        TORC_ASSERT(parsed == ROUTER_TOKEN_WHOLE);
         if (count == 0)
             *ret_first = command;
         base_builder_append(piece, base_bytes_of(rest->data, used));
@@ -92,9 +93,9 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
     struct admin_source_reply name = {.number = 0}, key = name;
     (void)admin_source_show(base_bytes_text(site->trouble), reason);
     if (admin_source_reply_next(&command, &name) && admin_source_reply_next(&command, &key) &&
-        admin_source_text_is(name.text, "XGROUP"))
+        base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
-    if (admin_source_text_is(name.text, "FUNCTION"))
+    if (base_slice_is(name.text, "FUNCTION"))
         snprintf(site->trouble, sizeof(site->trouble),
                  "a library of the source's functions cannot be copied: %s. Change it there, and "
                  "run this command again",

@@ -11,6 +11,7 @@
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/scope.h"
 #include "lib/base/key.h"
+#include "lib/base/slice.h"
 
 enum {
     PAGE_KEYS = 1000,
@@ -253,7 +254,7 @@ enum admin_follow_outcome admin_copier_functions_copy(struct copier_primary *pri
         while (admin_source_reply_next(&library, &name) &&
                admin_source_reply_next(&library, &value)) {
             words[2] = value.text;
-            if (admin_source_text_is(name.text, "library_code"))
+            if (base_slice_is(name.text, "library_code"))
                 admin_effect_write(words, 3, batch);
         }
     }

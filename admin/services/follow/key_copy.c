@@ -5,6 +5,7 @@
 #include "admin/services/follow/effect.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/slice.h"
 #include "router/rdb/value.h"
 
 enum step {
@@ -104,27 +105,27 @@ static void word_push(struct admin_key_copy *copy, struct base_bytes word)
 static void word_add(struct admin_key_copy *copy, struct base_bytes word)
 {
     struct admin_source_reply pairs = copy->items, field, value;
-    if (admin_source_text_is(word, "fields")) {
+    if (base_slice_is(word, "fields")) {
         word_push(copy, number_word((uint64_t)pairs.number / 2, copy->numbers[0]));
         while (admin_source_reply_next(&pairs, &field) && admin_source_reply_next(&pairs, &value))
             word_push(copy, field.text);
         return;
     }
-    if (admin_source_text_is(word, "key"))
+    if (base_slice_is(word, "key"))
         word = copy->key;
-    else if (admin_source_text_is(word, "length"))
+    else if (base_slice_is(word, "length"))
         word = base_bytes_text(types[copy->type].length);
-    else if (admin_source_text_is(word, "group"))
+    else if (base_slice_is(word, "group"))
         word = copy->group;
-    else if (admin_source_text_is(word, "cursor"))
+    else if (base_slice_is(word, "cursor"))
         word = base_builder_bytes(&copy->cursor);
-    else if (admin_source_text_is(word, "count"))
+    else if (base_slice_is(word, "count"))
         word = number_word(copy->count, copy->numbers[0]);
-    else if (admin_source_text_is(word, "first"))
+    else if (base_slice_is(word, "first"))
         word = number_word(copy->index, copy->numbers[0]);
-    else if (admin_source_text_is(word, "last"))
+    else if (base_slice_is(word, "last"))
         word = number_word(copy->index + copy->count - 1, copy->numbers[1]);
-    else if (admin_source_text_is(word, "expiry"))
+    else if (base_slice_is(word, "expiry"))
         word = number_word((uint64_t)copy->expiry_ms, copy->numbers[0]);
     word_push(copy, word);
 }
@@ -140,8 +141,8 @@ static void words_begin(struct admin_key_copy *copy, const char *pattern, va_lis
 {
     copy->words.size = 0;
     for (struct base_bytes rest = base_bytes_text(pattern); rest.size > 0;) {
-        const struct base_bytes word = admin_source_split(&rest, ' ');
-        if (arguments != NULL && admin_source_text_is(word, "?"))
+        const struct base_bytes word = base_slice_split(&rest, ' ');
+        if (arguments != NULL && base_slice_is(word, "?"))
             word_push(copy, va_arg(*arguments, struct base_bytes));
         else
             word_add(copy, word);
@@ -185,7 +186,7 @@ static struct admin_source_reply field_of(struct admin_source_reply map, const c
 {
     struct admin_source_reply name, value;
     while (admin_source_reply_next(&map, &name) && admin_source_reply_next(&map, &value)) {
-        if (admin_source_text_is(name.text, field))
+        if (base_slice_is(name.text, field))
             return value;
     }
     return (struct admin_source_reply){.type = ADMIN_SOURCE_NULL};
@@ -254,11 +255,11 @@ static bool payload_fits(struct base_bytes payload)
 static enum step type_take(struct admin_key_copy *copy, struct base_bytes name,
                            struct base_builder *out)
 {
-    if (admin_source_text_is(name, "none"))
+    if (base_slice_is(name, "none"))
         return abandon(copy, out);
-    while (copy->type < TYPE_COUNT && !admin_source_text_is(name, types[copy->type].name))
+    while (copy->type < TYPE_COUNT && !base_slice_is(name, types[copy->type].name))
         copy->type++;
-    copy->is_stream = admin_source_text_is(name, "stream");
+    copy->is_stream = base_slice_is(name, "stream");
     return copy->type < TYPE_COUNT ? EXPIRY_TIME : UNFIT;
 }
 
@@ -308,8 +309,8 @@ static enum step range_take(struct admin_key_copy *copy, struct admin_source_rep
 
 static enum step scan_continue(struct admin_key_copy *copy, struct base_builder *out)
 {
-    return admin_source_text_is(base_builder_bytes(&copy->cursor), "0") ? conclude(copy, out)
-                                                                        : types[copy->type].first;
+    return base_slice_is(base_builder_bytes(&copy->cursor), "0") ? conclude(copy, out)
+                                                                 : types[copy->type].first;
 }
 
 /* A scan may return an element twice, which SADD and HSET take. */
@@ -383,8 +384,8 @@ static enum step consumers_take(struct admin_key_copy *copy, struct admin_source
 static bool range_continues(struct admin_key_copy *copy, struct admin_source_reply page)
 {
     return page_measure(copy, page, (uint64_t)page.number) &&
-           !admin_source_text_is(base_builder_bytes(&copy->cursor),
-                                 "(18446744073709551615-18446744073709551615");
+           !base_slice_is(base_builder_bytes(&copy->cursor),
+                          "(18446744073709551615-18446744073709551615");
 }
 
 static enum step pending_take(struct admin_key_copy *copy, struct admin_source_reply page,
@@ -436,8 +437,8 @@ static bool id_is_below(struct base_bytes id, struct base_bytes other)
 {
     for (int i = 0; i < 2; i++) {
         uint64_t part = 0, other_part = 0;
-        (void)base_number_read_unsigned(admin_source_split(&id, '-'), &part);
-        (void)base_number_read_unsigned(admin_source_split(&other, '-'), &other_part);
+        (void)base_number_read_unsigned(base_slice_split(&id, '-'), &part);
+        (void)base_number_read_unsigned(base_slice_split(&other, '-'), &other_part);
         if (part != other_part)
             return part < other_part;
     }
@@ -455,7 +456,7 @@ static enum step head_take(struct admin_key_copy *copy, struct admin_source_repl
     const uint64_t count = has_counts ? (uint64_t)added.number : copy->index;
     struct base_bytes top = base_builder_bytes(&copy->cursor);
     struct admin_source_reply groups = copy->items, group;
-    (void)admin_source_text_skip(&top, "(");
+    (void)base_slice_skip(&top, "(");
     if (id_is_below(last, top) || count < copy->index)
         return abandon(copy, out);
     command_write(
@@ -489,11 +490,11 @@ static enum step error_take(struct admin_key_copy *copy, struct admin_copy_rules
                             struct base_bytes error, struct base_builder *out)
 {
     struct base_bytes rest = error;
-    const struct base_bytes code = admin_source_split(&rest, ' ');
-    if (admin_source_text_is(code, "WRONGTYPE") || admin_source_text_is(code, "NOGROUP") ||
-        admin_source_text_is(rest, "no such key"))
+    const struct base_bytes code = base_slice_split(&rest, ' ');
+    if (base_slice_is(code, "WRONGTYPE") || base_slice_is(code, "NOGROUP") ||
+        base_slice_is(rest, "no such key"))
         return abandon(copy, out);
-    if (!admin_source_text_is(code, "ERR") && !admin_source_text_is(code, "NOPERM"))
+    if (!base_slice_is(code, "ERR") && !base_slice_is(code, "NOPERM"))
         return FAILED;
     switch (copy->step) {
     case EXPIRY_TIME:

@@ -19,6 +19,7 @@
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 enum {
     PAGE_KEYS = 128,
@@ -414,7 +415,7 @@ static bool may_have_run_undefined(struct finish_primary *primary)
     if (admin_finish_ask(primary, &reply, "INFO commandstats") != TORC_OK)
         return true;
     while (admin_source_info_next(&reply.text, &name, &value)) {
-        if (admin_source_text_skip(&name, "cmdstat_") && admin_scope_may_be_undefined(name))
+        if (base_slice_skip(&name, "cmdstat_") && admin_scope_may_be_undefined(name))
             return true;
     }
     return false;

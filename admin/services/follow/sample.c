@@ -10,6 +10,7 @@
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 #include "lib/base/word.h"
 
 enum {
@@ -89,12 +90,6 @@ struct sample {
     size_t read_count;
 };
 
-static uint64_t part_number(struct base_bytes value, const char *name)
-{
-    uint64_t number;
-    return base_number_read_unsigned(admin_source_info_part(value, name), &number) ? number : 0;
-}
-
 struct admin_keyspace admin_keyspace_read(struct base_bytes info,
                                           const struct admin_exclusions *exclusions)
 {
@@ -106,16 +101,17 @@ struct admin_keyspace admin_keyspace_read(struct base_bytes info,
             !base_number_read_unsigned(base_bytes_of(name.data + 2, name.size - 2), &database))
             continue;
         if (admin_exclusions_have_database(exclusions, database)) {
-            keyspace.excluded_count += part_number(value, "keys");
+            keyspace.excluded_count += admin_source_info_part_number(value, "keys");
             continue;
         }
-        keyspace.key_count += part_number(value, "keys");
-        keyspace.expiring_count += part_number(value, "expires");
+        keyspace.key_count += admin_source_info_part_number(value, "keys");
+        keyspace.expiring_count += admin_source_info_part_number(value, "expires");
         if (database < BASE_DATABASES_MAX)
-            keyspace.keys[database] = part_number(value, "keys");
+            keyspace.keys[database] = admin_source_info_part_number(value, "keys");
         /* Redis has the first name, and Valkey the second. */
-        keyspace.has_timed_fields |= part_number(value, "subexpiry") > 0 ||
-                                     part_number(value, "keys_with_volatile_items") > 0;
+        keyspace.has_timed_fields |=
+            admin_source_info_part_number(value, "subexpiry") > 0 ||
+            admin_source_info_part_number(value, "keys_with_volatile_items") > 0;
     }
     return keyspace;
 }
@@ -276,7 +272,7 @@ static struct admin_follow_command *read_add(struct sample *sample, const struct
 
 static bool fits(const struct probe *probe, const struct key *key)
 {
-    return (probe->type == NULL || admin_source_text_is(key->type, probe->type)) &&
+    return (probe->type == NULL || base_slice_is(key->type, probe->type)) &&
            (probe->kind == PROBE_SMALL || !key->is_large);
 }
 
@@ -298,7 +294,7 @@ static enum torc_status keys_examine(struct sample *sample, struct key *keys, si
         keys[taken].is_large =
             !base_number_read_unsigned(text, &size) || size > COLLECTION_SIZE_MAX;
         if (keys[taken].is_large ||
-            (admin_source_text_is(keys[taken].type, "string") && size > STRING_READ_SIZE))
+            (base_slice_is(keys[taken].type, "string") && size > STRING_READ_SIZE))
             size = STRING_READ_SIZE;
         sum += size;
     }
@@ -324,7 +320,7 @@ static void reads_list(struct sample *sample, struct key *keys)
     sample->read_count = 0;
     for (struct key *key = keys; text_next(&all_drawn, &drawn); key++) {
         /* The bytes of a HyperLogLog depend on the server's settings. */
-        if (admin_source_text_is(key->type, "string") && admin_source_text_is(drawn, "HYLL"))
+        if (base_slice_is(key->type, "string") && base_slice_is(drawn, "HYLL"))
             key->type.size = 0;
         for (size_t p = 0; p < sizeof(probes) / sizeof(probes[0]); p++) {
             /* Servers differ in whether they count a field that has expired and is not removed yet. */

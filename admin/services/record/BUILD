@@ -42,6 +42,7 @@ cc_library(
         "//admin/services/frame:report",
         "//lib/access",
         "//lib/base",
+        "//lib/base:system",
         "//lib/wire:proto",
         "//ring",
         "//ring/cluster",

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/hash.h"
+#include "lib/base/search.h"
 #include "ring/token.h"
 
 enum {
@@ -130,15 +131,7 @@ void recorder_names_sort(struct recorder_names *names)
 
 size_t recorder_names_of_node(const struct recorder_names *names, uint32_t node_at)
 {
-    size_t low = 0, high = names->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (names->list[middle].rank >> RANK_NODE_SHIFT < node_at)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, names->count, names->list[i].rank >> RANK_NODE_SHIFT < node_at);
 }
 
 bool recorder_names_next_range(struct recorder_names *names)

@@ -3,8 +3,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/random.h>
-#include <time.h>
 
 #include "admin/cli/report.h"
 #include "admin/data/cut/cut.h"
@@ -16,6 +14,8 @@
 #include "admin/services/record/upkeep.h"
 #include "admin/services/record/workers.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
+#include "lib/base/entropy.h"
 #include "lib/base/hash.h"
 #include "lib/base/units.h"
 
@@ -96,14 +96,6 @@ static void pause_for(struct service *service, uint64_t ms)
 
 /* ---- The archive ---- */
 
-static uint64_t random_number(void)
-{
-    uint64_t number;
-    ssize_t drawn = getrandom(&number, sizeof(number), 0);
-    TORC_ASSERT(drawn == sizeof(number));
-    return number;
-}
-
 /* The cluster map takes only a short text in ASCII. The hash keeps two long names apart. */
 static void name_make(const struct recorder_order *order, char name[CLUSTER_SOURCE_SIZE])
 {
@@ -156,7 +148,7 @@ static int archive_try(struct service *service)
     service->newest = span.newest;
     /* An archive in a bucket may be a copy from another store. */
     if (status == TORC_OK && (span.newest == 0 || admin_objects_is_remote(objects->location))) {
-        snprintf(probe, sizeof(probe), "probe-%016" PRIx64, random_number());
+        snprintf(probe, sizeof(probe), "probe-%016" PRIx64, base_entropy_number());
         if (admin_objects_probe(objects, probe) != ADMIN_OBJECTS_OK) {
             memcpy(service->failure, objects->failure, sizeof(service->failure));
             return GOES_ON;
@@ -293,9 +285,8 @@ static void on_note(void *context, const char *event, bool is_warning, const cha
 
 static int64_t suspended_ms(void)
 {
-    struct timespec up;
-    clock_gettime(CLOCK_BOOTTIME, &up);
-    return up.tv_sec * 1000 + up.tv_nsec / 1000000 - (int64_t)(admin_cut_now_us() / 1000);
+    int64_t up_ms = (int64_t)base_clock_ms(CLOCK_BOOTTIME);
+    return up_ms - (int64_t)(admin_cut_now_us() / 1000);
 }
 
 static struct admin_recorder *recorder_make(struct service *service)
@@ -317,7 +308,7 @@ static struct admin_recorder *recorder_make(struct service *service)
                                                                            : order->interval_ms,
         .round_ms = ADMIN_RECORDER_ROUND_MS_MAX,
         .journal_size = order->journal_size,
-        .seed = random_number(),
+        .seed = base_entropy_number(),
         .send = on_send,
         .store = on_store,
         .recorded = on_recorded,
@@ -343,15 +334,12 @@ static void upkeep_follow(struct service *service)
 static void recorder_drive(struct service *service)
 {
     while (!must_end(service)) {
-        struct timespec unix_time;
         for (struct admin_record_job *job; (job = recorder_workers_take(service->workers)) != NULL;)
             admin_recorder_job_done(service->recorder, job);
         upkeep_follow(service);
         admin_recorder_set_suspended(service->recorder, suspended_ms());
-        clock_gettime(CLOCK_REALTIME, &unix_time);
-        uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(),
-                                             (uint64_t)unix_time.tv_sec * 1000000 +
-                                                 (uint64_t)unix_time.tv_nsec / 1000);
+        uint64_t unix_us = base_clock_us(CLOCK_REALTIME);
+        uint64_t at_us = admin_recorder_tick(service->recorder, admin_cut_now_us(), unix_us);
         failures_limit(service, admin_recorder_status(service->recorder)->archive_failures);
         if (at_us == BASE_NEVER || must_end(service) || service->has_single_point)
             return;

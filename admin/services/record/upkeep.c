@@ -10,6 +10,7 @@
 #include "admin/services/frame/log.h"
 #include "admin/services/record/workers.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 enum { RUNS_PER_KEEP = 20, PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 60000 };
@@ -40,11 +41,7 @@ static bool is_ending(void *context)
 static bool pause_for(void *context, uint64_t ms)
 {
     struct recorder_upkeep *upkeep = context;
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t ns = (uint64_t)until.tv_nsec + ms * 1000000;
-    until.tv_sec += (time_t)(ns / 1000000000);
-    until.tv_nsec = (long)(ns % 1000000000);
+    const struct timespec until = base_clock_after(ms);
     pthread_mutex_lock(&upkeep->mutex);
     while (!upkeep->is_ending && pthread_cond_clockwait(&upkeep->has_changed, &upkeep->mutex,
                                                         CLOCK_MONOTONIC, &until) == 0)

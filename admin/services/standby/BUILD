@@ -83,6 +83,7 @@ cc_library(
         "//admin/services/record:commands",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//ring",
         "//ring/cluster",
         "//shard/machine/format",

@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,6 +22,7 @@
 #include "admin/services/standby/spool.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/entropy.h"
 #include "ring/cluster/settings.h"
 
 enum {
@@ -239,8 +239,7 @@ int admin_site_open(struct admin_site *site, const struct admin_target_options *
     int code = admin_view_open(&site->view, where);
     if (code != 0)
         return code;
-    ssize_t drawn = getrandom(&config.seed, sizeof(config.seed), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(config.seed));
+    base_entropy_fill(&config.seed, sizeof(config.seed));
     site->loader = admin_loader_new(&config);
     site->standby = admin_loader_standby(site->loader);
     site->input.archive_name = site->archive_name;

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +19,7 @@
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "ring/cluster/settings.h"
 
 #define PROBE "probe-of-switch"
@@ -474,9 +474,7 @@ static int standby_load(struct handover *handover)
 static int hand_over(struct handover *handover)
 {
     struct admin_position position;
-    uint64_t token;
-    ssize_t drawn = getrandom(&token, sizeof(token), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(token));
+    uint64_t token = base_entropy_number();
     int code = source_check(handover);
     if (code != 0 || (code = standby_check(handover, &handover->last)) != 0 ||
         (code = ask(handover)) != 0)

@@ -4,6 +4,8 @@
  */
 #include "lib/collection/commands/geo_int.h"
 
+#include "lib/base/sift.h"
+
 /* How a command differs from GEOSEARCH. */
 enum form {
     FIXED_POSITION = 1, /* A position and a radius follow the key. */
@@ -367,19 +369,14 @@ static bool is_before(const struct search *search, const struct hit *a, const st
                                       : a->rank < b->rank;
 }
 
+/* Each level of the heap counts as work. A command that is stopped needs no order. */
 static void heap_sink(const struct search *search, struct hit *heap, size_t count, size_t at)
 {
-    const struct hit sinking = heap[at];
-    for (size_t child = 2 * at + 1;
-         child < count && collection_goes_on(search->run, COLLECTION_WORK_ITEM);
-         child = 2 * at + 1) {
-        child += child + 1 < count && is_before(search, &heap[child + 1], &heap[child]);
-        if (!is_before(search, &heap[child], &sinking))
-            break;
-        heap[at] = heap[child];
-        at = child;
-    }
-    heap[at] = sinking;
+#define IS_BEFORE(a, b)   (!search->run->is_too_large && is_before(search, &(a), &(b)))
+#define SPEND(hit, index) (void)collection_goes_on(search->run, COLLECTION_WORK_ITEM)
+    BASE_SIFT_DOWN(heap, count, at, IS_BEFORE, SPEND);
+#undef IS_BEFORE
+#undef SPEND
 }
 
 /* Returns hit `i` of the result. The calls must go through the result from 0 on. */

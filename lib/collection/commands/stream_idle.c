@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "lib/base/minmax.h"
 #include "lib/collection/commands/streams_int.h"
 
 enum { AHEAD_FACTOR = 8, RETRY_MS_MAX = 3600 * 1000 };
@@ -30,7 +31,7 @@ static void span_search(struct search *search, struct collection_span span)
             return;
         if (!collection_queue_at(stream, span.first + i, &pending)) {
             (void)collection_tree_want(collection_second_tree(stream), span.first + i,
-                                       collection_least(span.count - i, ahead));
+                                       base_min(span.count - i, ahead));
             return;
         }
         if (collection_entry_find(stream, pending.id, &entry) || stream->trouble != TORC_OK) {
@@ -74,5 +75,5 @@ uint64_t collection_idle_next_ms(struct collection *stream, uint64_t group, uint
     if (all.count == 0 || !collection_queue_at(stream, all.first, &oldest))
         return 0;
     uint64_t due_ms = oldest.delivered_ms + idle_ms, now_ms = stream->config.now_ms;
-    return due_ms > now_ms ? collection_least(due_ms - now_ms, RETRY_MS_MAX) : 1;
+    return due_ms > now_ms ? base_min(due_ms - now_ms, RETRY_MS_MAX) : 1;
 }

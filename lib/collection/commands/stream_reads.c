@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/hash.h"
+#include "lib/base/minmax.h"
 #include "lib/collection/commands/streams_int.h"
 
 enum {
@@ -309,8 +310,8 @@ static bool claim_serve(const struct reading *reading, size_t index, struct sour
     struct collection_entry entry;
     uint64_t most = reading->most != 0 ? reading->most : INT64_MAX;
     collection_idle_find(stream, source->group.number, reading->idle_ms, most, &ids);
-    uint64_t count = collection_least(ids.size / sizeof(entry.id), most);
-    span.count = collection_least(span.count, most - count);
+    uint64_t count = base_min(ids.size / sizeof(entry.id), most);
+    span.count = base_min(span.count, most - count);
     if (count + span.count == 0)
         return false;
     collection_reply(run, COLLECTION_STREAM);

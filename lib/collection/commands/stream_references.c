@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "lib/base/minmax.h"
 #include "lib/collection/commands/streams_int.h"
 
 enum {
@@ -311,10 +312,10 @@ static bool ids_agree_at(struct walk *walk, const struct cursor *cursor, uint64_
  * offsets. So a pending entry that was deleted can hide an acknowledged one, which would then stay. */
 static uint64_t run_length(struct walk *walk, const struct cursor *cursor)
 {
-    uint64_t low = 1, high = collection_least(cursor->rest.count, walk->end - walk->rank);
+    uint64_t low = 1, high = base_min(cursor->rest.count, walk->end - walk->rank);
     for (uint64_t step = 0; low < high && walk->groups.stream->trouble == TORC_OK;
          step = 2 * step + 1) {
-        step = collection_least(step, (high - low) / 2);
+        step = base_min(step, (high - low) / 2);
         if (ids_agree_at(walk, cursor, low + step))
             low += step + 1;
         else
@@ -330,9 +331,9 @@ static void walk_want_ahead(const struct walk *walk)
     uint64_t ahead = AHEAD_FACTOR * walk->looks;
     uint64_t entry_size = stream->roots[0].page.total_size / collection_count(stream);
     uint64_t size_max = AHEAD_SIZE_MAX + (walk->may_stop ? 0 : stream->read_size);
-    (void)collection_tree_want(collection_first_tree(stream), walk->rank,
-                               collection_least(collection_least(ahead, walk->end - walk->rank),
-                                                size_max / (entry_size + 1)));
+    (void)collection_tree_want(
+        collection_first_tree(stream), walk->rank,
+        base_min(base_min(ahead, walk->end - walk->rank), size_max / (entry_size + 1)));
     for (size_t i = 0; i < walk->groups.count; i++)
         (void)collection_tree_want(collection_second_tree(stream),
                                    walk->groups.cursors[i].rest.first, ahead / walk->groups.count);
@@ -362,8 +363,7 @@ static uint64_t walk_run(struct walk *walk, uint64_t most, struct base_builder *
         if (stream->trouble != TORC_OK || end <= walk->rank)
             break;
         const struct collection_span span = {
-            walk->rank,
-            collection_least(collection_least(end, walk->end) - walk->rank, most - count)};
+            walk->rank, base_min(base_min(end, walk->end) - walk->rank, most - count)};
         base_builder_append(spans, base_bytes_of(&span, sizeof(span)));
         walk->rank += span.count;
         count += span.count;
@@ -382,7 +382,7 @@ uint64_t collection_trim_acknowledged(struct collection_run *run, struct collect
     uint64_t count = 0;
     if (groups_open(run, stream, &walk.groups)) {
         span = collection_entries(stream, COLLECTION_ID_MIN, walk.groups.delivered);
-        walk.end = collection_least(end, span.count);
+        walk.end = base_min(end, span.count);
         count = walk_run(&walk, most, &spans);
     }
     /* From the last span on, so that the others keep their ranks. */

@@ -80,11 +80,6 @@ static inline uint64_t collection_deliveries_next(uint64_t deliveries)
     return deliveries + (deliveries != INT64_MAX);
 }
 
-static inline uint64_t collection_least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* ---- stream_references.c ---- */
 
 /* A policy says how the removal of an entry treats the groups that still need the entry. */

@@ -14,6 +14,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:settings",
+        "//lib/base:system",
         "//lib/base:uv",
         "//lib/http",
         "//lib/monitor",
@@ -35,6 +36,8 @@ cc_library(
     deps = [
         "//lib/base:cpus",
         "//lib/base:log",
+        "//lib/base:system",
+        "//lib/base:whole_file",
         "//lib/monitor",
     ],
 )

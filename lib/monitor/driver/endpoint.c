@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/version.h"
 #include "lib/http/server.h"
@@ -49,19 +49,12 @@ void monitor_endpoint_check(const struct base_settings *settings, const char *li
 
 /* ---- Metrics ---- */
 
-static int64_t clock_us(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
 static void write_process(const struct monitor_endpoint *endpoint, struct monitor_page *page)
 {
     size_t resident;
     monitor_page_add(page, MONITOR_log_lines_dropped_total, base_log_dropped());
     monitor_page_add_time(page, MONITOR_process_cpu_seconds_total,
-                          clock_us(CLOCK_PROCESS_CPUTIME_ID));
+                          (int64_t)base_clock_us(CLOCK_PROCESS_CPUTIME_ID));
     monitor_page_add_time(page, MONITOR_process_start_time_seconds, endpoint->started_us);
     if (uv_resident_set_memory(&resident) == 0)
         monitor_page_add(page, MONITOR_process_resident_memory_bytes, resident);
@@ -225,7 +218,7 @@ bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config
     TORC_ASSERT(endpoint != NULL);
     endpoint->config = *config;
     endpoint->loop = loop;
-    endpoint->started_us = clock_us(CLOCK_REALTIME);
+    endpoint->started_us = (int64_t)base_clock_us(CLOCK_REALTIME);
     endpoint->metrics = endpoint->text = base_builder_empty(base_allocator_system());
     if (config->router == NULL)
         snprintf(endpoint->id, sizeof(endpoint->id), "%" PRIu64, config->node);

@@ -1,13 +1,12 @@
 #include "lib/monitor/driver/pacing_log.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/cpus.h"
 #include "lib/base/log.h"
+#include "lib/base/whole_file.h"
 
 void monitor_pacing_log_fini(struct monitor_pacing_log *log)
 {
@@ -55,19 +54,15 @@ void monitor_pacing_log_look(struct monitor_pacing_log *log, const char *name,
 static uint64_t thread_waited_ns(void)
 {
     char text[80] = "";
-    int fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    const char *second = read(fd, text, sizeof(text) - 1) > 0 ? strchr(text, ' ') : NULL;
-    (void)close(fd);
+    size_t size;
+    bool is_read =
+        base_whole_file_read("/proc/thread-self/schedstat", text, sizeof(text) - 1, &size);
+    const char *second = is_read ? strchr(text, ' ') : NULL;
     return second == NULL ? 0 : strtoull(second, NULL, 10);
 }
 
 struct monitor_thread_times monitor_thread_times(void)
 {
-    struct timespec ran = {0};
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &ran);
-    return (struct monitor_thread_times){.ran_ms = (uint64_t)ran.tv_sec * 1000 +
-                                                   (uint64_t)ran.tv_nsec / 1000000,
+    return (struct monitor_thread_times){.ran_ms = base_clock_ms(CLOCK_THREAD_CPUTIME_ID),
                                          .waited_ms = thread_waited_ns() / 1000000};
 }

@@ -1,19 +1,15 @@
 #include "ring/plan/nodes/disks.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/shares.h"
 
 enum { OTHER_FILES_SHARE = 8, LEAST_CAPACITY_SHARE = 256 };
 #define DISK_BYTES_MAX (UINT64_C(1) << 55) /* So that the sum over all nodes fits. */
 
-static uint64_t at_most(uint64_t amount, uint64_t limit)
-{
-    return amount < limit ? amount : limit;
-}
-
 static uint64_t beyond_reserve(const struct cluster_disk *disk, uint64_t bytes)
 {
-    return bytes - at_most(bytes, cluster_room_reserve(disk, CLUSTER_RESERVE_AMPLE));
+    return bytes - base_min(bytes, cluster_room_reserve(disk, CLUSTER_RESERVE_AMPLE));
 }
 
 static void find_shared(struct cluster_disks *disks, const struct cluster_facts *facts,
@@ -56,7 +52,7 @@ static uint64_t copy_bytes(const struct cluster_disks *disks, const struct clust
         uint32_t at = cluster_spread_position(facts->map, group->replicas[i].node);
         uint64_t held = disks->held[disks->firsts[at]];
         if (group->replicas[i].voter)
-            least = at_most(least, cluster_room_compressed(&facts->disks[at], held, bytes));
+            least = base_min(least, cluster_room_compressed(&facts->disks[at], held, bytes));
     }
     return least;
 }
@@ -77,9 +73,9 @@ static void count_learners(struct cluster_disks *disks, const struct cluster_fac
 /* Moves of replicas change `held` and the free space, but not their sum. */
 static uint64_t capacity_of(const struct cluster_disk *disk, uint64_t held)
 {
-    uint64_t size = at_most(disk->size, DISK_BYTES_MAX), least = size / LEAST_CAPACITY_SHARE;
+    uint64_t size = base_min(disk->size, DISK_BYTES_MAX), least = size / LEAST_CAPACITY_SHARE;
     uint64_t whole = beyond_reserve(disk, size);
-    uint64_t usable = beyond_reserve(disk, at_most(disk->free, DISK_BYTES_MAX) + held);
+    uint64_t usable = beyond_reserve(disk, base_min(disk->free, DISK_BYTES_MAX) + held);
     usable += usable / (OTHER_FILES_SHARE - 1);
     if (whole > 0 && usable >= whole)
         return size;

@@ -1,18 +1,14 @@
 #include "ring/plan/nodes/facts.h"
 
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/shares.h"
-
-static uint64_t at_most(uint64_t amount, uint64_t limit)
-{
-    return amount < limit ? amount : limit;
-}
 
 struct cluster_shard_facts cluster_facts_shard(const struct cluster_facts *facts, uint32_t g)
 {
     struct cluster_shard_facts shard = facts->shards[g];
-    shard.bytes = at_most(shard.bytes, CLUSTER_AMOUNT_MAX);
-    shard.load = at_most(shard.load, CLUSTER_AMOUNT_MAX);
-    shard.follower_load = at_most(shard.follower_load, shard.load);
+    shard.bytes = base_min(shard.bytes, CLUSTER_AMOUNT_MAX);
+    shard.load = base_min(shard.load, CLUSTER_AMOUNT_MAX);
+    shard.follower_load = base_min(shard.follower_load, shard.load);
     return shard;
 }
 
@@ -40,8 +36,8 @@ static uint32_t per_mille(const struct cluster_shares *shares, uint32_t at, uint
 {
     enum { UNIT = CLUSTER_FILL_ONE / 1000 };
     /* In a decision, UINT32_MAX has a meaning of its own. */
-    return (uint32_t)at_most((cluster_shares_fill(shares, at, amount) + UNIT / 2) / UNIT,
-                             UINT32_MAX - 1);
+    return (uint32_t)base_min((cluster_shares_fill(shares, at, amount) + UNIT / 2) / UNIT,
+                              UINT32_MAX - 1);
 }
 
 static void widen(uint32_t *least, uint32_t *most, uint32_t figure, bool is_first)

@@ -1,6 +1,7 @@
 #include "ring/plan/nodes/room.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/shares.h"
 
 enum {
@@ -15,23 +16,13 @@ enum {
 };
 #define BYTES_MAX (UINT64_C(1) << 60) /* Figures come from peers, and no sum may overflow. */
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 uint64_t cluster_room_reserve(const struct cluster_disk *disk, enum cluster_reserve reserve)
 {
     TORC_ASSERT(reserve < CLUSTER_RESERVE_COUNT);
-    uint64_t needed = smaller(disk->needed, BYTES_MAX), margin = smaller(needed, MARGIN_BYTES);
+    uint64_t needed = base_min(disk->needed, BYTES_MAX), margin = base_min(needed, MARGIN_BYTES);
     if (reserve == CLUSTER_RESERVE_AMPLE)
-        return larger(2 * needed, disk->size / AMPLE_DISK_SHARE);
-    margin = larger(margin, needed / MARGIN_SHARE);
+        return base_max(2 * needed, disk->size / AMPLE_DISK_SHARE);
+    margin = base_max(margin, needed / MARGIN_SHARE);
     return needed + (reserve == CLUSTER_RESERVE_LEAST ? margin : margin / 2);
 }
 
@@ -39,19 +30,19 @@ int64_t cluster_room_of(const struct cluster_disk *disk, enum cluster_reserve re
 {
     if (disk->size == 0 && disk->free == 0 && disk->needed == 0)
         return CLUSTER_ROOM_UNLIMITED;
-    return (int64_t)smaller(disk->free, BYTES_MAX) - (int64_t)cluster_room_reserve(disk, reserve);
+    return (int64_t)base_min(disk->free, BYTES_MAX) - (int64_t)cluster_room_reserve(disk, reserve);
 }
 
 uint64_t cluster_room_cost(uint64_t bytes, enum cluster_reserve reserve)
 {
-    bytes = smaller(bytes, BYTES_MAX);
+    bytes = base_min(bytes, BYTES_MAX);
     uint64_t overhead = reserve == CLUSTER_RESERVE_AMPLE ? bytes / AMPLE_OVERHEAD_SHARE : 0;
-    return bytes + larger(overhead, smaller(bytes, COMPACTION_BYTES));
+    return bytes + base_max(overhead, base_min(bytes, COMPACTION_BYTES));
 }
 
 uint64_t cluster_room_missing(int64_t room, uint64_t cost)
 {
-    int64_t wanted = (int64_t)smaller(cost, 2 * BYTES_MAX);
+    int64_t wanted = (int64_t)base_min(cost, 2 * BYTES_MAX);
     return wanted > room ? (uint64_t)(wanted - room) : 0;
 }
 

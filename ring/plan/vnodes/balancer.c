@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 #include "ring/token.h"
 
@@ -55,12 +56,12 @@ static bool request_is_valid(const struct ring_balance_request *request)
 
 static uint64_t amount_of(const struct ring_board *board, uint32_t vnode)
 {
-    return ring_min(board->request->vnodes[vnode].amount, RING_BALANCE_AMOUNT_MAX);
+    return base_min(board->request->vnodes[vnode].amount, RING_BALANCE_AMOUNT_MAX);
 }
 
 static uint64_t noise_of(const struct ring_board *board)
 {
-    return ring_min(board->request->noise, RING_BALANCE_AMOUNT_MAX);
+    return base_min(board->request->noise, RING_BALANCE_AMOUNT_MAX);
 }
 
 /* ---- What all passes do ---- */
@@ -82,7 +83,7 @@ static void bounds_set(struct ring_board *board, uint64_t noise, bool skips_isol
     for (uint32_t s = 0; s < board->shard_count; s++) {
         struct ring_bounds *bounds = &board->bounds[s];
         bounds->center = total * bounds->weight / weights;
-        bounds->share = ring_max((total * bounds->weight + weights - 1) / weights, 1);
+        bounds->share = base_max((total * bounds->weight + weights - 1) / weights, 1);
         bounds->tolerance = ring_part(bounds->share, board->tolerance_per_mille) + noise;
     }
     board->slack = noise / 2;
@@ -238,8 +239,8 @@ static void idle_data_trade(struct ring_board *board, const struct ring_balance_
     board->tolerance_per_mille = board->goal_per_mille = IDLE_TOLERANCE_PER_MILLE;
     for (uint32_t s = 0; s < board->shard_count; s++) {
         struct ring_bounds *bounds = &board->bounds[s];
-        bounds->center = ring_min(bounds->center, board->now.held[s]);
-        bounds->share = ring_max(bounds->share, board->now.held[s]);
+        bounds->center = base_min(bounds->center, board->now.held[s]);
+        bounds->share = base_max(bounds->share, board->now.held[s]);
     }
     ring_quotas_list(board);
     ring_balancer_trade(board);
@@ -337,7 +338,7 @@ static bool is_faint(const struct ring_board *board)
 
 static uint32_t per_mille_of(const struct ring_board *board, uint32_t shard, const uint64_t *held)
 {
-    return (uint32_t)ring_min(held[shard] * 1000 / board->bounds[shard].share, UINT32_MAX - 1);
+    return (uint32_t)base_min(held[shard] * 1000 / board->bounds[shard].share, UINT32_MAX - 1);
 }
 
 static void result_count(const struct ring_board *board, uint32_t *ret_targets,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/search.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
@@ -29,7 +30,7 @@ static struct ring_layout layout_new(struct ring_board *board)
 static void arrays_new(struct ring_board *board)
 {
     size_t vnodes = board->vnode_count, shards = board->shard_count;
-    size_t either = ring_max(vnodes, shards);
+    size_t either = base_max(vnodes, shards);
     board->owner = ring_board_array(board, vnodes, sizeof(*board->owner));
     board->start = ring_board_array(board, vnodes, sizeof(*board->start));
     board->now = layout_new(board);
@@ -302,7 +303,7 @@ uint32_t ring_board_first(const struct ring_board *board)
 
 bool ring_board_spend(struct ring_board *board, uint64_t steps)
 {
-    board->steps_left = ring_above(board->steps_left, steps);
+    board->steps_left = base_excess(board->steps_left, steps);
     board->ran_out |= board->steps_left == 0;
     return board->steps_left > 0;
 }
@@ -316,14 +317,14 @@ uint64_t ring_board_ceiling(const struct ring_board *board, uint32_t shard, uint
 {
     const struct ring_bounds *bounds = &board->bounds[shard];
     uint64_t extra = ring_part(bounds->share, level) + board->slack;
-    return ring_max(bounds->share + extra, ring_min(held, bounds->fixed + extra));
+    return base_max(bounds->share + extra, base_min(held, bounds->fixed + extra));
 }
 
 uint64_t ring_board_floor(const struct ring_board *board, uint32_t shard)
 {
     const struct ring_bounds *bounds = &board->bounds[shard];
-    return ring_above(bounds->center,
-                      ring_part(bounds->share, board->goal_per_mille) + board->slack);
+    return base_excess(bounds->center,
+                       ring_part(bounds->share, board->goal_per_mille) + board->slack);
 }
 
 uint64_t ring_board_peak(const struct ring_board *board)
@@ -332,9 +333,9 @@ uint64_t ring_board_peak(const struct ring_board *board)
     for (uint32_t s = 0; s < board->shard_count; s++) {
         const struct ring_bounds *bounds = &board->bounds[s];
         uint64_t extra =
-            ring_above(board->now.held[s], ring_max(bounds->share, bounds->fixed) + board->slack);
+            base_excess(board->now.held[s], base_max(bounds->share, bounds->fixed) + board->slack);
         if (!bounds->is_closed)
-            peak = ring_max(peak, (extra * 1000 + bounds->share - 1) / bounds->share);
+            peak = base_max(peak, (extra * 1000 + bounds->share - 1) / bounds->share);
     }
     return peak;
 }
@@ -343,7 +344,7 @@ bool ring_board_is_high(const struct ring_board *board, uint32_t shard)
 {
     const struct ring_bounds *bounds = &board->bounds[shard];
     return !bounds->is_closed && bounds->sheds &&
-           board->now.held[shard] > ring_max(bounds->share, bounds->fixed) + bounds->tolerance;
+           board->now.held[shard] > base_max(bounds->share, bounds->fixed) + bounds->tolerance;
 }
 
 bool ring_board_is_low(const struct ring_board *board, uint32_t shard)

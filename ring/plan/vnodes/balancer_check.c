@@ -1,6 +1,7 @@
 #include "ring/plan/vnodes/balancer_check.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/search.h"
 
 __extension__ typedef unsigned __int128 wide;
@@ -119,11 +120,6 @@ static bool exceeds(const struct check *check, uint64_t amount, uint32_t weight,
     return (wide)amount * check->weights * 1000 > (wide)check->total * weight * per_mille;
 }
 
-static uint64_t less(uint64_t number, uint64_t by)
-{
-    return number > by ? number - by : 0;
-}
-
 /* Whether a shard is above the bound after evenly hashed keys have doubled the data. Isolated shards get none of these
  * keys, so beside them the bound may be out of reach. */
 static bool has_bad_outlook(const struct check *check, uint32_t shard, uint64_t margin,
@@ -132,8 +128,8 @@ static bool has_bad_outlook(const struct check *check, uint32_t shard, uint64_t 
     const struct shard_sums *sums = &check->shards[shard];
     uint64_t more = check->total / check->request->vnode_count * sums->vnodes_after;
     return result->oversized_count == 0 &&
-           exceeds(check, less(sums->after + more, margin), check->request->shards[shard].weight,
-                   2 * RING_BALANCE_OUTLOOK_PER_MILLE);
+           exceeds(check, base_excess(sums->after + more, margin),
+                   check->request->shards[shard].weight, 2 * RING_BALANCE_OUTLOOK_PER_MILLE);
 }
 
 /* `blur` is how far the balancer's rounding can take an amount. */
@@ -158,9 +154,9 @@ static const char *peak_flaw(const struct check *check, uint64_t blur,
             continue;
         uint64_t share = (check->total / check->weights + 1) * weight; /* Rounded up. */
         if (result->concedes)
-            after = less(after, (share / 1000 + 1) * RING_BALANCE_ALLOWANCE_PER_MILLE);
+            after = base_excess(after, (share / 1000 + 1) * RING_BALANCE_ALLOWANCE_PER_MILLE);
         if (after > check->shards[s].before + blur &&
-            exceeds(check, less(after, margin), weight, allowed) &&
+            exceeds(check, base_excess(after, margin), weight, allowed) &&
             (wide)after * peak_weight > (wide)peak * weight)
             return "a shard ends further above its share than any was before";
     }
@@ -172,7 +168,7 @@ static bool had_quota(const struct check *check, uint32_t shard)
 {
     uint64_t had = check->shards[shard].vnodes_before * check->weights;
     uint64_t quota = (uint64_t)check->request->vnode_count * check->request->shards[shard].weight;
-    return less(had, quota) + less(quota, had) <= quota / 10;
+    return base_excess(had, quota) + base_excess(quota, had) <= quota / 10;
 }
 
 static bool was_balanced(const struct check *check, uint64_t blur)
@@ -187,8 +183,8 @@ static bool was_balanced(const struct check *check, uint64_t blur)
         if (weight == 0 ? sums->before + sums->bytes_before > 0
                         : sums->bytes_before == 0 ||
                               exceeds(check, sums->before + 2 * blur, weight, 1000 + tolerance) ||
-                              !exceeds(check, less(sums->before, 2 * blur), weight,
-                                       (uint32_t)less(1000, tolerance)))
+                              !exceeds(check, base_excess(sums->before, 2 * blur), weight,
+                                       (uint32_t)base_excess(1000, tolerance)))
             return false;
     }
     return true;

@@ -5,6 +5,7 @@
  * A shard's *outlook* is what it has after evenly hashed keys have doubled the data, in thousandths of its share then.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 enum {
@@ -38,7 +39,7 @@ static uint64_t outlook_at(const struct concession *concession, uint32_t shard, 
     const struct ring_board *board = concession->board;
     const struct ring_bounds *bounds = &board->bounds[shard];
     TORC_ASSERT(bounds->weight > 0);
-    return ring_above(held, board->slack) * 500 / bounds->share +
+    return base_excess(held, board->slack) * 500 / bounds->share +
            count * 500 * concession->weights / bounds->weight / board->vnode_count;
 }
 
@@ -66,7 +67,7 @@ static struct concession concession_of(struct ring_board *board, bool has_outloo
     TORC_ASSERT(weights > 0);
     if (has_outlook)
         concession.outlook_limit =
-            ring_max(OUTLOOK_LIMIT, sum / weights + OUTLOOK_MARGIN + OUTLOOK_MARGIN);
+            base_max(OUTLOOK_LIMIT, sum / weights + OUTLOOK_MARGIN + OUTLOOK_MARGIN);
     return concession;
 }
 
@@ -151,7 +152,7 @@ static void uppers_set(const struct concession *concession)
         uint64_t share = board->bounds[s].share;
         uint64_t allowance = ring_part(share, RING_BALANCE_ALLOWANCE_PER_MILLE);
         bool takes = quota->count + quota->tolerance < quota->wanted;
-        uppers[s] = takes ? ring_max(uppers[s], share) + allowance : 0;
+        uppers[s] = takes ? base_max(uppers[s], share) + allowance : 0;
     }
 }
 
@@ -177,13 +178,13 @@ static uint64_t penalty_of(const struct concession *concession, uint32_t shard, 
     const struct ring_bounds *bounds = &concession->board->bounds[shard];
     struct ring_quota quota = concession->board->quotas[shard];
     quota.count = count;
-    uint64_t amount = ring_above(held, bounds->share + bounds->tolerance) +
-                      ring_above(bounds->center, held + bounds->tolerance);
-    uint64_t vnodes = ring_above(ring_quota_distance(&quota), quota.tolerance);
+    uint64_t amount = base_excess(held, bounds->share + bounds->tolerance) +
+                      base_excess(bounds->center, held + bounds->tolerance);
+    uint64_t vnodes = base_excess(ring_quota_distance(&quota), quota.tolerance);
     uint64_t outlook = outlook_at(concession, shard, held, count);
     return AMOUNT_PENALTY * (amount * 1000 / bounds->share) +
-           vnodes * 1000 / ring_max(quota.wanted, 1) +
-           OUTLOOK_PENALTY * ring_above(outlook, concession->outlook_limit);
+           vnodes * 1000 / base_max(quota.wanted, 1) +
+           OUTLOOK_PENALTY * base_excess(outlook, concession->outlook_limit);
 }
 
 bool ring_balancer_has_gained(struct ring_board *board, bool has_outlook)

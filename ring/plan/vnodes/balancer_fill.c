@@ -4,6 +4,8 @@
  */
 #include "ring/plan/vnodes/balancer_int.h"
 
+#include "lib/base/minmax.h"
+
 enum {
     /* Filling lowers no peak. So it is not worth vnodes with so many times the usual bytes for their load. */
     PRICE_FACTOR = 4,
@@ -20,7 +22,7 @@ enum terms {
 static void rank(struct ring_board *board, uint32_t shard, enum terms terms)
 {
     const uint64_t *floors = board->shard_numbers[0], *takes = board->shard_numbers[1];
-    uint64_t lack = ring_above(floors[shard], board->now.held[shard]);
+    uint64_t lack = base_excess(floors[shard], board->now.held[shard]);
     bool asks = takes[shard] && lack > 0 && (terms != MORE_EVEN || ring_board_is_low(board, shard));
     ring_board_rank(board, shard, asks ? (int64_t)lack : RING_NO_KEY);
 }

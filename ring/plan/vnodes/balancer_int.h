@@ -8,6 +8,7 @@
 #ifndef TORC_RING_PLAN_VNODES_BALANCER_INT_H
 #define TORC_RING_PLAN_VNODES_BALANCER_INT_H
 
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer.h"
 
 #define RING_NOWHERE UINT32_MAX
@@ -90,22 +91,6 @@ struct ring_board {
     size_t array_count;
 };
 
-static inline uint64_t ring_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static inline uint64_t ring_max(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-/* Returns a - b, or 0 if that is negative. */
-static inline uint64_t ring_above(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 /* Returns so many thousandths of a number, and at most 2^62. */
 static inline uint64_t ring_part(uint64_t number, uint64_t per_mille)
 {
@@ -113,12 +98,12 @@ static inline uint64_t ring_part(uint64_t number, uint64_t per_mille)
     if (!__builtin_mul_overflow(number, per_mille, &product))
         return product / 1000;
     bool overflows = __builtin_mul_overflow(number / 1000, per_mille, &product);
-    return overflows ? UINT64_C(1) << 62 : ring_min(product, UINT64_C(1) << 62);
+    return overflows ? UINT64_C(1) << 62 : base_min(product, UINT64_C(1) << 62);
 }
 
 static inline uint64_t ring_board_bytes(const struct ring_board *board, uint32_t vnode)
 {
-    return ring_min(board->request->vnodes[vnode].bytes, RING_BALANCE_AMOUNT_MAX);
+    return base_min(board->request->vnodes[vnode].bytes, RING_BALANCE_AMOUNT_MAX);
 }
 
 /* Returns the cost of a move. With equal bytes, the plan with fewer moves is cheaper. */
@@ -143,9 +128,9 @@ static inline uint32_t ring_stride(uint32_t step, uint32_t span)
 
 static inline uint64_t ring_quota_distance(const struct ring_quota *quota)
 {
-    return quota->weight == 0
-               ? 0
-               : ring_above(quota->count, quota->wanted) + ring_above(quota->wanted, quota->count);
+    return quota->weight == 0 ? 0
+                              : base_excess(quota->count, quota->wanted) +
+                                    base_excess(quota->wanted, quota->count);
 }
 
 /* Returns the distance that is near enough for a shard that trades. */

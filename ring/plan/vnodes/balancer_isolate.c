@@ -3,6 +3,7 @@
  * vnodes have left. No plan can balance its shard, and any other vnode there would only raise the peak.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 struct isolation {
@@ -86,8 +87,8 @@ static uint64_t cost_at(const struct isolation *isolation, uint32_t vnode, uint3
 {
     const struct ring_board *board = isolation->board;
     uint64_t rest = isolation->rests[shard];
-    uint64_t leaving = ring_above(ring_min(rest, board->bounds[shard].share),
-                                  rest_kept(isolation, board->amounts[vnode], rest));
+    uint64_t leaving = base_excess(base_min(rest, board->bounds[shard].share),
+                                   rest_kept(isolation, board->amounts[vnode], rest));
     uint64_t cost = shard == board->now.at[vnode] ? 0 : ring_board_cost(board, vnode);
     return leaving == 0 ? cost
                         : cost + ring_part(isolation->loose_bytes[shard], leaving * 1000 / rest);

@@ -3,6 +3,7 @@
  * large vnodes, so they would fill a new shard with a few hash tags, and trades would then have to undo that.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 enum {
@@ -30,7 +31,7 @@ void ring_quotas_set(struct ring_board *board)
     for (uint32_t s = 0; s < board->shard_count; s++) {
         struct ring_quota *quota = &board->quotas[s];
         quota->wanted = (uint32_t)((vnodes * quota->weight + weights / 2) / weights);
-        quota->tolerance = (uint32_t)ring_max(
+        quota->tolerance = (uint32_t)base_max(
             ring_part(quota->wanted, RING_QUOTA_TOLERANCE_PER_MILLE), TOLERANCE_VNODES_MIN);
     }
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 enum {
@@ -58,7 +59,7 @@ static bool may_leave(const struct attempt *attempt, uint32_t vnode)
 static struct cover cover_find(const struct attempt *attempt, uint32_t shard, uint64_t amount)
 {
     struct ring_board *board = attempt->board;
-    uint64_t need = ring_above(board->now.held[shard] + amount, attempt->limits[shard]), cost = 0;
+    uint64_t need = base_excess(board->now.held[shard] + amount, attempt->limits[shard]), cost = 0;
     struct cover best = {.need = need, .cost = need == 0 ? 0 : UINT64_MAX};
     uint32_t i = list_begin(attempt, shard);
     for (; i < attempt->list_ends[shard] && cost < best.cost; i++) {
@@ -195,7 +196,7 @@ static bool attempt_run(struct ring_board *board, uint64_t level, bool is_forced
     for (uint32_t s = 0; s < board->shard_count; s++) {
         const struct ring_bounds *bounds = &board->bounds[s];
         attempt.limits[s] = bounds->is_closed
-                                ? ring_max(caps[s], bounds->fixed)
+                                ? base_max(caps[s], bounds->fixed)
                                 : ring_board_ceiling(board, s, level, board->now.held[s]);
         attempt.settled_amounts[s] = bounds->fixed;
         if (bounds->is_closed || !is_forced)
@@ -238,7 +239,7 @@ static bool level_find(struct ring_board *board, uint64_t peak, const uint64_t *
     if (level_try(board, goal, caps))
         return true;
     /* A smaller gain than the tolerance may be noise, which would send vnodes back and forth. */
-    uint64_t useful = ring_above((1000 + peak) * 1000 / (1000 + ring_max(tolerance, 1)), 1000);
+    uint64_t useful = base_excess((1000 + peak) * 1000 / (1000 + base_max(tolerance, 1)), 1000);
     if (useful <= goal || !level_try(board, useful, caps))
         return false;
     uint64_t failed = goal, reached = ring_board_peak(board);
@@ -250,7 +251,7 @@ static bool level_find(struct ring_board *board, uint64_t peak, const uint64_t *
             failed = level;
     }
     /* The last thousandths cost the most bytes, so the goal also holds above the lowest level. */
-    (void)level_try(board, ring_min(reached + ring_part(1000 + reached, goal), useful), caps);
+    (void)level_try(board, base_min(reached + ring_part(1000 + reached, goal), useful), caps);
     return true;
 }
 
@@ -264,7 +265,7 @@ bool ring_balancer_shed(struct ring_board *board)
         caps[s] = board->bounds[s].cap;
     (void)attempt_run(board, board->goal_per_mille, true /* is_forced */, caps);
     for (uint32_t s = 0; s < board->shard_count; s++) {
-        caps[s] = ring_max(caps[s], board->now.held[s]); /* No disk has room for the rest. */
+        caps[s] = base_max(caps[s], board->now.held[s]); /* No disk has room for the rest. */
         is_high |= ring_board_is_high(board, s);
     }
     if (!is_high)

@@ -4,6 +4,7 @@
  * the trading ends.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 enum {
@@ -160,20 +161,20 @@ static uint64_t margin_of(const struct ring_board *board, uint32_t shard)
 /* Returns the largest amount that can go from one shard to the other. */
 static int64_t flow_limit(const struct ring_board *board, uint32_t from, uint32_t to)
 {
-    uint64_t lower = ring_above(board->bounds[from].center, margin_of(board, from));
+    uint64_t lower = base_excess(board->bounds[from].center, margin_of(board, from));
     uint64_t upper = board->bounds[to].share + margin_of(board, to);
-    return (int64_t)ring_min(ring_above(board->now.held[from], lower),
-                             ring_above(upper, board->now.held[to]));
+    return (int64_t)base_min(base_excess(board->now.held[from], lower),
+                             base_excess(upper, board->now.held[to]));
 }
 
 static bool pair_trade(struct ring_board *board, uint32_t taker, uint32_t giver)
 {
     const struct ring_quota *takes = &board->quotas[taker], *gives = &board->quotas[giver];
     TORC_ASSERT(takes->weight > 0 && gives->weight > 0);
-    uint64_t even =
-        ring_above((uint64_t)gives->count * takes->weight, (uint64_t)takes->count * gives->weight) /
-        (takes->weight + gives->weight);
-    if (even == 0 || even < ring_min(ring_quota_goal(takes), ring_quota_goal(gives)) / 2)
+    uint64_t even = base_excess((uint64_t)gives->count * takes->weight,
+                                (uint64_t)takes->count * gives->weight) /
+                    (takes->weight + gives->weight);
+    if (even == 0 || even < base_min(ring_quota_goal(takes), ring_quota_goal(gives)) / 2)
         return false;
     const struct pair pair = {.board = board,
                               .taker = taker,
@@ -184,7 +185,7 @@ static bool pair_trade(struct ring_board *board, uint32_t taker, uint32_t giver)
     /* A shard that ends far beyond its quota would have to trade again. */
     uint64_t wanted = even;
     if (takes->count <= takes->wanted && gives->count >= gives->wanted)
-        wanted = ring_min(even, ring_min(ring_quota_distance(takes) + ring_quota_goal(takes),
+        wanted = base_min(even, base_min(ring_quota_distance(takes) + ring_quota_goal(takes),
                                          ring_quota_distance(gives) + ring_quota_goal(gives)));
     for (uint64_t part = 1; part <= GAIN_PART && part <= wanted; part *= 2) {
         if (cheapest_make(&pair, (int64_t)(wanted / part)))

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer_int.h"
 
 enum {
@@ -35,12 +36,12 @@ struct search {
 
 static uint64_t excess_of(const struct search *search, uint32_t shard)
 {
-    return ring_above(search->board->now.held[shard], search->uppers[shard]);
+    return base_excess(search->board->now.held[shard], search->uppers[shard]);
 }
 
 static uint64_t lack_of(const struct search *search, uint32_t shard)
 {
-    return ring_above(search->lowers[shard], search->board->now.held[shard]);
+    return base_excess(search->lowers[shard], search->board->now.held[shard]);
 }
 
 static void move(struct search *search, uint32_t vnode, uint32_t to)
@@ -68,12 +69,12 @@ static void unplace(struct search *search, uint32_t vnode)
 static bool has_hope(const struct search *search, uint32_t position)
 {
     const struct rest *rest = &search->rests[position];
-    uint64_t uneven = ring_max(search->excess, search->lacking), product;
+    uint64_t uneven = base_max(search->excess, search->lacking), product;
     if (uneven == 0 || uneven > rest->amount)
         return uneven == 0 && search->cost < search->cost_limit;
     if (__builtin_mul_overflow(uneven, rest->price, &product))
         product = UINT64_MAX;
-    return search->cost + ring_max(product >> RING_PRICE_BITS, rest->cost) < search->cost_limit;
+    return search->cost + base_max(product >> RING_PRICE_BITS, rest->cost) < search->cost_limit;
 }
 
 /* Gives the vnode at this position one of its places: 0 is where it began, and the others are the shards in turn.
@@ -135,7 +136,7 @@ static void largest_search(struct ring_board *board, const uint64_t *uppers, con
                             .lowers = lowers,
                             .unplaced = board->shard_numbers[2],
                             .vnodes = board->by_amount,
-                            .count = (uint32_t)ring_min(board->movable_count, count)};
+                            .count = (uint32_t)base_min(board->movable_count, count)};
     memset(search.unplaced, 0, board->shard_count * sizeof(*search.unplaced));
     search.rests[search.count] = (struct rest){.price = UINT64_MAX, .cost = UINT64_MAX};
     for (uint32_t i = search.count; i-- > 0;) {
@@ -143,8 +144,8 @@ static void largest_search(struct ring_board *board, const uint64_t *uppers, con
         uint32_t v = search.vnodes[i];
         uint64_t price = ring_price(ring_board_bytes(board, v), board->amounts[v]);
         search.rests[i] = (struct rest){.amount = next->amount + board->amounts[v],
-                                        .price = ring_min(next->price, price),
-                                        .cost = ring_min(next->cost, ring_board_cost(board, v))};
+                                        .price = base_min(next->price, price),
+                                        .cost = base_min(next->cost, ring_board_cost(board, v))};
         search.cost += board->now.at[v] == board->start[v] ? 0 : ring_board_cost(board, v);
     }
     best_keep(&search);
@@ -172,13 +173,13 @@ static void needless_undo(struct ring_board *board, const uint64_t *uppers, cons
 void ring_balancer_trim(struct ring_board *board)
 {
     uint64_t *uppers = board->shard_numbers[0], *lowers = board->shard_numbers[1];
-    uint64_t level = ring_max(board->goal_per_mille, ring_board_peak(board));
+    uint64_t level = base_max(board->goal_per_mille, ring_board_peak(board));
     for (uint32_t s = 0; s < board->shard_count; s++) {
         const struct ring_bounds *bounds = &board->bounds[s];
         uint64_t held = board->now.held[s];
-        uppers[s] = bounds->is_closed ? ring_max(bounds->cap, held)
+        uppers[s] = bounds->is_closed ? base_max(bounds->cap, held)
                                       : ring_board_ceiling(board, s, level, held);
-        lowers[s] = bounds->is_closed ? 0 : ring_min(held, ring_board_floor(board, s));
+        lowers[s] = bounds->is_closed ? 0 : base_min(held, ring_board_floor(board, s));
     }
     needless_undo(board, uppers, lowers);
     largest_search(board, uppers, lowers, SEARCHED_FEW);

@@ -1,6 +1,7 @@
 #include "router/command/key/comparison.h"
 
 #include "lib/base/hash.h"
+#include "lib/base/hex.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
@@ -12,10 +13,9 @@ enum { DIGEST_SIZE = 16 };
 /* The XXH3-64 of the value, in hexadecimal digits. Clients compute it too. */
 static void digest_write(struct base_bytes value, char at[DIGEST_SIZE + 1])
 {
-    uint64_t hash = base_hash(value);
-    for (size_t i = DIGEST_SIZE; i-- > 0; hash >>= 4)
-        at[i] = "0123456789abcdef"[hash & 15];
-    at[DIGEST_SIZE] = '\0';
+    uint8_t hash[DIGEST_SIZE / 2];
+    base_put_be64(hash, base_hash(value));
+    base_hex_write(hash, sizeof(hash), at);
 }
 
 void router_key_reply_digest(const struct router_key_result *result, struct base_builder *out)

@@ -1,5 +1,6 @@
 #include "router/command/local/monitor.h"
 
+#include "lib/base/hex.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
@@ -38,7 +39,6 @@ static char escape_of(uint8_t byte)
 
 static void word_append(struct base_bytes word, struct base_builder *line)
 {
-    static const char digits[] = "0123456789abcdef";
     char text[4 * WORD_SIZE_MAX];
     size_t shown = word.size < WORD_SIZE_MAX ? word.size : WORD_SIZE_MAX, size = 0;
     for (size_t i = 0; i < shown; i++) {
@@ -49,8 +49,8 @@ static void word_append(struct base_bytes word, struct base_builder *line)
         } else if (byte < ' ' || byte > '~') {
             text[size++] = '\\';
             text[size++] = 'x';
-            text[size++] = digits[byte >> 4];
-            text[size++] = digits[byte & 15];
+            text[size++] = BASE_HEX_DIGITS[byte >> 4];
+            text[size++] = BASE_HEX_DIGITS[byte & 15];
         } else {
             text[size++] = (char)byte;
         }

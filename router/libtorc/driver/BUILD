@@ -10,6 +10,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:uv",
         "//lib/net",
         "//lib/net:key",

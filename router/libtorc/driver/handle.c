@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
 #include "lib/net/address.h"
 #include "router/libtorc/driver/all_databases.h"
 #include <sys/eventfd.h>
@@ -13,7 +14,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
-#include "lib/net/fields.h"
 #include "router/courier/courier.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/queue.h"
@@ -142,21 +142,12 @@ static void *run(void *context)
 
 /* ---- Opening ---- */
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 static bool read_cluster(const char *text, struct wire_id *ret_id)
 {
     size_t count = 0;
     memset(ret_id, 0, sizeof(*ret_id));
     for (; text != NULL && *text != '\0'; text++) {
-        int digit = hex_digit(*text);
+        int digit = base_hex_digit((uint8_t)*text);
         if (*text == '-')
             continue;
         if (digit < 0 || count == 2 * WIRE_ID_SIZE)
@@ -228,7 +219,7 @@ static const char *keys_error(struct torc_options *options, struct keying *keyin
                       &keying->keys) != TORC_OK)
         return keying->error;
     if (options->cluster == NULL)
-        options->cluster = net_fields_hex(file->cluster, WIRE_ID_SIZE, keying->cluster);
+        options->cluster = base_hex_write(file->cluster, WIRE_ID_SIZE, keying->cluster);
     if (read_cluster(options->cluster, &cluster) &&
         memcmp(cluster.bytes, file->cluster, WIRE_ID_SIZE) != 0)
         return "cluster: cluster_file names another one";

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 #include <uv.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
+#include "lib/base/entropy.h"
 #include "lib/net/net.h"
 #include "router/libtorc/client.h"
 #include "router/libtorc/reply.h"
@@ -49,16 +49,7 @@ struct libtorc_io {
 
 uint64_t libtorc_io_now_us(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now); /* It also counts the time when the machine sleeps. */
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
-static uint64_t unix_now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return base_clock_us(CLOCK_BOOTTIME); /* It also counts the time when the machine sleeps. */
 }
 
 /* The first event of a turn sets the time for the whole turn. */
@@ -67,7 +58,7 @@ static void on_event(struct libtorc_io *io)
     if (io->turn_wanted)
         return;
     io->turn_wanted = true;
-    libtorc_client_turn(io->client, libtorc_io_now_us(), unix_now_us());
+    libtorc_client_turn(io->client, libtorc_io_now_us(), base_clock_us(CLOCK_REALTIME));
 }
 
 static void on_async(uv_async_t *async)
@@ -257,12 +248,6 @@ void libtorc_io_wake(struct libtorc_io *io)
 
 /* ---- Beginning and end ---- */
 
-static void entropy(void *at, size_t size)
-{
-    ssize_t got = getrandom(at, size, 0); /* Up to 256 bytes are never cut short. */
-    TORC_ASSERT(got == (ssize_t)size);
-}
-
 static enum torc_status open_net(struct libtorc_io *io, char *text)
 {
     struct net_config config = {
@@ -298,15 +283,15 @@ static void make_client(struct libtorc_io *io)
     config.has_key = io->config.keys != NULL;
     if (config.has_key)
         memcpy(config.public_key, io->config.keys->own.public_half.bytes, NET_KEY_SIZE);
-    entropy(&config.client, sizeof(config.client));
+    base_entropy_fill(&config.client, sizeof(config.client));
     if (io->config.opener == LIBTORC_LOADER)
         config.client.high = WIRE_LOADER_HIGH;
     if (io->config.settings_version != 0)
         config.client =
             wire_loader_of_version(io->config.settings_version, (uint32_t)config.client.low);
-    entropy(&config.seed, sizeof(config.seed));
+    base_entropy_fill(&config.seed, sizeof(config.seed));
     while (io->incarnation == 0)
-        entropy(&io->incarnation, sizeof(io->incarnation));
+        base_entropy_fill(&io->incarnation, sizeof(io->incarnation));
     io->client = libtorc_client_new(base_allocator_system(), &config);
 }
 

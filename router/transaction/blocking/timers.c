@@ -1,7 +1,10 @@
 #include "router/transaction/blocking/timers.h"
 
+#include <stdbool.h>
+
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
+#include "lib/base/sift.h"
 
 void router_timers_fini(struct router_timers *timers)
 {
@@ -9,25 +12,22 @@ void router_timers_fini(struct router_timers *timers)
                     sizeof(struct router_timer *));
 }
 
-static void put(struct router_timers *timers, struct router_timer *timer, size_t index)
+static bool is_earlier(const struct router_timer *a, const struct router_timer *b)
 {
-    timers->heap[index] = timer;
+    return a->at_us < b->at_us;
+}
+
+static void place_set(struct router_timer *timer, size_t index)
+{
     timer->place = index + 1;
 }
 
 /* Puts the timer where it belongs, beginning at a free place. */
 static void settle(struct router_timers *timers, struct router_timer *timer, size_t index)
 {
-    struct router_timer **heap = timers->heap;
-    for (; index > 0 && timer->at_us < heap[(index - 1) / 2]->at_us; index = (index - 1) / 2)
-        put(timers, heap[(index - 1) / 2], index);
-    for (size_t child; (child = 2 * index + 1) < timers->count; index = child) {
-        child += child + 1 < timers->count && heap[child + 1]->at_us < heap[child]->at_us;
-        if (heap[child]->at_us >= timer->at_us)
-            break;
-        put(timers, heap[child], index);
-    }
-    put(timers, timer, index);
+    timers->heap[index] = timer;
+    index = BASE_SIFT_UP(timers->heap, index, is_earlier, place_set);
+    BASE_SIFT_DOWN(timers->heap, timers->count, index, is_earlier, place_set);
 }
 
 void router_timers_set(struct router_timers *timers, struct router_timer *timer, uint64_t at_us)

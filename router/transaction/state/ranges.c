@@ -1,6 +1,7 @@
 #include "router/transaction/state/ranges.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 
 enum {
@@ -24,11 +25,6 @@ struct block {
 struct node {
     void *children[FANOUT]; /* Blocks at level 1, and nodes above it. */
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static void size_add(struct router_ranges *ranges, size_t size)
 {
@@ -117,7 +113,7 @@ static bool slice_take(struct value_range *range, struct slice *ret_slice)
 {
     if (range->count == 0)
         return false;
-    size_t at = range->first % BLOCK_SIZE, size = smaller(range->count, BLOCK_SIZE - at);
+    size_t at = range->first % BLOCK_SIZE, size = base_min(range->count, BLOCK_SIZE - at);
     *ret_slice = (struct slice){range->first, UINT64_MAX >> (BLOCK_SIZE - size) << at, at, size};
     range->first += size;
     range->count -= size;
@@ -126,8 +122,8 @@ static bool slice_take(struct value_range *range, struct slice *ret_slice)
 
 static struct value_range stored_part(const struct router_ranges *ranges, struct value_range range)
 {
-    uint64_t first = smaller(range.first, ranges->stored_size);
-    return (struct value_range){first, smaller(range.count, ranges->stored_size - first)};
+    uint64_t first = base_min(range.first, ranges->stored_size);
+    return (struct value_range){first, base_min(range.count, ranges->stored_size - first)};
 }
 
 bool router_ranges_have(const struct router_ranges *ranges, struct value_range range)

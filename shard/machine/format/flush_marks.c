@@ -1,6 +1,7 @@
 #include "shard/machine/format/flush_marks.h"
 
 #include "lib/base/mutant.h"
+#include "lib/base/search.h"
 
 void shard_flush_marks_fini(struct shard_flush_marks *marks)
 {
@@ -11,16 +12,10 @@ void shard_flush_marks_fini(struct shard_flush_marks *marks)
 /* Returns the place of the first mark that is not before the wanted one. */
 static size_t place_of(const struct shard_flush_marks *marks, uint32_t vnode, uint16_t database)
 {
-    size_t low = 0, high = marks->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct shard_flush_mark *mark = &marks->list[middle];
-        if (mark->vnode < vnode || (mark->vnode == vnode && mark->database < database))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const struct shard_flush_mark *list = marks->list;
+    return BASE_LOWER_BOUND(i, marks->count,
+                            list[i].vnode < vnode ||
+                                (list[i].vnode == vnode && list[i].database < database));
 }
 
 static bool is_at(const struct shard_flush_marks *marks, size_t at, uint32_t vnode,

@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
+#include "lib/base/search.h"
 
 enum { ITERATOR_SIZE = 64 << 10 }; /* About the memory of the store's iterator. */
 
@@ -135,17 +136,10 @@ bool shard_lookahead_find(const struct shard_lookahead *lookahead, struct base_b
     if (lookahead == NULL)
         return false;
     for (const struct shard_span *span = lookahead->spans; span != NULL; span = span->next) {
-        for (size_t low = 0, high = span->count; low < high;) {
-            size_t middle = low + (high - low) / 2;
-            int order = base_bytes_compare(key, key_at(span, middle));
-            if (order == 0) {
-                *ret_value = value_at(span, middle);
-                return true;
-            }
-            if (order < 0)
-                high = middle;
-            else
-                low = middle + 1;
+        size_t at = BASE_LOWER_BOUND(i, span->count, base_bytes_compare(key_at(span, i), key) < 0);
+        if (at < span->count && base_bytes_equal(key_at(span, at), key)) {
+            *ret_value = value_at(span, at);
+            return true;
         }
     }
     return false;

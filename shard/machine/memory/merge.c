@@ -1,36 +1,19 @@
 #include "shard/machine/memory/merge.h"
 
+#include <stdlib.h>
+
 /* A change in the batch. value.data NULL: it deletes the row. */
 struct shard_merge_write {
     struct base_bytes key, value;
 };
 
-/* ---- The changes of the batch, sorted with heapsort ---- */
+/* ---- The changes of the batch, sorted ---- */
 
-static void writes_sift(struct shard_merge_write *writes, size_t at, size_t count)
+/* A batch has each key once, so every sort gives the same order. */
+static int writes_compare(const void *one, const void *other)
 {
-    struct shard_merge_write moved = writes[at];
-    for (size_t child = 2 * at + 1; child < count; child = 2 * at + 1) {
-        if (child + 1 < count && base_bytes_compare(writes[child + 1].key, writes[child].key) > 0)
-            child++;
-        if (base_bytes_compare(writes[child].key, moved.key) <= 0)
-            break;
-        writes[at] = writes[child];
-        at = child;
-    }
-    writes[at] = moved;
-}
-
-static void writes_sort(struct shard_merge_write *writes, size_t count)
-{
-    for (size_t at = count / 2; at > 0; at--)
-        writes_sift(writes, at - 1, count);
-    for (size_t left = count; left > 1; left--) {
-        struct shard_merge_write last = writes[left - 1];
-        writes[left - 1] = writes[0];
-        writes[0] = last;
-        writes_sift(writes, 0, left - 1);
-    }
+    const struct shard_merge_write *a = one, *b = other;
+    return base_bytes_compare(a->key, b->key);
 }
 
 static void writes_collect(struct shard_merge *merge, struct base_bytes first)
@@ -46,7 +29,8 @@ static void writes_collect(struct shard_merge *merge, struct base_bytes first)
                                            merge->write_count + 1, sizeof(*merge->writes));
         merge->writes[merge->write_count++] = write;
     }
-    writes_sort(merge->writes, merge->write_count);
+    if (merge->write_count > 1)
+        qsort(merge->writes, merge->write_count, sizeof(*merge->writes), writes_compare);
 }
 
 /* ---- Merging ---- */

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
+#include "lib/base/sift.h"
 
 enum {
     BLOCK_VERSION = 1,
@@ -262,29 +263,16 @@ static void heap_push(struct shard_records *records, struct shard_record_block *
 {
     records->heap = base_array_reserve(records->allocator, records->heap, &records->heap_capacity,
                                        records->heap_count + 1, sizeof(*records->heap));
-    size_t at = records->heap_count++;
-    for (; at > 0 && block_before(block, records->heap[(at - 1) / 2]); at = (at - 1) / 2)
-        records->heap[at] = records->heap[(at - 1) / 2];
-    records->heap[at] = block;
+    records->heap[records->heap_count] = block;
+    BASE_SIFT_UP(records->heap, records->heap_count++, block_before, BASE_SIFT_UNTRACKED);
 }
 
 static struct shard_record_block *heap_pop(struct shard_records *records)
 {
     TORC_ASSERT(records->heap_count > 0);
     struct shard_record_block *first = records->heap[0];
-    struct shard_record_block *moved = records->heap[--records->heap_count];
-    size_t at = 0;
-    for (size_t child = 1; child < records->heap_count; child = 2 * at + 1) {
-        if (child + 1 < records->heap_count &&
-            block_before(records->heap[child + 1], records->heap[child]))
-            child++;
-        if (!block_before(records->heap[child], moved))
-            break;
-        records->heap[at] = records->heap[child];
-        at = child;
-    }
-    if (records->heap_count > 0)
-        records->heap[at] = moved;
+    records->heap[0] = records->heap[--records->heap_count];
+    BASE_SIFT_DOWN(records->heap, records->heap_count, 0, block_before, BASE_SIFT_UNTRACKED);
     return first;
 }
 

@@ -1,3 +1,4 @@
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/collection/head.h"
 #include "shard/machine/requests/requests_int.h"
@@ -124,11 +125,6 @@ static enum torc_status row_cost_add(struct shard_run *run, const struct wire_op
     return status;
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Adds what an operation reads and writes of a split value, after value_cost_add. Pieces that stay in
  * the draft count twice, because they take memory too. */
 static enum torc_status split_cost_add(struct shard_run *run, const struct wire_op *op,
@@ -140,11 +136,11 @@ static enum torc_status split_cost_add(struct shard_run *run, const struct wire_
     if (shard_row_cost(run, token, op, &split) != TORC_OK)
         return TORC_DAMAGED;
     if (split.depends_on_size && key->value.size_max > size)
-        unforeseen = smaller(UINT64_C(2) * key->split.piece_size, size - key->unforeseen);
+        unforeseen = base_min(UINT64_C(2) * key->split.piece_size, size - key->unforeseen);
     key->unforeseen += unforeseen;
     cost->touched += 2 * (split.kept + unforeseen);
     /* Bytes that are read and searched count once. */
-    cost->touched += split.streamed - smaller(split.streamed, key->value.scanned);
+    cost->touched += split.streamed - base_min(split.streamed, key->value.scanned);
     if (key->may_be_replaced)
         value_cost_add(&key->fresh, op, base_hlc_to_ms(run->clock),
                        run->machine->settings.limits.value_size_max);
@@ -152,11 +148,11 @@ static enum torc_status split_cost_add(struct shard_run *run, const struct wire_
         return TORC_OK;
     key->pieces += split.written;
     uint64_t grown = key->value.size_max - size + key->fresh.size_max;
-    uint64_t written = smaller(key->pieces + grown, key->value.size_max);
+    uint64_t written = base_min(key->pieces + grown, key->value.size_max);
     cost->written += written - key->written;
     /* Pieces that the entry has changed already add nothing to it. */
     cost->added +=
-        written - key->written - smaller(split.written - split.added, written - key->written);
+        written - key->written - base_min(split.written - split.added, written - key->written);
     key->written = written;
     return TORC_OK;
 }

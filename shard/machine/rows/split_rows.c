@@ -1,5 +1,6 @@
 #include "shard/machine/rows/split_rows.h"
 
+#include "lib/base/minmax.h"
 #include "shard/machine/format/sums.h"
 #include "lib/value/hll.h"
 #include "lib/value/range.h"
@@ -16,24 +17,15 @@ enum {
     PIECE_SIZE_MIN = 24,
 };
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t large_size_min(const struct shard_machine *machine)
 {
-    return larger(shard_work_max(machine->config.work_max) / LARGE_SHARE, LARGE_SIZE_MIN);
+    return base_max(shard_work_max(machine->config.work_max) / LARGE_SHARE, LARGE_SIZE_MIN);
 }
 
 static uint32_t usual_piece_size(const struct shard_machine *machine)
 {
-    uint64_t size = larger(shard_work_max(machine->config.work_max) / PIECE_SHARE, PIECE_SIZE_MIN);
+    uint64_t size =
+        base_max(shard_work_max(machine->config.work_max) / PIECE_SHARE, PIECE_SIZE_MIN);
     TORC_ASSERT(size != SHARD_PENDING_PIECE_SIZE);
     return (uint32_t)size;
 }
@@ -49,7 +41,7 @@ static uint64_t split_size_min(const struct shard_machine *machine, size_t key_s
 {
     if (machine->state.level < CLUSTER_LEVEL_SPEED || key_size > SMALL_KEY_SIZE_MAX)
         return large_size_min(machine);
-    return larger(shard_work_max(machine->config.work_max) / SMALL_SHARE, SMALL_SIZE_MIN);
+    return base_max(shard_work_max(machine->config.work_max) / SMALL_SHARE, SMALL_SIZE_MIN);
 }
 
 /* PFADD reads and writes all of such a value, so a second row would only cost time. */
@@ -203,7 +195,7 @@ static struct value_range changed_bytes(const struct wire_op *op, const struct s
     }
     if (first >= size && count > 0 && size % head->piece_size != 0)
         return (struct value_range){size - 1, 1};
-    return (struct value_range){first, first < size ? smaller(count, size - first) : 0};
+    return (struct value_range){first, first < size ? base_min(count, size - first) : 0};
 }
 
 struct span { /* Pieces from `first` on, and before `end`. */
@@ -234,7 +226,7 @@ static bool changed_next(const struct wire_op *op, const struct shard_data *head
             .type = WIRE_OP_SET_RANGE, .a = content.offset, .value = content.bytes};
         struct span next = span_of(head, changed_bytes(&one, head));
         if (next.end > span->end) {
-            *span = (struct span){(uint32_t)larger(next.first, span->end), next.end};
+            *span = (struct span){(uint32_t)base_max(next.first, span->end), next.end};
             return true;
         }
     }
@@ -243,7 +235,7 @@ static bool changed_next(const struct wire_op *op, const struct shard_data *head
 
 static size_t span_size(const struct shard_data *head, struct span span)
 {
-    return smaller((uint64_t)span.end * head->piece_size, head->value.size) -
+    return base_min((uint64_t)span.end * head->piece_size, head->value.size) -
            (size_t)span.first * head->piece_size;
 }
 
@@ -610,7 +602,7 @@ static void gathered_copy(const struct gathered *pieces, uint32_t piece_size,
                           struct value_range range, uint8_t *at)
 {
     for (size_t size; range.count > 0; range.first += size, range.count -= size, at += size) {
-        size = smaller(range.count, piece_size - range.first % piece_size);
+        size = base_min(range.count, piece_size - range.first % piece_size);
         memcpy(at, pieces[range.first / piece_size].piece.bytes.data + range.first % piece_size,
                size);
     }
@@ -651,9 +643,9 @@ static void piece_patch(struct shard_machine *machine, struct shard_draft *draft
 {
     size_t begins = (size_t)index * draft->data.piece_size;
     size_t size = shard_piece_size(&draft->data, index);
-    size_t old = old_size > begins ? smaller(old_size - begins, size) : 0;
-    size_t from = smaller(larger(change->patch_at, begins), begins + size);
-    size_t to = smaller(change->patch_at + change->patch.size, begins + size);
+    size_t old = old_size > begins ? base_min(old_size - begins, size) : 0;
+    size_t from = base_min(base_max(change->patch_at, begins), begins + size);
+    size_t to = base_min(change->patch_at + change->patch.size, begins + size);
     struct value_change part = {.kind = change->kind, .size = size, .patch_at = from - begins};
     if (from < to)
         part.patch = base_bytes_of(change->patch.data + (from - change->patch_at), to - from);
@@ -710,7 +702,7 @@ static void pending_end(struct shard_machine *machine, struct shard_draft *draft
 static void draft_patch(struct shard_machine *machine, struct shard_draft *draft,
                         const struct value_change *change)
 {
-    size_t old_size = draft->data.value.size, first = smaller(change->patch_at, old_size);
+    size_t old_size = draft->data.value.size, first = base_min(change->patch_at, old_size);
     if (draft->row != NULL)
         value_patch(change, shard_draft_resize(&machine->drafts, draft, change->size), old_size);
     draft->data.value.size = change->size;
@@ -726,11 +718,11 @@ static void draft_patch_ranges(struct shard_machine *machine, struct shard_draft
     struct wire_content content;
     for (size_t cursor = 0; wire_content_next(contents, &cursor, &content);)
         draft_patch(machine, draft,
-                    &(struct value_change){
-                        .kind = VALUE_CHANGE_RANGE,
-                        .size = larger(draft->data.value.size, content.offset + content.bytes.size),
-                        .patch_at = content.offset,
-                        .patch = content.bytes});
+                    &(struct value_change){.kind = VALUE_CHANGE_RANGE,
+                                           .size = base_max(draft->data.value.size,
+                                                            content.offset + content.bytes.size),
+                                           .patch_at = content.offset,
+                                           .patch = content.bytes});
 }
 
 void shard_split_patch(struct shard_run *run, struct base_bytes state_key,

@@ -1,17 +1,11 @@
 #include "shard/node/backup/steps.h"
 
+#include "lib/base/slice.h"
 #include "shard/txn/entry.h"
 
 enum { SUMMARY_HEAD_SIZE = 60, FLAG_LOADING = 1, FLAG_KNOWN = 2, FLAG_TABLES = 4, FLAG_CLOSED = 8 };
 /* With this flag a summary ends with the u32 number of its flushes, and those. */
 enum { FLAG_FLUSHES = 16, FLUSH_SIZE = 14 };
-
-static struct base_bytes take(struct base_bytes *rest, size_t size)
-{
-    struct base_bytes taken = base_bytes_of(rest->data, size);
-    *rest = base_bytes_of(rest->data + size, rest->size - size);
-    return taken;
-}
 
 void node_step_pair_add(struct base_builder *arguments, struct node_step_pair pair)
 {
@@ -24,7 +18,7 @@ bool node_step_pair_next(struct base_bytes *rest, struct node_step_pair *ret_pai
 {
     if (rest->size < NODE_STEP_PAIR_SIZE)
         return false;
-    const uint8_t *at = take(rest, NODE_STEP_PAIR_SIZE).data;
+    const uint8_t *at = base_slice_take(rest, NODE_STEP_PAIR_SIZE).data;
     *ret_pair = (struct node_step_pair){base_get_le32(at), base_get_le64(at + 4)};
     return true;
 }
@@ -44,7 +38,7 @@ bool node_summary_vnode_next(struct base_bytes *rest, struct node_summary_vnode 
 {
     if (rest->size < NODE_SUMMARY_VNODE_SIZE)
         return false;
-    const uint8_t *at = take(rest, NODE_SUMMARY_VNODE_SIZE).data;
+    const uint8_t *at = base_slice_take(rest, NODE_SUMMARY_VNODE_SIZE).data;
     *ret_vnode =
         (struct node_summary_vnode){.vnode = base_get_le32(at),
                                     .epoch = base_get_le64(at + 4),
@@ -65,7 +59,7 @@ bool node_summary_flush_next(struct base_bytes *rest, struct node_summary_flush 
 {
     if (rest->size < FLUSH_SIZE)
         return false;
-    const uint8_t *at = take(rest, FLUSH_SIZE).data;
+    const uint8_t *at = base_slice_take(rest, FLUSH_SIZE).data;
     *ret_flush = (struct node_summary_flush){base_get_le32(at), base_get_le16(at + 4),
                                              base_get_le64(at + 6)};
     return true;
@@ -112,7 +106,7 @@ bool node_summary_next(struct base_bytes *rest, struct node_summary *ret_summary
     uint64_t flushes_size = count_size == 0 ? 0 : (uint64_t)base_get_le32(at + size) * FLUSH_SIZE;
     if (size + count_size + flushes_size > rest->size)
         return false;
-    (void)take(rest, SUMMARY_HEAD_SIZE);
+    (void)base_slice_take(rest, SUMMARY_HEAD_SIZE);
     *ret_summary = (struct node_summary){.shard = base_get_le32(at),
                                          .is_loading = (base_get_le32(at + 4) & FLAG_LOADING) != 0,
                                          .has_tables = (base_get_le32(at + 4) & FLAG_TABLES) != 0,
@@ -123,10 +117,10 @@ bool node_summary_next(struct base_bytes *rest, struct node_summary *ret_summary
                                          .journal = {.history = base_get_le64(at + 36),
                                                      .first = base_get_le64(at + 44),
                                                      .end = base_get_le64(at + 52)}};
-    ret_summary->vnodes = take(rest, vnodes_size);
-    ret_summary->prepared = take(rest, prepared_size);
-    ret_summary->committed = take(rest, committed_size);
-    (void)take(rest, count_size);
-    ret_summary->flushes = take(rest, flushes_size);
+    ret_summary->vnodes = base_slice_take(rest, vnodes_size);
+    ret_summary->prepared = base_slice_take(rest, prepared_size);
+    ret_summary->committed = base_slice_take(rest, committed_size);
+    (void)base_slice_take(rest, count_size);
+    ret_summary->flushes = base_slice_take(rest, flushes_size);
     return true;
 }

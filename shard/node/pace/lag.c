@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/monitor/pacing.h"
 
 enum {
@@ -12,16 +13,6 @@ enum {
     UNDER_WAY_SLOTS = 8, /* A leader seldom has more undecided entries. */
     CATCH_UP_MS_MAX = 1 << 30,
 };
-
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t higher(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* Returns size × part ÷ whole, without the large product. */
 static uint64_t scaled(uint64_t size, uint64_t part, uint64_t whole)
@@ -49,7 +40,7 @@ static uint32_t least_needed(const struct shard_lag_marks *marks)
     for (uint32_t i = 1; i + 1 < marks->count; i++) {
         uint64_t size = list[i].stored_size - list[i - 1].stored_size;
         uint64_t guess = size_like(list[i - 1], list[i + 1], list[i].slot - list[i - 1].slot);
-        uint64_t error = (higher(size, guess) - lower(size, guess)) * 1024 /
+        uint64_t error = (base_max(size, guess) - base_min(size, guess)) * 1024 /
                          (now->stored_size - list[i].stored_size + 1);
         if (error < least) {
             least = error;
@@ -123,7 +114,7 @@ static void watch_steps(struct shard_lag *lag, const struct shard_lag_facts *fac
         lag->is_live = facts->is_heard;
     } else if (facts->durable > lag->advanced.slot) {
         /* One batch may show as two steps in a row, so a short step does not replace a long one. */
-        uint64_t step_ms = lower(now.at_ms - lag->advanced.at_ms, STEP_MS_MAX);
+        uint64_t step_ms = base_min(now.at_ms - lag->advanced.at_ms, STEP_MS_MAX);
         lag->step_ms = step_ms > lag->step_ms ? step_ms : lag->step_ms / 8 * 7;
         lag->advanced = now;
         if (!lag->is_live) /* The time of a hang says nothing about the speed after it. */
@@ -164,13 +155,13 @@ static bool watch_goal(struct shard_lag *lag, const struct shard_lag_facts *fact
 /* `speed` is in bytes per second, and 0 if it is unknown. */
 static uint64_t catch_up_ms(const struct shard_lag *lag, uint64_t missing_size, uint64_t speed)
 {
-    uint64_t timed_ms = lower(higher(lag->last_goal_ms, lag->goal.waited_ms), CATCH_UP_MS_MAX);
+    uint64_t timed_ms = base_min(base_max(lag->last_goal_ms, lag->goal.waited_ms), CATCH_UP_MS_MAX);
     if (speed == 0)
         return timed_ms;
-    uint64_t estimate_ms = lower(scaled(missing_size, 1000, speed), CATCH_UP_MS_MAX);
+    uint64_t estimate_ms = base_min(scaled(missing_size, 1000, speed), CATCH_UP_MS_MAX);
     /* A new leader has not seen how long a lag has lasted, so it trusts the estimate sooner. */
     uint64_t trusted_ms = lag->has_kept_up ? MONITOR_BEHIND_MS : 2 * SHARD_LAG_KEEPS_UP_MS;
-    return timed_ms >= trusted_ms ? estimate_ms : lower(estimate_ms, timed_ms);
+    return timed_ms >= trusted_ms ? estimate_ms : base_min(estimate_ms, timed_ms);
 }
 
 /* Writers get less than the follower's speed until the backlog is gone. They get two thirds of that speed for a long
@@ -180,7 +171,7 @@ static uint64_t rate_max(const struct shard_lag *lag, uint64_t speed, uint64_t p
     uint64_t full_ms = paced_from_ms * 3 / 2;
     if (lag->rate_max == 0 && lag->catch_up_ms < paced_from_ms)
         return 0;
-    return speed - scaled(speed / 3, lower(lag->catch_up_ms, full_ms), full_ms) + 1;
+    return speed - scaled(speed / 3, base_min(lag->catch_up_ms, full_ms), full_ms) + 1;
 }
 
 void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks,

@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "ring/plan/nodes/shares.h"
 #include "shard/node/repair/repair_int.h"
@@ -48,7 +49,7 @@ static uint64_t entries_after(const struct node_replica *replica, uint64_t slot)
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
-    return node_beyond(info.last, slot);
+    return base_excess(info.last, slot);
 }
 
 static struct node_backlog *add(struct node_repair *repair, struct node_replica *replica,
@@ -70,7 +71,7 @@ static struct node_backlog *add(struct node_repair *repair, struct node_replica 
     /* This node has restarted during the rebuild. Only the size of its log still tells that of the backlog. */
     if (entries_after(replica, slot) > node->config.timing.window_entries_max)
         backlog->bytes =
-            node_beyond(repair->log_bytes, node->config.log_size_max + backlogs->bytes);
+            base_excess(repair->log_bytes, node->config.log_size_max + backlogs->bytes);
     backlogs->bytes += backlog->bytes;
     return backlog;
 }
@@ -136,11 +137,11 @@ void node_backlogs_take_progress(struct node_repair *repair, struct node_replica
         release(&repair->backlogs, backlog);
         return;
     }
-    backlog->advanced_ms = node_beyond(repair->node->now_ms, progress->stalled_ms);
+    backlog->advanced_ms = base_excess(repair->node->now_ms, progress->stalled_ms);
     backlog->left_ms = progress->left_ms;
     backlog->speed = progress->speed;
     backlog->incoming_bytes = shares_disk(repair, member.node, progress->disk_id)
-                                  ? node_lower(progress->left_bytes, CLUSTER_AMOUNT_MAX)
+                                  ? base_min(progress->left_bytes, CLUSTER_AMOUNT_MAX)
                                   : 0;
 }
 
@@ -174,7 +175,7 @@ uint64_t node_backlogs_slot(const struct node_repair *repair, const struct node_
     for (size_t i = 0; i < repair->backlogs.count; i++) {
         const struct node_backlog *backlog = &repair->backlogs.list[i];
         if (backlog->replica == replica && is_wanted(repair, backlog))
-            slot = node_lower(slot, backlog->slot);
+            slot = base_min(slot, backlog->slot);
     }
     return slot;
 }
@@ -225,7 +226,7 @@ static uint64_t entries_max(const struct node_core *node)
 
 static uint64_t left_below(uint64_t limit, uint64_t used)
 {
-    return node_beyond(limit - limit / MARGIN_SHARE, used);
+    return base_excess(limit - limit / MARGIN_SHARE, used);
 }
 
 /* Returns by how much the backlogs may still grow. They may always have flush_bytes, which a log holds without any
@@ -234,12 +235,12 @@ static uint64_t room_for(const struct node_repair *repair, const struct totals *
 {
     const struct node_core *node = repair->node;
     uint64_t room =
-        node_lower(node_snapshot_room_for_log(repair, totals->incoming_bytes),
-                   left_below(LOG_SIZE_FACTOR * node->config.log_size_max, repair->log_bytes));
+        base_min(node_snapshot_room_for_log(repair, totals->incoming_bytes),
+                 left_below(LOG_SIZE_FACTOR * node->config.log_size_max, repair->log_bytes));
     if (totals->entries > 0)
-        room = node_lower(room, left_below(entries_max(node), totals->entries) *
-                                    (totals->bytes / totals->entries + STORE_RECORD_HEADER_SIZE));
-    uint64_t least = node_beyond(node->config.flush_bytes, totals->bytes);
+        room = base_min(room, left_below(entries_max(node), totals->entries) *
+                                  (totals->bytes / totals->entries + STORE_RECORD_HEADER_SIZE));
+    uint64_t least = base_excess(node->config.flush_bytes, totals->bytes);
     return room > least ? room : least;
 }
 

@@ -3,6 +3,7 @@
  * other members, which keep their logs for it (backlogs.c), and describes it for the status.
  */
 #include "lib/base/key.h"
+#include "lib/base/minmax.h"
 #include "ring/token.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/node/repair/repair_int.h"
@@ -130,7 +131,7 @@ static void report_copy(struct node_repair *repair, const struct node_replica *r
     progress.stalled_ms = node->now_ms - copy->advanced_ms;
     progress.left_ms = copy_left_ms(node->now_ms - copy->began_ms,
                                     written_per_mille(&node->map, replica->group, copy));
-    progress.left_bytes = node_beyond(replica->repair->room.bytes, copy->bytes);
+    progress.left_bytes = base_excess(replica->repair->room.bytes, copy->bytes);
     progress.disk_id = node_disk_id(repair->health);
     tell_members(node, replica, &progress);
 }
@@ -246,6 +247,6 @@ void node_progress_take_backlog(struct node_repair *repair, struct node_replica 
         node_progress_begin_catch_up(repair, replica, info.durable);
     }
     state->progress.from_node = leader.node;
-    state->progress.behind_bytes = node_lower(backlog->bytes, CLUSTER_AMOUNT_MAX);
-    state->progress.write_rate = node_lower(backlog->write_rate, CLUSTER_AMOUNT_MAX);
+    state->progress.behind_bytes = base_min(backlog->bytes, CLUSTER_AMOUNT_MAX);
+    state->progress.write_rate = base_min(backlog->write_rate, CLUSTER_AMOUNT_MAX);
 }

@@ -142,16 +142,6 @@ static inline struct node_replica_repair *node_replica_repair(const struct node_
     return replica->repair;
 }
 
-static inline uint64_t node_lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static inline uint64_t node_beyond(uint64_t amount, uint64_t part)
-{
-    return amount > part ? amount - part : 0;
-}
-
 /* Returns the message that carries a `progress` or a `backlog`. It is a PULL of slot 0, which no snapshot has. */
 static inline Torc__Wire__Snapshot node_rebuild_message(const struct node_replica *from,
                                                         struct node_remote to)

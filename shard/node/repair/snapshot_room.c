@@ -8,6 +8,7 @@
  *
  * The placement group is exempt. It is small, and no repair works without it.
  */
+#include "lib/base/minmax.h"
 #include "shard/node/repair/repair_int.h"
 #include "shard/node/usage/report.h"
 
@@ -41,8 +42,8 @@ static uint64_t cost_of(const struct node_repair *repair, uint64_t bytes,
         const struct snapshot_progress *progress = snapshot_install_progress(own->rebuild.install);
         if (progress->is_abandoned)
             continue;
-        bytes += progress->bytes + node_beyond(own->room.bytes, progress->bytes);
-        stored += node_beyond(progress->bytes, QUEUED_BYTES);
+        bytes += progress->bytes + base_excess(own->room.bytes, progress->bytes);
+        stored += base_excess(progress->bytes, QUEUED_BYTES);
     }
     return cluster_room_cost(bytes, reserve) - cluster_room_cost(stored, reserve);
 }
@@ -75,7 +76,7 @@ bool node_snapshot_room_admits(struct node_repair *repair, struct node_replica *
     room->bytes = bytes < CLUSTER_AMOUNT_MAX ? bytes : CLUSTER_AMOUNT_MAX;
     room->own_bytes = node_snapshot_room_size(repair, replica);
     room->missing =
-        missing_for(repair, node_beyond(room->bytes, room->own_bytes), CLUSTER_RESERVE_LEAST);
+        missing_for(repair, base_excess(room->bytes, room->own_bytes), CLUSTER_RESERVE_LEAST);
     if (room->missing > 0)
         room->ask_at_ms = repair->node->now_ms + RETRY_MS;
     return room->missing == 0;
@@ -113,7 +114,7 @@ void node_snapshot_room_report(struct node_repair *repair)
         const struct node_replica_repair *own = node->replicas[i]->repair;
         if (own == NULL || !own->rebuild.is_needed || own->room.missing == 0)
             continue;
-        bytes += node_beyond(own->room.bytes, own->room.own_bytes);
+        bytes += base_excess(own->room.bytes, own->room.own_bytes);
         for_one = own->room.missing > for_one ? own->room.missing : for_one;
     }
     uint64_t for_all = for_one == 0 ? 0 : missing_for(repair, bytes, CLUSTER_RESERVE_LEAST);

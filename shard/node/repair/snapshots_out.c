@@ -7,6 +7,7 @@
  * request may wait behind each one.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "ring/plan/nodes/repair.h"
 #include "shard/leader/moves.h"
 #include "shard/node/core/previous_release.h"
@@ -192,7 +193,7 @@ static void measure_load(struct node_repair *repair)
     struct node_sendings *out = &repair->out;
     if (node->now_ms >= out->writing_at_ms) {
         uint64_t writing_ms = writing_ms_of(node);
-        move_pace_wrote(&out->pace, node_beyond(writing_ms, out->writing_ms));
+        move_pace_wrote(&out->pace, base_excess(writing_ms, out->writing_ms));
         out->writing_ms = writing_ms;
         out->writing_at_ms = node->now_ms + NODE_REBUILD_INTERVAL_MS;
     }
@@ -232,7 +233,7 @@ static void spend(struct node_repair *repair, uint64_t bytes)
     /* Chunks above the floor count towards it for one rest, so the floor holds in every period. */
     if (rate_max == 0)
         out->next_us =
-            node_lower(out->next_us, now_us + UINT64_C(1000) * (MOVE_PACE_PERIOD_MS - WORK_MS));
+            base_min(out->next_us, now_us + UINT64_C(1000) * (MOVE_PACE_PERIOD_MS - WORK_MS));
 }
 
 static void send_chunk(struct node_repair *repair, struct node_sending *sending)

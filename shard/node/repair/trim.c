@@ -3,6 +3,7 @@
  * entries needs a snapshot.
  */
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "shard/node/repair/repair_int.h"
 
@@ -44,7 +45,7 @@ static uint64_t droppable_slot(const struct node_repair *repair, const struct no
     if (repair->backlogs.given_up == replica->replica)
         return info->majority_floor;
     /* A snapshot is of no use without the entries after it. */
-    return node_lower(info->majority_floor, node_backlogs_slot(repair, replica));
+    return base_min(info->majority_floor, node_backlogs_slot(repair, replica));
 }
 
 /* Whether the group has a member that is to be replaced, or that is still to be built. Such a repair may wait for
@@ -84,7 +85,7 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
-    uint64_t last = node_lower(flushed, droppable_slot(repair, replica, &info));
+    uint64_t last = base_min(flushed, droppable_slot(repair, replica, &info));
     if (is_large && last > slot)
         slot += (last - slot) / 4;
     return slot;

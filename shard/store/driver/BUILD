@@ -104,6 +104,7 @@ cc_library(
     deps = [
         ":pthread",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:thread",
         "//shard/store/log",
     ],
@@ -139,6 +140,7 @@ cc_library(
     deps = [
         ":pthread",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:thread",
     ],
 )
@@ -152,6 +154,7 @@ cc_library(
     deps = [
         ":background",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:thread",
     ],
 )
@@ -192,6 +195,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:rocksdb",
+        "//lib/base:system",
     ],
 )
 
@@ -236,6 +240,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:rocksdb",
+        "//lib/base:system",
         "//lib/base:thread",
         "//shard/store/state:kv",
     ],

@@ -3,13 +3,12 @@
 #include <time.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 uint64_t store_background_now_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    return base_clock_ms(CLOCK_MONOTONIC);
 }
 
 void store_background_start(struct store_background *background, void *(*body)(void *context),

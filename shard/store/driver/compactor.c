@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <time.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "shard/store/driver/background.h"
@@ -385,10 +385,8 @@ static bool is_growing(struct store_compactor *compactor, const struct store_dea
 
 static bool has_old_snapshot(const struct store_compactor *compactor)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
     uint64_t taken = property(compactor, "rocksdb.oldest-snapshot-time");
-    return taken != 0 && taken + SNAPSHOT_SECONDS_MAX < (uint64_t)now.tv_sec;
+    return taken != 0 && taken + SNAPSHOT_SECONDS_MAX < base_clock_read(CLOCK_REALTIME, 1);
 }
 
 static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compactor,

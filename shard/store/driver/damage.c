@@ -50,13 +50,10 @@ bool store_damage_read(const char *directory, char ret_text[STORE_DAMAGE_TEXT_SI
     char path[PATH_MAX];
     if (!path_join(path, directory))
         return false;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT)
+    size_t size = 0;
+    if (!base_whole_file_read(path, ret_text, STORE_DAMAGE_TEXT_SIZE - 1, &size) && errno == ENOENT)
         return false;
-    ssize_t size = fd < 0 ? -1 : read(fd, ret_text, STORE_DAMAGE_TEXT_SIZE - 1);
-    if (fd >= 0)
-        close(fd);
-    ret_text[size > 0 ? size : 0] = '\0';
+    ret_text[size] = '\0';
     ret_text[strcspn(ret_text, "\n")] = '\0';
     if (ret_text[0] == '\0')
         snprintf(ret_text, STORE_DAMAGE_TEXT_SIZE, "it does not read back");

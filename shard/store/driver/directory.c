@@ -15,6 +15,7 @@
 
 #include "lib/base/advice.h"
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "shard/store/driver/file_device.h"
 
 enum { DIRECTORY_MODE = 0700, FILE_MODE = 0600, ID_TEXT_SIZE = 2 * STORE_ID_SIZE + 1 };
@@ -56,12 +57,6 @@ explain(const struct explainer *explainer, enum torc_status status, const char *
         va_end(arguments);
     }
     return status;
-}
-
-static void id_text(char *text, const uint8_t *id)
-{
-    for (size_t i = 0; i < STORE_ID_SIZE; i++)
-        snprintf(text + 2 * i, 3, "%02x", id[i]);
 }
 
 /* True for the names that the root of a new volume has. */
@@ -333,8 +328,8 @@ static enum torc_status check_expectation(const struct explainer *explainer,
         memcmp(superblock->cluster_id, expectation->cluster_id, STORE_ID_SIZE) != 0) {
         char expected[ID_TEXT_SIZE];
         char found[ID_TEXT_SIZE];
-        id_text(expected, expectation->cluster_id);
-        id_text(found, superblock->cluster_id);
+        base_hex_write(expectation->cluster_id, STORE_ID_SIZE, expected);
+        base_hex_write(superblock->cluster_id, STORE_ID_SIZE, found);
         return explain(explainer, TORC_FOREIGN,
                        "belongs to another cluster: expected cluster %s, found %s; change the "
                        "setting cluster, or dir",

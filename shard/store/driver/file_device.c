@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/hex.h"
 #include "lib/base/log.h"
 #include "shard/store/driver/full_disk.h"
 
@@ -525,7 +526,7 @@ struct store_device store_file_device_of(struct store_file_device *device)
 /* Number of the segment with this file name. 0: it is not a segment. */
 static uint64_t segment_of_name(const char *name)
 {
-    if (strlen(name) != NAME_SIZE - 1 || strspn(name, "0123456789abcdef") != NAME_SIZE - 1)
+    if (!base_hex_is_lower(base_bytes_text(name), NAME_SIZE - 1))
         return 0;
     return strtoull(name, NULL, 16);
 }

@@ -5,10 +5,10 @@
 #include <semaphore.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 #include "shard/store/driver/background.h"
 
@@ -91,13 +91,6 @@ static struct store_read_job *pop(struct jobs *jobs)
     return job;
 }
 
-static uint64_t now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
 /* ---- With the mutex held ---- */
 
 /* Wakes threads only after the mutex is free. Otherwise each would run, find it locked, and sleep again. */
@@ -168,11 +161,11 @@ static void run_next(struct crew *crew)
 {
     struct store_readers *readers = crew->readers;
     struct store_read_job *job = pop(&crew->waiting);
-    uint64_t began_ns = crew->moved_ns = now_ns();
+    uint64_t began_ns = crew->moved_ns = base_clock_ns(CLOCK_MONOTONIC);
     crew->running_count++;
     unlock(readers);
     job->run(job);
-    uint64_t took_ns = now_ns() - began_ns;
+    uint64_t took_ns = base_clock_ns(CLOCK_MONOTONIC) - began_ns;
     pthread_mutex_lock(&readers->mutex);
     crew->running_count--;
     if (crew->shares) /* The average stays above 0, or no thread would be wanted. */
@@ -217,7 +210,7 @@ static void hand_over(struct crew *crew)
 {
     struct store_readers *readers = crew->readers;
     struct jobs *jobs = &crew->unstarted;
-    uint64_t at_ns = now_ns();
+    uint64_t at_ns = base_clock_ns(CLOCK_MONOTONIC);
     pthread_mutex_lock(&readers->mutex);
     /* A read that hangs must hold up neither the jobs behind it nor the news of those before it. */
     bool is_stuck = at_ns > crew->moved_ns + STUCK_NS;

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/base/alloc.h"
+#include "lib/base/clock.h"
 #include "lib/base/hash.h"
 #include "lib/base/log.h"
 #include "shard/store/driver/background.h"
@@ -58,13 +58,6 @@ struct store_scrubber {
     size_t block;              /* The block of `table` at position.offset. */
     int64_t credit;            /* Bytes that may be read now. */
 };
-
-static uint64_t wall_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static void report(struct store_scrubber *scrubber, const char *path, const char *what)
 {
@@ -177,7 +170,7 @@ static uint64_t files_left(const struct store_scrubber *scrubber, uint64_t *ret_
 static void begin_pass_if_due(struct store_scrubber *scrubber)
 {
     struct position *position = &scrubber->position;
-    uint64_t now_ms = wall_ms();
+    uint64_t now_ms = base_clock_ms(CLOCK_REALTIME);
     /* After the clock was set back, the difference wraps around, and the pass is due. */
     if (position->is_reading || now_ms - position->began_ms < scrubber->config.interval_ms)
         return;
@@ -202,7 +195,7 @@ static enum torc_status end_pass(struct store_scrubber *scrubber)
     if (status != TORC_OK)
         return status;
     scrubber->position.is_reading = false;
-    scrubber->position.ended_ms = wall_ms();
+    scrubber->position.ended_ms = base_clock_ms(CLOCK_REALTIME);
     return TORC_OK;
 }
 

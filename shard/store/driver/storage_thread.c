@@ -11,6 +11,7 @@
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/deadline.h"
 #include "lib/base/thread.h"
 
@@ -79,13 +80,6 @@ static struct chain chain_take(struct chain *chain)
     return taken;
 }
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 /* --- Requests --- */
 
 uint64_t store_thread_append_size(uint64_t limit, uint64_t size, uint64_t took_us)
@@ -139,9 +133,9 @@ static void do_writes(struct store_thread *thread, const struct chain *taken)
     }
     if (count == 0)
         return;
-    uint64_t began_us = now_us();
+    uint64_t began_us = base_clock_us(CLOCK_MONOTONIC);
     enum torc_status status = store_log_append(thread->log, thread->records, count, &thread->batch);
-    thread->written_at_us = now_us();
+    thread->written_at_us = base_clock_us(CLOCK_MONOTONIC);
     thread->append_size =
         store_thread_append_size(thread->append_size, size, thread->written_at_us - began_us);
     thread->prepared = false; /* The append may have used a spare segment. */
@@ -245,12 +239,12 @@ static uint64_t next_piece_us(const struct store_thread *thread)
 /* Does one step only, so that a new write waits no longer than that. */
 static void do_prepare(struct store_thread *thread)
 {
-    if (thread->prepared || now_us() < next_piece_us(thread))
+    if (thread->prepared || base_clock_us(CLOCK_MONOTONIC) < next_piece_us(thread))
         return;
     thread->has_made_piece = true;
     enum torc_status status = store_log_prepare(thread->log, &thread->prepared);
     if (status != TORC_OK)
-        thread->prepare_at_us = now_us() + FULL_PAUSE_US;
+        thread->prepare_at_us = base_clock_us(CLOCK_MONOTONIC) + FULL_PAUSE_US;
 }
 
 static void finish(struct store_thread *thread, struct chain *done)
@@ -312,7 +306,7 @@ static void save_position(struct store_thread *thread)
 {
     enum torc_status status = store_log_save_position(thread->log);
     if (status != TORC_OK)
-        thread->written_at_us = now_us();
+        thread->written_at_us = base_clock_us(CLOCK_MONOTONIC);
 }
 
 static void *run(void *context)
@@ -326,7 +320,8 @@ static void *run(void *context)
                  request = request->next)
                 do_request(thread, request);
             finish(thread, &taken);
-        } else if (now_us() >= thread->written_at_us + STORE_THREAD_IDLE_MS * US_PER_MS) {
+        } else if (base_clock_us(CLOCK_MONOTONIC) >=
+                   thread->written_at_us + STORE_THREAD_IDLE_MS * US_PER_MS) {
             save_position(thread);
         }
         do_prepare(thread);

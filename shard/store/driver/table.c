@@ -13,6 +13,7 @@
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/base/search.h"
 
 enum {
     /* The footer: kind of checksum, places of metaindex and index, zeroes, version, magic. */
@@ -442,15 +443,8 @@ enum torc_status store_table_verify(struct store_table *table, size_t index)
 
 static struct store_table_block block_around(const struct store_table *table, uint64_t offset)
 {
-    size_t low = 0, high = table->block_count;
-    while (high - low > 1) {
-        size_t middle = low + (high - low) / 2;
-        if (table->blocks[middle].offset <= offset)
-            low = middle;
-        else
-            high = middle;
-    }
-    return table->blocks[low];
+    size_t after = BASE_LOWER_BOUND(i, table->block_count, table->blocks[i].offset <= offset);
+    return table->blocks[after > 0 ? after - 1 : 0];
 }
 
 enum torc_status store_table_sample(struct store_table *table, uint32_t part, uint32_t parts,

@@ -1,6 +1,7 @@
 #include "shard/store/state/intake.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum {
     MS_PER_SECOND = 1000,
@@ -29,21 +30,6 @@ enum {
     FLUSH_SECONDS_MAX = 30,
 };
 
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t excess(uint64_t value, uint64_t bound)
-{
-    return value > bound ? value - bound : 0;
-}
-
 /* value * numerator / denominator. Gives up precision where the product would overflow. */
 static uint64_t scaled(uint64_t value, uint64_t numerator, uint64_t denominator)
 {
@@ -51,7 +37,7 @@ static uint64_t scaled(uint64_t value, uint64_t numerator, uint64_t denominator)
         numerator /= 2;
         denominator /= 2;
     }
-    return value * numerator / greater(denominator, 1);
+    return value * numerator / base_max(denominator, 1);
 }
 
 /* ---- Compactions ---- */
@@ -67,7 +53,7 @@ static void measure_compactions(struct store_intake *intake, const struct store_
     intake->compaction_speed =
         (intake->compaction_speed * intake->measured_ms + bytes * MS_PER_SECOND) /
         (intake->measured_ms + elapsed_ms);
-    intake->measured_ms = lesser(intake->measured_ms + elapsed_ms, SPEED_MEAN_MS);
+    intake->measured_ms = base_min(intake->measured_ms + elapsed_ms, SPEED_MEAN_MS);
 }
 
 /* Small rows fill a write buffer with fewer bytes than its size, and large batches overfill it. A much
@@ -82,12 +68,12 @@ static void measure_files(struct store_intake *intake, const struct store_intake
             (intake->file_size * FILE_MEAN_COUNT + bytes) / (FILE_MEAN_COUNT + count);
         intake->file_began_bytes = facts->written_bytes;
     }
-    intake->file_size = greater(intake->file_size, facts->file_size / 2);
+    intake->file_size = base_max(intake->file_size, facts->file_size / 2);
 }
 
 static uint64_t strictness_between(uint64_t value, uint64_t free, uint64_t strict)
 {
-    return excess(lesser(value, strict), free) * STRICTNESS_FULL / (strict - free);
+    return base_excess(base_min(value, strict), free) * STRICTNESS_FULL / (strict - free);
 }
 
 /* The strictness does not fall until the store has caught up. Level 0 shrinks whenever its compaction
@@ -95,24 +81,25 @@ static uint64_t strictness_between(uint64_t value, uint64_t free, uint64_t stric
 static void update_strictness(struct store_intake *intake, const struct store_intake_facts *facts,
                               uint64_t room)
 {
-    uint64_t due = greater(
+    uint64_t due = base_max(
         strictness_between(facts->level0_files, STORE_INTAKE_FREE_FILES, STRICT_FILES),
         strictness_between(facts->backlog_bytes >> 30, STORE_INTAKE_FREE_GIB, STRICT_BACKLOG_GIB));
     bool has_caught_up = due == 0 && facts->backlog_bytes <= room;
     /* Slower writers do not help a store that may not compact. */
     bool is_in_vain = facts->compactions_are_off && !facts->is_compacting;
-    intake->strictness = has_caught_up || is_in_vain ? 0 : greater(intake->strictness, due);
+    intake->strictness = has_caught_up || is_in_vain ? 0 : base_max(intake->strictness, due);
 }
 
 static uint64_t rate_for_compactions(struct store_intake *intake,
                                      const struct store_intake_facts *facts)
 {
-    uint64_t room = greater(excess(ROOM_FILES, facts->level0_files), 1) * intake->file_size;
+    uint64_t room = base_max(base_excess(ROOM_FILES, facts->level0_files), 1) * intake->file_size;
     update_strictness(intake, facts, room);
     if (intake->strictness == 0)
         return STORE_INTAKE_UNLIMITED;
     uint64_t deep_max = intake->file_size * ROOM_FILES * AMPLIFICATION_MAX;
-    uint64_t backlog = greater(facts->level0_backlog_bytes, lesser(facts->backlog_bytes, deep_max));
+    uint64_t backlog =
+        base_max(facts->level0_backlog_bytes, base_min(facts->backlog_bytes, deep_max));
     return scaled(intake->compaction_speed * STRICTNESS_FULL / intake->strictness, room, backlog);
 }
 
@@ -140,16 +127,16 @@ static void measure_flushes(struct store_intake *intake, const struct store_inta
 static uint64_t rate_for_flushes(const struct store_intake *intake,
                                  const struct store_intake_facts *facts)
 {
-    uint64_t room = excess(facts->unflushed_bytes_max, facts->unflushed_bytes);
+    uint64_t room = base_excess(facts->unflushed_bytes_max, facts->unflushed_bytes);
     /* A flush begins with a third to a half of the memory. */
     if (!facts->is_flushing || facts->flush_count >= intake->flush_speed_end ||
         room >= facts->unflushed_bytes_max * 2 / 5)
         return STORE_INTAKE_UNLIMITED;
-    room = excess(room, facts->unflushed_bytes_max / FLUSH_RESERVE_SHARE);
+    room = base_excess(room, facts->unflushed_bytes_max / FLUSH_RESERVE_SHARE);
     uint64_t done = facts->flushed_bytes - intake->flush_seen_bytes;
     uint64_t left =
-        greater(excess(intake->flush_size, done), intake->flush_size / FLUSH_LEFT_SHARE);
-    return greater(scaled(intake->flush_speed, room, left), room / FLUSH_SECONDS_MAX);
+        base_max(base_excess(intake->flush_size, done), intake->flush_size / FLUSH_LEFT_SHARE);
+    return base_max(scaled(intake->flush_speed, room, left), room / FLUSH_SECONDS_MAX);
 }
 
 /* ---- Interface ---- */
@@ -180,8 +167,8 @@ struct store_intake_limit store_intake_update(struct store_intake *intake,
     intake->facts = *facts;
     intake->updated_ms = now_ms;
 
-    uint64_t rate_min = lesser(facts->file_size / FILE_SECONDS_MAX + 1, STORE_INTAKE_RATE_MIN);
-    uint64_t rate = greater(lesser(compactions, flushes), rate_min);
+    uint64_t rate_min = base_min(facts->file_size / FILE_SECONDS_MAX + 1, STORE_INTAKE_RATE_MIN);
+    uint64_t rate = base_max(base_min(compactions, flushes), rate_min);
     if (rate == STORE_INTAKE_UNLIMITED)
         return (struct store_intake_limit){STORE_INTAKE_NONE, rate};
     return (struct store_intake_limit){

@@ -47,6 +47,7 @@ package(default_visibility = ["//visibility:private"])
         "resp/empty_key_test",
         "resp/reply_test",
         "resp/resp_test",
+        "resp/token_test",
     ]
 ]
 

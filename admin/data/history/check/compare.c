@@ -5,6 +5,7 @@
 #include "admin/data/history/check/compare.h"
 
 #include "lib/base/hash.h"
+#include "lib/base/search.h"
 #include "lib/collection/head.h"
 
 enum { KIND_AT = 2, HASH_AT = 3, POINT_AT = 19, CHANGE_AT = 27, ROW_KEY_SIZE = 28, ABSENT = 0 };
@@ -75,13 +76,7 @@ static void images_pass(struct comparison *run, uint64_t point)
         return;
     run->images[run->next].differing_rows += run->digest != ABSENT;
     run->digest = ABSENT;
-    while (run->next < end) {
-        size_t middle = run->next + (end - run->next) / 2;
-        if (run->images[middle].point < point)
-            run->next = middle + 1;
-        else
-            end = middle;
-    }
+    run->next += BASE_LOWER_BOUND(i, end - run->next, run->images[run->next + i].point < point);
 }
 
 /* A change at an image's own point may be a commit that the image lacks. It counts on both sides. */

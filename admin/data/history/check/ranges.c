@@ -2,6 +2,7 @@
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/search.h"
 
 void admin_ranges_add(struct admin_ranges *ranges, struct admin_range range)
 {
@@ -21,14 +22,7 @@ void admin_ranges_add(struct admin_ranges *ranges, struct admin_range range)
 
 bool admin_ranges_meet(const struct admin_ranges *ranges, struct admin_range range)
 {
-    size_t first = 0, end = ranges->count;
-    while (first < end) {
-        size_t middle = first + (end - first) / 2;
-        if (ranges->at[middle].last < range.first)
-            first = middle + 1;
-        else
-            end = middle;
-    }
+    size_t first = BASE_LOWER_BOUND(i, ranges->count, ranges->at[i].last < range.first);
     return first < ranges->count && ranges->at[first].first <= range.last;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "admin/data/history/time/times.h"
+#include "lib/base/hex.h"
 #include "lib/collection/head.h"
 
 static void base64_write(FILE *out, struct base_bytes bytes)
@@ -94,7 +95,7 @@ bool admin_event_cursor_read(const char *text, uint64_t *ret_point, uint64_t *re
     if (digits == 0 || digits > POINT_DIGITS_MAX || text[0] == '0' || text[digits] != '_')
         return false;
     const char *cut = text + digits + 1;
-    if (strspn(cut, "0123456789abcdef") != CUT_DIGITS || cut[CUT_DIGITS] != '\0')
+    if (!base_hex_is_lower(base_bytes_text(cut), CUT_DIGITS))
         return false;
     *ret_point = strtoull(text, NULL, 10);
     *ret_cut = strtoull(cut, NULL, 16);

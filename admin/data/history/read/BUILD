@@ -13,6 +13,7 @@ cc_library(
         "//admin/data/objects",
         "//admin/data/points",
         "//lib/base",
+        "//lib/base:system",
         "//lib/base:thread",
         "//ring",
     ],

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/thread.h"
 
 enum {
@@ -13,7 +14,7 @@ enum {
     THREADS_STEP = 8,
     LONG_WAIT_US = 5000,
     STACK_SIZE = 512 << 10,
-    CANCEL_POLL_NS = 100 * 1000 * 1000,
+    CANCEL_POLL_MS = 100,
 };
 
 struct admin_fetch {
@@ -173,11 +174,7 @@ static void await_result(struct admin_fetcher *fetcher, struct admin_fetch *fetc
 {
     const struct admin_objects *objects = fetcher->objects;
     while (fetch->step == FETCH_RUNS) {
-        struct timespec until;
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        until.tv_nsec += CANCEL_POLL_NS;
-        until.tv_sec += until.tv_nsec / 1000000000;
-        until.tv_nsec %= 1000000000;
+        const struct timespec until = base_clock_after(CANCEL_POLL_MS);
         if (pthread_cond_timedwait(&fetcher->has_result, &fetcher->mutex, &until) != 0 &&
             objects->is_cancelled != NULL && objects->is_cancelled(objects->cancel_context))
             atomic_store(&fetch->is_cancelled, true);
@@ -193,25 +190,18 @@ bool admin_lane_is_ready(struct admin_lane *lane, size_t at)
     return is_ready;
 }
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 const struct admin_fetched *admin_lane_wait(struct admin_lane *lane, size_t at)
 {
     struct admin_fetcher *fetcher = lane->fetcher;
     TORC_ASSERT(at < lane->count);
     struct admin_fetch *fetch = lane->fetches[at];
-    uint64_t began_us = now_us();
+    uint64_t began_us = base_clock_us(CLOCK_MONOTONIC);
     pthread_mutex_lock(&fetcher->mutex);
     if (fetch->step == FETCH_WAITS)
         fetch_run(fetcher, fetcher->objects, fetch);
     await_result(fetcher, fetch);
     pthread_mutex_unlock(&fetcher->mutex);
-    if (now_us() - began_us >= LONG_WAIT_US)
+    if (base_clock_us(CLOCK_MONOTONIC) - began_us >= LONG_WAIT_US)
         fetcher->worker_count_wanted = fetcher->worker_count + THREADS_STEP;
     return &fetch->result;
 }

@@ -30,12 +30,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct admin_source_reply reply, slow_reply;
     struct admin_source_peer peers[PEERS_MAX];
     size_t used = 0, slow_used = 0;
-    enum admin_source_parsed parsed = admin_source_reply_read(&scan, input, &reply, &used);
-    enum admin_source_parsed slow = ADMIN_SOURCE_PARTIAL;
-    for (size_t i = 0; i <= size && slow == ADMIN_SOURCE_PARTIAL; i++)
+    enum router_token_result parsed = admin_source_reply_read(&scan, input, &reply, &used);
+    enum router_token_result slow = ROUTER_TOKEN_PARTIAL;
+    for (size_t i = 0; i <= size && slow == ROUTER_TOKEN_PARTIAL; i++)
         slow = admin_source_reply_read(&slow_scan, base_bytes_of(data, i), &slow_reply, &slow_used);
     TORC_ASSERT(parsed == slow && used == slow_used && used <= size);
-    if (parsed == ADMIN_SOURCE_WHOLE)
+    if (parsed == ROUTER_TOKEN_WHOLE)
         items_walk(reply, base_bytes_of(data, used));
     (void)admin_source_position_judge(&position, input);
     (void)admin_source_primary_find(input, peers);

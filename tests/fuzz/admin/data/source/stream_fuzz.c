@@ -15,13 +15,13 @@ static uint64_t read_all(struct base_bytes input, size_t piece_size)
     struct counting counting;
     struct admin_source_stream stream;
     struct admin_source_command command;
-    enum admin_source_parsed parsed = ADMIN_SOURCE_PARTIAL;
+    enum router_token_result parsed = ROUTER_TOKEN_PARTIAL;
     uint64_t checksum = 0, offset = START;
     admin_source_stream_init(&stream, counting_init(&counting), START, COMMAND_SIZE_MAX);
-    for (size_t at = 0; at < input.size && parsed == ADMIN_SOURCE_PARTIAL; at += piece_size) {
+    for (size_t at = 0; at < input.size && parsed == ROUTER_TOKEN_PARTIAL; at += piece_size) {
         size_t size = input.size - at < piece_size ? input.size - at : piece_size;
         admin_source_stream_add(&stream, base_bytes_of(input.data + at, size));
-        while ((parsed = admin_source_stream_next(&stream, &command)) == ADMIN_SOURCE_WHOLE) {
+        while ((parsed = admin_source_stream_next(&stream, &command)) == ROUTER_TOKEN_WHOLE) {
             TORC_ASSERT(command.count > 0 && input.data[offset - START] == '*');
             TORC_ASSERT(command.end_offset > offset && command.end_offset <= START + at + size);
             offset = command.end_offset;
@@ -30,7 +30,7 @@ static uint64_t read_all(struct base_bytes input, size_t piece_size)
         }
     }
     TORC_ASSERT(stream.offset == offset &&
-                (parsed == ADMIN_SOURCE_MALFORMED) == (stream.flaw != NULL));
+                (parsed == ROUTER_TOKEN_MALFORMED) == (stream.flaw != NULL));
     TORC_ASSERT(counting.bytes_peak < 4 * (ROUTER_RESP_INLINE_SIZE_MAX + piece_size));
     admin_source_stream_fini(&stream);
     counting_fini(&counting);

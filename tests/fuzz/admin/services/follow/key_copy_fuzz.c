@@ -8,7 +8,7 @@ static bool reply_take(struct base_bytes *rest, struct admin_source_reply *ret_r
 {
     struct admin_source_scan scan = {0, 0};
     size_t used;
-    if (admin_source_reply_read(&scan, *rest, ret_reply, &used) != ADMIN_SOURCE_WHOLE)
+    if (admin_source_reply_read(&scan, *rest, ret_reply, &used) != ROUTER_TOKEN_WHOLE)
         return false;
     *rest = base_bytes_of(rest->data + used, rest->size - used);
     return true;

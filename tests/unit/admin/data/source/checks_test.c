@@ -5,6 +5,7 @@
 #include <criterion/redirect.h>
 
 #include "admin/cli/report.h"
+#include "lib/base/slice.h"
 #include "tests/unit/admin/data/source/mock.h"
 
 #define PLAIN "redis_version:7.0.15\nrole:master\nused_memory:1000\ndb0:keys=5\n"
@@ -15,7 +16,7 @@ static char printed[8192], codes[256];
 
 static bool has_command(struct base_bytes name)
 {
-    return admin_source_text_is(name, "set");
+    return base_slice_is(name, "set");
 }
 
 static void setup(void)

@@ -5,6 +5,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "lib/base/slice.h"
 #include "tests/unit/admin/data/source/mock.h"
 
 /* Replies come in order, however they are cut. */
@@ -18,7 +19,7 @@ Test(link, a_pipeline_gets_its_replies)
     mock_on(mock, "DBSIZE", MOCK_WHOLE, ":3\r\n");
     admin_source_send(link, words, 2);
     cr_assert_eq(admin_source_ask(link, &reply, "DBSIZE"), TORC_OK);
-    cr_assert(admin_source_text_is(reply.text, "value"));
+    cr_assert(base_slice_is(reply.text, "value"));
     cr_assert(admin_source_receive(link, &reply) == TORC_OK && reply.number == 3);
     admin_source_link_close(link);
 }

@@ -74,7 +74,7 @@ static void *serve(void *context)
     admin_source_stream_init(&stream, base_allocator_system(), 0, TEXT_SIZE);
     for (ssize_t size; (size = recv(fd, piece, sizeof(piece), 0)) > 0;) {
         admin_source_stream_add(&stream, base_bytes_of(piece, (size_t)size));
-        while (admin_source_stream_next(&stream, &command) == ADMIN_SOURCE_WHOLE)
+        while (admin_source_stream_next(&stream, &command) == ROUTER_TOKEN_WHOLE)
             answer(mock, fd, &command);
     }
     admin_source_stream_fini(&stream);

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "admin/cli/report.h"
+#include "lib/base/slice.h"
 #include "tests/unit/admin/data/source/mock.h"
 
 #define FULL "\n\n+FULLRESYNC " ID_A " 77\r\n\n"
@@ -30,7 +31,7 @@ static enum torc_status run(struct mock *mock, enum mock_manner manner, const ch
         status = admin_source_psync_snapshot(link, take, NULL);
     while (status == TORC_OK && admin_source_link_input(link).size == 0)
         status = admin_source_link_fill(link, 30000);
-    cr_assert(status != TORC_OK || admin_source_text_is(admin_source_link_input(link), "*"));
+    cr_assert(status != TORC_OK || base_slice_is(admin_source_link_input(link), "*"));
     snprintf(said, sizeof(said), "%s", admin_source_link_error(link));
     admin_source_link_close(link);
     return status;

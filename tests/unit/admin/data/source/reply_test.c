@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/slice.h"
+
 /* A reply is whole with its last byte, and not before. */
 Test(reply, nested_arrays_arrive_byte_by_byte)
 {
@@ -11,17 +13,17 @@ Test(reply, nested_arrays_arrive_byte_by_byte)
     size_t used = 0;
     for (size_t size = 0; size < strlen(text); size++)
         cr_assert_eq(admin_source_reply_read(&scan, base_bytes_of(text, size), &reply, &used),
-                     ADMIN_SOURCE_PARTIAL);
+                     ROUTER_TOKEN_PARTIAL);
     cr_assert_eq(admin_source_reply_read(&scan, base_bytes_of(text, sizeof(text)), &reply, &used),
-                 ADMIN_SOURCE_WHOLE);
+                 ROUTER_TOKEN_WHOLE);
     cr_assert_eq(used, strlen(text));
     cr_assert(admin_source_reply_next(&reply, &item) && item.number == 2);
     cr_assert(admin_source_reply_next(&item, &inner) && inner.number == -7);
     cr_assert(admin_source_reply_next(&item, &inner) && inner.type == ADMIN_SOURCE_NULL);
-    cr_assert(admin_source_reply_next(&reply, &item) && admin_source_text_is(item.text, "a\r\nb"));
+    cr_assert(admin_source_reply_next(&reply, &item) && base_slice_is(item.text, "a\r\nb"));
     cr_assert(admin_source_reply_next(&reply, &item) && !admin_source_reply_next(&item, &inner));
     cr_assert(admin_source_reply_next(&reply, &item) && item.type == ADMIN_SOURCE_ERROR);
-    cr_assert(admin_source_text_skip(&item.text, "ERR"));
+    cr_assert(base_slice_skip(&item.text, "ERR"));
     cr_assert_not(admin_source_reply_next(&reply, &item));
 }
 
@@ -35,7 +37,7 @@ Test(reply, bad_bytes_are_malformed)
         struct admin_source_reply reply;
         size_t used;
         cr_assert_eq(admin_source_reply_read(&scan, base_bytes_text(cases[i]), &reply, &used),
-                     ADMIN_SOURCE_MALFORMED, "%s", cases[i]);
+                     ROUTER_TOKEN_MALFORMED, "%s", cases[i]);
     }
 }
 
@@ -48,7 +50,7 @@ Test(reply, info_has_lines_and_parts)
     cr_assert_eq(admin_source_info_number(info, "id", 0), 6);
     cr_assert_eq(admin_source_info_number(info, "low", 9), 9);
     cr_assert_eq(admin_source_info_number(info, "i", 9), 9);
-    cr_assert(admin_source_text_is(
-        admin_source_info_part(admin_source_info_text(info, "db0"), "keys"), "3"));
+    cr_assert(
+        base_slice_is(admin_source_info_part(admin_source_info_text(info, "db0"), "keys"), "3"));
     cr_assert_str_eq(admin_source_show(base_bytes_text("a\033[2J\n"), shown), "a?[2J?");
 }

@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/slice.h"
 #include "tests/lib/counting.h"
 
 static const char set[] = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n\r\n\r\n";
@@ -20,8 +21,8 @@ Test(stream, commands_have_their_offsets)
     for (size_t at = 0, size = 0; at < all.size; at += size) {
         size = size % 71 + 1 < all.size - at ? size % 71 + 1 : all.size - at;
         admin_source_stream_add(&stream, base_bytes_of(all.data + at, size));
-        while (admin_source_stream_next(&stream, &command) == ADMIN_SOURCE_WHOLE) {
-            cr_assert(command.count == 3 && admin_source_text_is(command.words[2], "\r\n"));
+        while (admin_source_stream_next(&stream, &command) == ROUTER_TOKEN_WHOLE) {
+            cr_assert(command.count == 3 && base_slice_is(command.words[2], "\r\n"));
             cr_assert_eq(command.end_offset, 100 + ++count * strlen(set));
         }
     }
@@ -44,7 +45,7 @@ Test(stream, other_bytes_stop_it)
         admin_source_stream_add(&stream, base_bytes_text(cases[i]));
         admin_source_stream_add(&stream, base_bytes_text(set));
         for (int again = 0; again < 2; again++)
-            cr_assert_eq(admin_source_stream_next(&stream, &command), ADMIN_SOURCE_MALFORMED);
+            cr_assert_eq(admin_source_stream_next(&stream, &command), ROUTER_TOKEN_MALFORMED);
         cr_assert(stream.offset == 7 && stream.flaw != NULL);
         admin_source_stream_fini(&stream);
     }

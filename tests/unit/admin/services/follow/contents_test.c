@@ -5,6 +5,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/slice.h"
+
 /* Replies are written as words: `*2` begins an array, `%2` a map of two items, `:1` is an integer, `,1` a score, and `_`
  * is null. In the source's reply, `a|b` stands for a word that is a in an equal key, and b in a different one. */
 struct exchange {
@@ -13,7 +15,7 @@ struct exchange {
 
 static struct torc_value ours_read(struct base_bytes *rest, struct torc_value **spare)
 {
-    const struct base_bytes word = admin_source_split(rest, ' ');
+    const struct base_bytes word = base_slice_split(rest, ' ');
     const char mark = (char)word.data[0];
     const double number = strtod((const char *)word.data + 1, NULL);
     if (mark == ':')
@@ -41,8 +43,8 @@ static struct admin_source_reply theirs_read(const char *text, int *choice,
     struct admin_source_reply reply;
     resp->size = 0;
     for (struct base_bytes rest = base_bytes_text(text); rest.size > 0;) {
-        struct base_bytes other = admin_source_split(&rest, ' ');
-        struct base_bytes word = admin_source_split(&other, '|');
+        struct base_bytes other = base_slice_split(&rest, ' ');
+        struct base_bytes word = base_slice_split(&other, '|');
         if (other.size > 0 && (*choice)-- == 0)
             word = other;
         if (strchr("*:_", word.data[0]) == NULL)
@@ -52,7 +54,7 @@ static struct admin_source_reply theirs_read(const char *text, int *choice,
     }
     cr_assert_eq(admin_source_reply_read(&(struct admin_source_scan){0}, base_builder_bytes(resp),
                                          &reply, &(size_t){0}),
-                 ADMIN_SOURCE_WHOLE);
+                 ROUTER_TOKEN_WHOLE);
     return reply;
 }
 
@@ -69,7 +71,7 @@ static enum admin_contents_verdict play(const struct exchange *at, int *choice)
         struct base_bytes expected = base_bytes_text(at->read), text = base_bytes_text(at->ours);
         const struct admin_follow_words read = admin_contents_ask(&contents, 2 /* elements */);
         for (size_t i = 0; i < read.count; i++)
-            cr_assert(base_bytes_equal(read.words[i], admin_source_split(&expected, ' ')), "%s",
+            cr_assert(base_bytes_equal(read.words[i], base_slice_split(&expected, ' ')), "%s",
                       at->read);
         cr_assert_eq(expected.size, 0);
         const struct torc_value ours = ours_read(&text, &spare);

@@ -3,6 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "lib/base/slice.h"
+
 static struct admin_key_copy copy;
 static struct admin_copy_rules rules;
 static struct base_builder out;
@@ -28,9 +30,9 @@ static enum admin_copy_verdict answer(const char *command, const char *resp)
     struct admin_source_reply reply;
     size_t used;
     const struct admin_follow_words read = admin_key_copy_ask(&copy, &rules);
-    cr_assert(admin_source_text_is(read.words[0], command), "no %s", command);
+    cr_assert(base_slice_is(read.words[0], command), "no %s", command);
     cr_assert_eq(admin_source_reply_read(&scan, base_bytes_text(resp), &reply, &used),
-                 ADMIN_SOURCE_WHOLE);
+                 ROUTER_TOKEN_WHOLE);
     out.size = 0;
     return admin_key_copy_take(&copy, &rules, reply, &out);
 }

@@ -4,13 +4,15 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/slice.h"
+
 static const struct admin_source_command *command_of(const char *text)
 {
     static struct base_bytes words[16];
     static struct admin_source_command command = {.words = words};
     command.count = 0;
     for (struct base_bytes rest = base_bytes_text(text); rest.size > 0;)
-        words[command.count++] = admin_source_split(&rest, ' ');
+        words[command.count++] = base_slice_split(&rest, ' ');
     return &command;
 }
 

@@ -4,6 +4,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/slice.h"
+
 /* This file plays the cluster, in the place of site.c and libtorc. Each database has the keys a, b and x. */
 static char done[64];
 
@@ -49,7 +51,7 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
 {
     (void)site, (void)next;
     while (resp.size > 0) {
-        const struct base_bytes line = admin_source_split(&resp, '\n');
+        const struct base_bytes line = base_slice_split(&resp, '\n');
         if (line.size == 2)
             done[strlen(done)] = (char)line.data[0];
     }

@@ -1,5 +1,6 @@
 #include "admin/cli/options.h"
 
+#include <getopt.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -250,38 +251,25 @@ static int option_take(const struct admin_option *option, const char *value)
     }
 }
 
-/* Finds the option that argv[*i] names, and its value. Moves *i to the last word of the option.
- * Returns NULL after it has printed what is wrong. */
+/* Returns the option that `word` names in full: getopt_long also takes abbreviations, which the next new option could
+ * break. `found` is its result for the word. Returns NULL after it has printed what is wrong. */
 static const struct admin_option *option_find(const struct admin_usage *usage,
                                               const struct admin_option *options,
-                                              size_t option_count, int argc, char **argv, int *i,
-                                              const char **ret_value)
+                                              size_t option_count, const char *word, int found)
 {
-    const char *word = argv[*i];
-    size_t size = strcspn(word, "=");
     for (size_t j = 0; j < option_count; j++) {
         if (!is_option(word, options[j].name))
             continue;
-        if (options[j].type == ADMIN_OPTION_FLAG) {
-            if (word[size] == '=') {
-                admin_refuse("%s takes no value", options[j].name);
-                return NULL;
-            }
-            *ret_value = "";
-        } else if (word[size] == '=') {
-            *ret_value = word + size + 1;
-        } else if (*i + 1 < argc) {
-            *ret_value = argv[++*i];
-        } else {
+        if (found == '?')
+            admin_refuse("%s takes no value", options[j].name);
+        else if (found == ':')
             admin_refuse("%s needs a value: %s %s", options[j].name, options[j].name,
                          options[j].value);
-            return NULL;
-        }
-        return &options[j];
+        return found == '?' || found == ':' ? NULL : &options[j];
     }
     char typed[BASE_NEAREST_SIZE_MAX + 1];
     struct base_nearest nearest = {.word = typed};
-    snprintf(typed, sizeof(typed), "%.*s", (int)size, word);
+    snprintf(typed, sizeof(typed), "%.*s", (int)strcspn(word, "="), word);
     for (size_t j = 0; j < option_count; j++)
         base_nearest_offer(&nearest, options[j].name);
     base_nearest_offer(&nearest, "--help");
@@ -296,26 +284,34 @@ static const struct admin_option *option_find(const struct admin_usage *usage,
 static int words_read(const struct admin_usage *usage, const struct admin_option *options,
                       size_t option_count, int argc, char **argv, size_t *ret_positional_count)
 {
+    struct option longs[OPTIONS_MAX + 1] = {0};
+    for (size_t i = 0; i < option_count; i++)
+        longs[i] = (struct option){
+            options[i].name + 2,
+            options[i].type == ADMIN_OPTION_FLAG ? no_argument : required_argument, NULL, 0};
     size_t positional_count = 0;
-    bool ended = false;
-    for (int i = 1; i < argc; i++) {
-        if (ended || argv[i][0] != '-' || argv[i][1] == '\0') {
-            char *positional = argv[i];
-            argv[i] = argv[1 + positional_count]; /* admin_json_end must still find --json. */
-            argv[1 + positional_count++] = positional;
-        } else if (strcmp(argv[i], "--") == 0) {
-            ended = true;
-        } else if (base_program_asks_help(argv[i])) {
+    optind = 0; /* Starts anew, since one command may run another. */
+    for (int at = 1, found; (found = getopt_long(argc, argv, "-:y", longs, NULL)) != -1;
+         at = optind) {
+        char *word = argv[at];
+        if (found == 1) {                          /* The word is no option. */
+            argv[at] = argv[1 + positional_count]; /* admin_json_end must still find --json. */
+            argv[1 + positional_count++] = word;
+        } else if (base_program_asks_help(word)) {
             help_print(usage, options, option_count);
             return 0;
-        } else if (!is_option(argv[i], "--yes") || strchr(argv[i], '=') != NULL ||
+        } else if (!is_option(word, "--yes") || strchr(word, '=') != NULL ||
                    !ignores_yes(options, option_count)) {
-            const char *value;
             const struct admin_option *option =
-                option_find(usage, options, option_count, argc, argv, &i, &value);
-            if (option == NULL || option_take(option, value) != 0)
+                option_find(usage, options, option_count, word, found);
+            if (option == NULL || option_take(option, optarg) != 0)
                 return 2;
         }
+    }
+    for (int at = optind; at < argc; at++) { /* The words after "--". */
+        char *word = argv[at];
+        argv[at] = argv[1 + positional_count];
+        argv[1 + positional_count++] = word;
     }
     if (positional_count < usage->positional_min || positional_count > usage->positional_max) {
         const char *problem =

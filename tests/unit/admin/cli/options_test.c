@@ -72,6 +72,19 @@ Test(options, wrong_lines_are_refused)
     cr_assert(!flag);
 }
 
+/* An abbreviation that works today would break a script when a new option begins like it. */
+Test(options, abbreviations_are_refused)
+{
+    cr_assert_eq(READ("tool", "--fla"), 2);
+    cr_assert_eq(READ("tool", "--num=12"), 2);
+    cr_assert_eq(READ("tool", "--te", "t"), 2);
+    cr_assert_eq(READ("tool", "-flag"), 2);
+    cr_assert_eq(READ("tool", "-yy"), 2);
+    cr_assert(!flag && number == 0 && text == NULL);
+    cr_assert_eq(READ("tool", "-", "--text", "--flag"), -1);
+    cr_assert(!flag && strcmp(text, "--flag") == 0 && positional_count == 1);
+}
+
 /* The help names the commands as the user typed them: through ./dev, or not. */
 Test(options, help_names_commands_as_typed, .init = cr_redirect_stdout)
 {

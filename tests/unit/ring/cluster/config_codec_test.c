@@ -22,6 +22,7 @@ static void raise_to(uint32_t level)
 static void begin(void)
 {
     simple_map_init(&map, 3, 2, 2);
+    map.feature_level = CLUSTER_LEVEL_FIRST;
     raise_to(CLUSTER_LEVEL_CONFIG);
 }
 
@@ -57,6 +58,7 @@ static const char *of_nodes(const char *name)
 Test(config, needs_level_17, .fini = end)
 {
     simple_map_init(&map, 3, 2, 2);
+    map.feature_level = CLUSTER_LEVEL_FIRST;
     raise_to(CLUSTER_LEVEL_BALANCE);
     cr_assert_eq(edit(0, "a", "a", "1"), TORC_UNSUPPORTED);
 }

@@ -28,6 +28,7 @@ Test(cluster_order_codec, the_map_keeps_every_field_from_its_level_on)
     struct cluster_map map;
     simple_map_init(&map, 3, 2, 4);
     map.version = 2;
+    map.feature_level = CLUSTER_LEVEL_ORDERS - 1;
     map.order = order;
     Torc__Wire__Map *message = simple_map_message(&map);
     cr_assert_eq(cluster_map_read(message, &map), TORC_MALFORMED);

@@ -26,6 +26,7 @@ static void begin(uint32_t level)
     Torc__Wire__RaiseLevel raise = TORC__WIRE__RAISE_LEVEL__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     simple_map_init(&map, 3, 2, 2);
+    map.feature_level = CLUSTER_LEVEL_FIRST;
     raise.level = level;
     place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
     place.raise_level = &raise;

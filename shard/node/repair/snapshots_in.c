@@ -56,9 +56,12 @@ static bool needs_snapshot(const struct node_core *node, const struct node_repli
 }
 
 /* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
-static const char *passing_trouble(const struct node_replica *replica,
+static const char *passing_trouble(const struct node_core *node, const struct node_replica *replica,
                                    const struct consensus_info *info)
 {
+    /* Otherwise the tools of the old version would count the replica as healthy, and let a second node stop. */
+    if (node_awaits_upgrade(node) && !node_runs_group(node, replica->group))
+        return SHARD_UPGRADE_TEXT;
     if (info->contradicted_by != 0 && (info->leader == 0 || info->behind_compaction))
         return "another replica contradicts its decided entries: it keeps its data, and applies "
                "nothing (see docs/run/repair.md)";
@@ -85,7 +88,7 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
     if (replica->repair->progress.catches_up)
         node_progress_replica_ran(repair, replica, info);
     if (!replica->is_stopped)
-        node_set_passing_trouble(node, replica, passing_trouble(replica, info));
+        node_set_passing_trouble(node, replica, passing_trouble(node, replica, info));
 }
 
 /* A load costs a flush and a file, too much for a small group. Simulated nodes have smaller chunks

@@ -74,6 +74,7 @@ Test(node_gates, an_unmarked_node_logs_nothing_and_sends_no_message_of_a_replica
     const Torc__Wire__StatusReply *status = trio_status(trio, LONE_NODE);
     cr_assert(status->level == OLD && status->map_version == 1);
     cr_assert_str_eq(status->trouble, "", "`torc-admin upgrade` refuses a node with trouble");
+    cr_assert_str_eq(status->replicas[LONE_GROUP]->trouble, SHARD_UPGRADE_TEXT);
     cr_assert(strstr(shard_node_why_not_ready(trio_node(trio, LONE_NODE)), "`torc-admin upgrade`"));
 }
 
@@ -142,6 +143,7 @@ Test(node_gates, a_node_that_returns_late_marks_itself_and_catches_up)
     trio_start(trio, 3);
     trio_run(trio, 3000);
     cr_assert_eq(trio_status(trio, 3)->level, TORC_LEVEL_MAX);
+    cr_assert_str_eq(trio_status(trio, 3)->replicas[1]->trouble, "");
     cr_assert_null(shard_node_why_not_ready(trio_node(trio, 3)));
     trio_kill(trio, 2);
     cr_assert(trio_run_until_serving(trio, 5000) && takes_write());

@@ -64,7 +64,7 @@ struct trio {
     struct counting counting;
     const struct base_allocator *allocator;
     struct trio_host hosts[TRIO_NODES];
-    uint32_t group_count, level; /* Of the first map. */
+    uint32_t group_count, level; /* The first map has these. */
     struct wire_id cluster;
     struct cluster_map map;
     struct {

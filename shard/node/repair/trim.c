@@ -40,8 +40,6 @@ static void count_logged(const struct node_core *node)
 static uint64_t droppable_slot(const struct node_repair *repair, const struct node_replica *replica,
                                const struct consensus_info *info)
 {
-    if (TORC_MUTANT(TRIM_BY_OWN_STATE))
-        return UINT64_MAX;
     if (repair->backlogs.given_up == replica->replica)
         return info->majority_floor;
     /* A snapshot is of no use without the entries after it. */
@@ -85,7 +83,8 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
-    uint64_t last = base_min(flushed, droppable_slot(repair, replica, &info));
+    uint64_t droppable = droppable_slot(repair, replica, &info);
+    uint64_t last = flushed < droppable || TORC_MUTANT(TRIM_BY_OWN_STATE) ? flushed : droppable;
     if (is_large && last > slot)
         slot += (last - slot) / 4;
     return slot;

@@ -1,10 +1,10 @@
-#include "lib/base/version.h"
 #include "tests/unit/admin/services/record/rig.h"
 
 #include <stdio.h>
 
 #include "admin/data/history/read/reader.h"
 #include "lib/base/prng.h"
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "tests/lib/memory_objects.h"
 

@@ -558,6 +558,8 @@ uint64_t sim_run(struct sim *sim)
     jobs_check(sim);
     if (recover_is_wanted(sim))
         check_recover_end(sim);
+    else if (sim->options.narrowing.old_logs)
+        check_lost_mark_returns(sim);
     else
         second_init_refused(sim);
     return sim->hash;

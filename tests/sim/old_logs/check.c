@@ -4,6 +4,7 @@
  *
  * Also checks that the migrations of old rows end. check_rows.c compares their results with the rows.
  */
+#include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "shard/machine/state/bytes.h"
 #include "shard/machine/state/counts.h"
@@ -12,7 +13,7 @@
 #include "tests/sim/resp.h"
 #include "tests/sim/sim.h"
 
-enum { STEP_US = 10000, MIGRATIONS_US_MAX = 30000000 };
+enum { STEP_US = 10000, MIGRATIONS_US_MAX = 30000000, MARK_US_MAX = 1000000 };
 
 static bool is_present_release(const struct sim *sim)
 {
@@ -123,4 +124,23 @@ void check_migrations_end(struct sim *sim)
             }
         }
     }
+}
+
+/* A disk that ignores syncs may lose the mark and keep the raised map. No newer map may ever come, and an unmarked
+ * node does not vote. So the node must mark its data again by itself (shard/node/core/map.c). */
+void check_lost_mark_returns(struct sim *sim)
+{
+    struct sim_host *host = host_leader(sim, CLUSTER_PLACEMENT_GROUP);
+    if (host == NULL)
+        return;
+    host_crash(sim, host, false /* power */);
+    host->log_harmed = true;
+    host->superblock.feature_level = sim->old_logs.first_level;
+    enum torc_status status = store_superblock_update(&host->interface, &host->superblock);
+    TORC_ASSERT(status == TORC_OK);
+    host_start(sim, host);
+    sim_run_until(sim, sim->now_us + MARK_US_MAX);
+    if (host->node != NULL && host->superblock.feature_level < TORC_LEVEL_MAX)
+        sim_fail(sim, "levels", "node %u has lost the mark of its level, and does not mark again",
+                 host->id);
 }

@@ -57,5 +57,7 @@ void check_level_answered(struct sim *sim, const struct sim_task *task);
 bool check_level_refused(struct sim *sim, struct base_bytes error);
 /* At rest: lets time pass until all replicas have migrated their old rows. */
 void check_migrations_end(struct sim *sim);
+/* After everything else was judged: restarts a node on a disk that has its old mark again. */
+void check_lost_mark_returns(struct sim *sim);
 
 #endif /* TORC_TESTS_SIM_OLD_LOGS_OLD_LOGS_H */

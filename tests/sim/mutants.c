@@ -224,8 +224,7 @@ static bool is_of_orders(const struct mutant *mutant)
 
 static bool is_of_old_logs(const struct mutant *mutant)
 {
-    return strncmp(mutant->name, "OLD_LOGS_", strlen("OLD_LOGS_")) == 0 ||
-           mutant->other == TORC_MUTANT_INDEX_ROW_KEPT;
+    return strncmp(mutant->name, "OLD_LOGS_", strlen("OLD_LOGS_")) == 0;
 }
 
 static bool is_of_history(const struct mutant *mutant)

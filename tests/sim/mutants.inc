@@ -347,13 +347,14 @@
 {"PARTIAL_ALWAYS_READY", "readiness", 10},
 {"PARTIAL_ONE_SHARD_UNREADY", "readiness", 11},
 
-/* Old logs. The seeds are those of runs with --old-logs. Only levels below 14 leave outdated rows in the index of
- * expiries. */
-{"OLD_LOGS_UNMARKED_VOTES", "levels", 1},
+/* Old logs. The seeds are those of runs with --old-logs. */
+{"OLD_LOGS_UNMARKED_VOTES", "levels", 2},
 {"OLD_LOGS_MAP_SERVES", "levels", 1},
-{"OLD_LOGS_SWEEP_KEEPS_ROWS", "agreement", 1},
+{"OLD_LOGS_SWEEP_KEEPS_ROWS", "agreement", 2},
 {"OLD_LOGS_DATABASES_UNCOUNTED", "sums", 1},
-{"INDEX_ROW_KEPT", "agreement liveness", 1},
+
+/* Only levels below 14 leave outdated rows in the index of expiries, and the sweep after the upgrade hides this bug. */
+{"INDEX_ROW_KEPT", NULL, 0},
 
 /* Indexes of names. */
 {"INDEX_MISSES_WRITES", "indexes", 4},

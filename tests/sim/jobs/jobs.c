@@ -5,6 +5,15 @@
 #include "tests/sim/jobs/jobs_int.h"
 #include "tests/sim/stream.h"
 
+/* Below CLUSTER_LEVEL_STEADY, each such write leaves the former row of its key in the index of expiries. These rows
+ * outlast the run, so only the sweep after the upgrade removes them. check_rows.c looks for them. */
+static bool overwrite_begin(struct job *job)
+{
+    job_add(job, "SET t:far%u 1 EX %u", job_draw(job, 4), 100000 + job_draw(job, 100000));
+    job_send(job, JOB_PLAIN, NULL);
+    return true;
+}
+
 #define FROM(level) CLUSTER_LEVEL_##level
 static const struct workload {
     const char *checker;
@@ -18,6 +27,7 @@ static const struct workload {
     {"model", model_begin, FROM(DATABASES)},    {"swaps", swaps_begin, FROM(DATABASES)},
     {"expiring", expiring_begin, FROM(GUARDS)},
 };
+static const struct workload overwrite = {"agreement", overwrite_begin, FROM(FIRST)};
 static const struct workload journal = {"journal", journal_begin, FROM(DATABASES)};
 static const struct workload types = {"types", types_begin, FROM(COLLECTIONS)};
 static const struct workload queues = {"queues", queues_begin, FROM(COLLECTIONS)};
@@ -159,6 +169,8 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->rush;
         else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
             workload = &journal;
+        else if (sim->old_logs.level < CLUSTER_LEVEL_STEADY && sim_chance(sim, 150))
+            workload = &overwrite;
         else if (sim->options.whole_size_max != 0 && sim_chance(sim, 300))
             workload = &ranges;
         else if (sim->options.narrowing.long_transactions && sim_chance(sim, 150))

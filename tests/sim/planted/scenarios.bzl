@@ -91,6 +91,7 @@ SCENARIOS = {
     ],
     "shard:machine/expiry/expiry_test": [
         ("REMOVAL_BLIND", "removal_checks_again_at_apply", 'op_get("set")'),
+        ("INDEX_ROW_KEPT", "removal_checks_again_at_apply", "fixture_space_count(&fixture, 'e')) == (1)"),
         ("ABSENT_BUT_STORED", "expired_keys_are_absent", "keep).kind) == (WIRE_RESULT_OK)"),
     ],
     "shard:machine/expiry/fields_test": [

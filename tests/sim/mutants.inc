@@ -80,7 +80,7 @@
 
     /* The work and memory of entries and turns. */
     {"ENTRY_NEVER_FULL", "work", 94}, {"TURN_NEVER_FULL", "work", 10},
-    {"DRAFT_ALWAYS_GROWS", "work", 211},
+    {"DRAFT_ALWAYS_GROWS", "work", 40},
 
     /* Answers of leaders, and what routers make of them. */
     {"FOLLOWER_READS", READS, 193}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},

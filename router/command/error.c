@@ -112,6 +112,13 @@ void router_command_note_late(struct router *router, const struct router_call *c
     router_health_note_late(router->courier, group, may_write(call));
 }
 
+/* The router may have got the raised map since that refusal. */
+static bool asks_for_upgrade(const struct router_outcome *outcome)
+{
+    return outcome->status == TORC_UNSUPPORTED && outcome->reason != NULL &&
+           strcmp(outcome->reason, ROUTER_NEEDS_UPGRADE) == 0;
+}
+
 /* Appends the beginning of the error. Returns whether the command may have changed something. */
 static bool append_outcome(const struct router_map *map, const struct router_call *call,
                            struct base_builder *text)
@@ -124,8 +131,8 @@ static bool append_outcome(const struct router_map *map, const struct router_cal
         base_builder_text(text, "UNKNOWN outcome unknown: ");
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
         base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
-    else if (tally->refused > 0 && (tally->worst.status == TORC_LOADING ||
-                                    (tally->worst.status == TORC_UNSUPPORTED && map == NULL)))
+    else if (tally->refused > 0 &&
+             (tally->worst.status == TORC_LOADING || asks_for_upgrade(&tally->worst)))
         base_builder_text(text, is_read_only(map, call) ? "READONLY " : "LOADING ");
     else if (tally->refused > 0)
         base_builder_text(text, "ERR refused: ");

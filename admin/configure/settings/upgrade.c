@@ -230,6 +230,12 @@ static bool raise_map(struct raising *raising)
     return false;
 }
 
+static bool raise_to(struct raising *raising, uint32_t level)
+{
+    raising->change.level = level;
+    return mark_all(raising) && raise_map(raising);
+}
+
 /* Returns true if all nodes, except those left out, have a map of this level. */
 static bool all_have(struct raising *raising, uint32_t level)
 {
@@ -270,9 +276,12 @@ bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
                               .text = ret_text,
                               .text_size = text_size};
     torc__wire__raise_level__init(&raising.change);
-    raising.change.level = level;
     ret_text[0] = '\0';
-    bool raised = mark_all(&raising) && raise_map(&raising);
+    /* Shard 0 of an old cluster may turn out to have no majority, and this version cannot recover it. So the first
+     * marks leave the data to the previous release, which can. */
+    bool raised = (!admin_level_is_old(status->map) || level == TORC_LEVEL_SERVED ||
+                   raise_to(&raising, TORC_LEVEL_SERVED)) &&
+                  raise_to(&raising, level);
     admin_caller_free(raising.caller);
     struct admin_wait wait = admin_wait_until(options->deadline_ms, PAUSE_MS);
     while (raised && !all_have(&raising, level))

@@ -53,6 +53,8 @@ def an_old_cluster_is_raised(cluster):
     # This leaves what a kill after the first mark would: shard 0 has no majority of marked nodes.
     cluster.admin("upgrade", "--yes", "--without", DEAD, "--without", SECOND, "--timeout", "1s", expect=1)
     assert cluster.status()["feature_level"] == 19
+    # The previous release still opens that directory, and could recover the cluster.
+    assert max(node.get("level", 0) for node in json.loads(cluster.admin("upgrade", "--json")[1])["nodes"]) == 23
     cluster.admin("upgrade", "--yes", "--without", DEAD, expect=0)
     cluster.start_router(cluster.addresses())
     wait_until(cluster.serves, "the raised cluster serves")

@@ -30,6 +30,8 @@ ROOTS = "admin benchmarks docs lib packaging paxos ring router shard tests tools
 NODE_CORE = "shard/node/core/"
 # The code that decodes and applies stored entries, by the rules of the level that each entry had.
 REPLAY = ("shard/machine/", "ring/cluster/", "lib/wire/op", "lib/base/levels.h", "lib/base/version.h")
+# These tests make old entries, to check that code.
+TESTS_OF_REPLAY = ("tests/unit/", "tests/released/", "tests/fuzz/", "tests/sim/")
 NOT_BROWSER_SCRIPTS = ("tests/compat/clients/", "admin/services/console/page/uplot/")
 ESLINT_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "eslint.json")
 
@@ -379,7 +381,7 @@ def rule_levels(tree: Tree) -> Iterator[str]:
     # A comparison with 0 asks whether there is a map.
     names_level = re.compile(rf"\b(?:{'|'.join(old)})\b|feature_level\s*(?:[<>]=?|[=!]=)\s*[1-9]")
     for path, text in tree.items():
-        if path.endswith((".c", ".h", ".def")) and not path.startswith((*REPLAY, "tests/unit/", "tests/released/")):
+        if path.endswith((".c", ".h", ".def")) and not path.startswith((*REPLAY, *TESTS_OF_REPLAY)):
             for number, line in lines_of(text):
                 if match := names_level.search(line):
                     yield f"{path}:{number}: {match[0]}: a serving cluster has that level; delete the older branch"

@@ -69,7 +69,7 @@ struct player {
     uint64_t numbers[NODES_MAX];
     uint8_t cluster;             /* The cluster of the nodes. */
     unsigned vnode_bits;         /* Number of vnodes in the newest map, as a power of two. */
-    uint32_t owners[OWNERS_MAX]; /* Of these vnodes. */
+    uint32_t owners[OWNERS_MAX]; /* The owners of these vnodes. */
     uint64_t firsts[WALKS_MAX];  /* The first token of each walk, by the number of its request. */
     unsigned line;
 };

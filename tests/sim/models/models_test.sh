@@ -1,6 +1,6 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery|stages|confirm|settled|history|joint|joint_bugs|joint_long -- searches these models of
-# docs/models completely, and expects no error. With each planted bug, the search must find an error.
+# models_test.sh CHECK replication|recovery|stages|rounds|confirm|settled|history|joint|joint_bugs|joint_long -- searches these
+# models of docs/models completely, and expects no error. With each planted bug, the search must find an error.
 set -uo pipefail
 
 check=$1
@@ -94,6 +94,35 @@ search_stages() {
     for bug in PREPARED_ENDS NEVER_GIVES_WAY COMMIT_UNCHECKED PART_UNCHECKED EARLY_RELEASE RESTART_FORGETS \
         CUT_WHILE_FINISHING CUT_WHILE_PREPARED; do
         finds stages.pml "-DBUG_$bug"
+    done
+}
+
+search_rounds() {
+    export PAN_FLAGS="-O1 -DMEMLIM=1000"
+    local bug
+    states_min=20000
+    holds rounds.pml ""
+    holds rounds.pml "-DROUNDS=3 -DEVENTS=1"
+    holds rounds.pml "-DEVENTS=3 -DONE_KEY"
+    holds rounds_cut.pml ""
+    PAN_FLAGS="-O0 -DMEMLIM=1000"
+    holds rounds_ends.pml ""
+    holds rounds_recover.pml ""
+    holds rounds_recover.pml -DONLY_PARTS
+    for bug in OWN_PART_ONLY TWO_ORDERERS PART_SHARES_LOCK CUT_ALONE HALF_A_COMMAND PASSES_ALL NO_BARRIER \
+        SHARED_READS TWO_KEYS_PASS COMMIT_PASSES FLUSH_PASSES MOVE_PASSES; do
+        finds rounds.pml "-DBUG_$bug"
+    done
+    for bug in ABORT_UNLOGGED REFUSAL_UNCHECKED NO_DEADLINE EARLY_FORGET DEPOSED_ACKNOWLEDGES ANY_LIST_COUNTS \
+        ABORT_IN_DOUBT LATE_BEFORE_LIST ONE_REFUSAL_COUNTS RECORD_MOVES REMOVED_WITH_LIST PART_STAYS PLACE_STAYS \
+        CUT_SHARD_AWAITED REMOVED_AWAITED ORPHAN_STAYS; do
+        finds rounds_ends.pml "-DBUG_$bug"
+    done
+    for bug in PARTS_IGNORED LIVE_LIST NO_HOLD LIST_FIRST; do
+        finds rounds_cut.pml "-DBUG_$bug"
+    done
+    for bug in UNDRAINED PREPARES_GO_ON FORCED_IS_SILENT LAST_ENTRY_TIME; do
+        finds rounds_recover.pml "-DBUG_$bug"
     done
 }
 
@@ -197,6 +226,7 @@ history) search_history ;;
 confirm) search_confirm ;;
 settled) search_settled ;;
 stages) search_stages ;;
+rounds) search_rounds ;;
 replication) search_replication ;;
 recovery) search_recovery ;;
 *) fail "no models are called $2" ;;

@@ -101,7 +101,8 @@ struct router_config {
     uint32_t whole_size_max;
     /* Tests make transactions long from so many keys on, and give parts this size. 0: as in the product. */
     uint32_t long_key_count, part_size;
-    const char *version;       /* The version of torc. The router borrows all texts for its life. */
+    uint32_t crowd_count; /* Tests let so many connections form rounds. 0: as in the product. */
+    const char *version;  /* The version of torc. The router borrows all texts for its life. */
     const char *redis_version; /* NULL or empty: ROUTER_REDIS_VERSION. */
     const char *run_id;        /* 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */

@@ -59,6 +59,7 @@ static struct right backup_right(const Torc__Wire__Backup *backup)
 {
     switch (backup->step) {
     case TORC__WIRE__BACKUP__STEP__KEEP:
+    case TORC__WIRE__BACKUP__STEP__DRAIN:
     case TORC__WIRE__BACKUP__STEP__HOLD:
     case TORC__WIRE__BACKUP__STEP__RELEASE:
     case TORC__WIRE__BACKUP__STEP__READ:

@@ -233,6 +233,7 @@
     X(STAGE_NEVER_ABANDONED, "the stages of a router that has died stay for ever")                 \
     X(STAGE_GARBAGE_FIRST, "the garbage of a collection is written before its pages")              \
     X(WALK_PASSES_STAGES, "a walk does not wait for the parts of a committed transaction")         \
+    X(BACKUP_CUTS_ROUND, "a node takes a view while it has a part of a round")                     \
     X(BACKUP_CUTS_STAGES, "a backup holds a shard that has made only some parts of a commit")      \
     X(LONG_STRING_ONE_BLOCK, "a write counts all its ones in its last block")                      \
     X(LONG_STRING_LOSES_EXPIRY, "a string that becomes long loses its expiry")                     \
@@ -317,6 +318,13 @@
     X(INDEX_USED_UNFILLED, "a scan uses an index of names that is not filled yet")                 \
     X(INDEX_FILL_SPLITS_TOKEN, "the fill of an index stops between keys with the same token")      \
     X(INDEX_REMOVAL_NEVER_RETURNS, "the removal of an index forgets one with a lower number")      \
+    X(ROUND_SKIPS_EARLIER, "a shard runs a round before the earlier ones of its list")             \
+    X(ROUND_SHARES_ANY_LOCK, "a round's part shares a key with a part of another ordering shard")  \
+    X(ROUND_CUTS_ONE, "the commands behind a refused one stay in their round")                     \
+    X(ROUND_PASSED_BY_LATE, "a request passes the parts that had its key when it came")            \
+    X(ROUND_PASSED_BY_MANY, "a request on several keys passes the parts that came after it")       \
+    X(ROUND_REFUSAL_UNLOGGED, "a part is dropped although its round can still get a place")        \
+    X(ROUND_FORGOTTEN_EARLY, "a round leaves the list although a shard has not run it")            \
     X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
     X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
     X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \

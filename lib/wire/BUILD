@@ -55,6 +55,7 @@ cc_library(
         "cover.c",
         "indexes.c",
         "op.c",
+        "round.c",
         "waits.c",
     ],
     hdrs = [
@@ -66,6 +67,7 @@ cc_library(
         "op.h",
         "scan.h",
         "ranges.h",
+        "round.h",
         "statistics.h",
         "superseded.h",
         "waits.h",

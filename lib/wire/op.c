@@ -6,6 +6,7 @@
 #include "lib/base/version.h"
 #include "lib/wire/cover.h"
 #include "lib/wire/ranges.h"
+#include "lib/wire/round.h"
 #include "lib/wire/scan.h"
 
 /* ---- The table of operations ---- */
@@ -100,6 +101,17 @@ static bool names_stage(const struct wire_op *op)
     return base_key_read(op->key).kind == BASE_KEY_STAGE;
 }
 
+static bool round_step_is_valid(const struct wire_op *op)
+{
+    if (op->a == 0 || op->a > UINT32_MAX || op->b == 0)
+        return false;
+    if (op->type == WIRE_OP_ROUND_PREPARE)
+        return wire_round_prepare_read(op->value, &(struct wire_round_prepare){0});
+    if (op->type == WIRE_OP_ROUND_DECIDE)
+        return wire_round_decision_read(op->value, &(struct wire_round_decision){0});
+    return wire_round_commit_read(op->value, &(uint32_t){0}, &(struct base_bytes){0});
+}
+
 /* Evaluates the rule of the operation's shape. Two rows with one number do not compile here. */
 static bool op_meets_rule(const struct wire_op *op)
 {
@@ -140,6 +152,8 @@ static bool op_fits(const struct wire_op *op)
     if (wire_op_info(op->type) == NULL)
         return false;
     int shape = rows[op->type].shape;
+    if (wire_op_is_small(op) && wire_op_answers_value(op))
+        shape |= WIRE_OP_SMALL;
     if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER || (shape & IF(op->condition)) == 0)
         return false;
     if ((unsigned)op->expiry_mode > WIRE_EXPIRY_ABSOLUTE || (shape & MODE(op->expiry_mode)) == 0)
@@ -164,7 +178,8 @@ static bool op_within(const struct wire_op *op, const struct wire_limits *limits
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
     if (is_leaders(op) || info_of(op->type)->kind == WIRE_KIND_PAGES || op->type == WIRE_OP_LOAD ||
-        op->type == WIRE_OP_SET_RANGES || op->type == WIRE_OP_FLUSH)
+        op->type == WIRE_OP_SET_RANGES || op->type == WIRE_OP_FLUSH ||
+        info_of(op->type)->kind == WIRE_KIND_ROUND)
         return true;
     if (op->condition == WIRE_IF_VALUE && (rows[op->type].shape & VALUE) != 0)
         return op->a <= limits->value_size_max && op->value.size - op->a <= limits->value_size_max;
@@ -193,6 +208,14 @@ static enum torc_status op_check(struct base_bytes bytes, const struct wire_limi
 
 /* ---- Reading: requests and entries ---- */
 
+/* Returns the number of operations that a request must have which begins with this step. */
+static size_t round_op_count(const struct wire_op *step)
+{
+    return step->type == WIRE_OP_ROUND_PREPARE
+               ? 1 + (step->value.size - WIRE_ROUND_PREPARE_HEAD_SIZE) / 2
+               : 1;
+}
+
 static enum torc_status request_ops_check(const struct wire_request *request,
                                           const struct wire_limits *limits)
 {
@@ -211,6 +234,8 @@ static enum torc_status request_ops_check(const struct wire_request *request,
         enum wire_op_kind kind = info_of(op.type)->kind;
         if ((kind == WIRE_KIND_WALK || kind == WIRE_KIND_FEED) && request->op_count != 1)
             return TORC_MALFORMED;
+        if (kind == WIRE_KIND_ROUND && (i > 0 || request->op_count != round_op_count(&op)))
+            return TORC_MALFORMED;
         cursor += size;
     }
     return cursor == request->ops.size ? TORC_OK : TORC_MALFORMED;
@@ -219,6 +244,8 @@ static enum torc_status request_ops_check(const struct wire_request *request,
 /* A request may have only one flag, and only reads may have QUORUM, STALE or BOUNDED. */
 static bool request_flags_fit(const struct wire_request *request)
 {
+    if (request->passes_parts)
+        return request->flags == 0 && wire_request_writes(request);
     switch (request->flags) {
     case 0:
     case WIRE_REQUEST_INTERNAL:
@@ -247,7 +274,8 @@ static inline struct wire_request request_fields(struct base_bytes bytes, uint32
         .client = {base_get_le64(bytes.data + 8), base_get_le64(bytes.data + 16)},
         .number = base_get_le64(bytes.data + 24),
         .last_time = base_get_le64(bytes.data + 32),
-        .flags = bytes.data[1],
+        .flags = bytes.data[1] & (uint8_t)~WIRE_REQUEST_PASSES_PARTS,
+        .passes_parts = (bytes.data[1] & WIRE_REQUEST_PASSES_PARTS) != 0,
         .op_count = base_get_le16(bytes.data + 2),
         .ops =
             base_bytes_of(bytes.data + WIRE_REQUEST_HEADER_SIZE, size - WIRE_REQUEST_HEADER_SIZE),
@@ -358,7 +386,7 @@ bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed = info_of(op.type)->level;
+        uint32_t needed = wire_op_is_small(&op) ? CLUSTER_LEVEL_SAFE : info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
     }

@@ -110,6 +110,7 @@ enum wire_op_kind {
     WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
     WIRE_KIND_STAGE,   /* On a stage of a long transaction. */
     WIRE_KIND_PATTERN, /* On a pattern of keys. */
+    WIRE_KIND_ROUND,   /* A step of a round. */
     /* The leader's own operations. */
     WIRE_KIND_UPKEEP, /* Also in the log of a group that was never used. */
     WIRE_KIND_TXN,    /* A step of a transaction. */
@@ -176,6 +177,9 @@ enum wire_op_flags {
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
     WIRE_OP_LIST_DATABASES = 64,
+    /* From level 24 on, any operation on a key that answers a value: if its request writes, the request does nothing
+     * unless all its values together are within wire_small_values_max. */
+    WIRE_OP_SMALL = 64,
     /* STAT: the version of an absent key is the group's clock.
      * CHECK: the condition must have held ever since a read that gave the version a, and whose
      * answer counted b swaps. With WIRE_IF_ALWAYS, no databases may have been swapped since. */
@@ -195,7 +199,17 @@ enum wire_request_flags {
     /* As without a flag, but once the request has looked at 64 MiB of values, its further operations
      * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. */
     WIRE_REQUEST_BOUNDED = 8,
+    /* Only in a log, and only for a write on a single key: the leader has let it wait for the parts of rounds that had
+     * the key when it came. So it passes all parts. A decoded request has `passes_parts` instead of this flag. */
+    WIRE_REQUEST_PASSES_PARTS = 16,
 };
+
+/* A shard keeps the answer to a request that writes for seconds. Small values add little to that. */
+enum { WIRE_SMALL_VALUE_SIZE = 256 };
+static inline size_t wire_small_values_max(size_t op_count)
+{
+    return (16 + op_count) * WIRE_SMALL_VALUE_SIZE;
+}
 
 /* Each router and each libtorc handle has its own random id. */
 struct wire_client_id {
@@ -234,11 +248,17 @@ struct wire_op {
     struct base_bytes key, value; /* Borrowed from the encoded request. */
 };
 
+static inline bool wire_op_is_small(const struct wire_op *op)
+{
+    return op->key.size > 0 && (op->flags & WIRE_OP_SMALL) != 0;
+}
+
 struct wire_request {
     struct wire_client_id client;
     uint64_t number;
     uint64_t last_time;
     uint8_t flags;
+    bool passes_parts;
     uint16_t op_count;
     struct base_bytes ops;     /* The encoded operations. */
     struct base_bytes encoded; /* The whole request. */

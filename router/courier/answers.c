@@ -3,6 +3,7 @@
  */
 #include "router/courier/courier_int.h"
 
+#include "lib/wire/round.h"
 #include "router/courier/claims.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
@@ -89,7 +90,9 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     if (reply->time_ms != 0)
         router_time_note(&courier->time, reply->time_ms, request->created_us, reply->came_us);
     if (answer->status == WIRE_DONE) {
-        if (answer->result_count == router_request_ops(request))
+        const struct wire_request ops = router_request_encoded(request);
+        if (answer->result_count ==
+            (wire_request_is_of_round(&ops) ? 1 : router_request_ops(request)))
             request_answered(courier, group, request, reply, answer);
         else
             courier->counters.messages_rejected++;

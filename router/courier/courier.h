@@ -346,10 +346,10 @@ uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, str
 bool router_courier_has_time(const struct router_courier *courier, uint64_t since_us);
 /* That time in Unix microseconds, once a leader has told it. It goes back only by more than 2 s. */
 uint64_t router_courier_time_us(struct router_courier *courier);
-/* Whether the courier knows the group, but no leader of it. */
-bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id);
-/* Whether that holds, or the leader has left a question unanswered for silence_ms. */
+/* Whether the courier knows no leader of a group of the map, or the leader has left a question unanswered for silence_ms. */
 bool router_courier_misses_leader(const struct router_courier *courier, uint32_t id);
+/* Asks a leader that has not answered since shortly before that moment. True until it has answered, or is missed. */
+bool router_courier_asks_leader(struct router_courier *courier, uint32_t id, uint64_t since_us);
 /* Takes a message of a node. Counts and drops a message that makes no sense here. */
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope);
 /* Whether a message may count that came from this peer. A node answers requests only on the connection to

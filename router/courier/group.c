@@ -37,7 +37,8 @@ uint32_t router_courier_key_group(const struct router_courier *courier, struct b
 
 uint32_t router_courier_op_group(const struct router_courier *courier, const struct wire_op *op)
 {
-    if (op->type == WIRE_OP_SUBSCRIBE && router_courier_group(courier, (uint32_t)op->a) != NULL)
+    if ((op->type == WIRE_OP_SUBSCRIBE || wire_op_info(op->type)->kind == WIRE_KIND_ROUND) &&
+        router_courier_group(courier, (uint32_t)op->a) != NULL)
         return (uint32_t)op->a;
     return op->key.size > 0 ? router_courier_key_group(courier, op->key)
                             : ring_lookup(courier->map->ring, op->a);
@@ -85,12 +86,6 @@ void router_group_note_clock(struct router_courier *courier, struct router_group
 uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, struct base_bytes key)
 {
     return router_courier_group(courier, router_courier_key_group(courier, key))->clock_ahead_ms;
-}
-
-bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id)
-{
-    const struct router_group *group = router_courier_group(courier, id);
-    return group != NULL && group->leader == ROUTER_NO_LEADER;
 }
 
 bool router_courier_misses_leader(const struct router_courier *courier, uint32_t id)

@@ -19,7 +19,7 @@ static void take_nodes(struct router_map *map, const struct cluster_map *from)
 static struct router_map_group row_of(const struct cluster_map *map,
                                       const struct cluster_map_group *group)
 {
-    struct router_map_group row = {.id = group->id};
+    struct router_map_group row = {.id = group->id, .is_closing = group->closing};
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (group->replicas[i].voter)
             row.nodes[row.replica_count++] = group->replicas[i].node;
@@ -121,6 +121,7 @@ enum torc_status router_map_read(const struct base_allocator *allocator,
     cluster_map_fini(&valid);
     map->recovery = message->recovery == NULL ? 0 : message->recovery->begun;
     map->has_leases = message->lease_ms > 0;
+    map->has_rounds = map->feature_level >= CLUSTER_LEVEL_SAFE && message->commit == 0;
     (void)cluster_config_read(message->config, &map->config, allocator);
     if (known != NULL && !TORC_MUTANT(MOVE_ANSWERS_FORGOTTEN))
         status = merge_ring(map, known->ring);

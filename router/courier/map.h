@@ -27,6 +27,7 @@ struct router_map_group {
      * learns of a promotion late, or not at all while the placement group has no majority. */
     uint32_t nodes[CLUSTER_REPLICAS_MAX];
     uint32_t voter_count, replica_count;
+    bool is_closing; /* It is being removed. */
 };
 
 /* Open, but only map.c writes it. */
@@ -42,10 +43,12 @@ struct router_map {
     uint64_t access_version;           /* The version of that record. 0: there is none. */
     struct ring *ring;
     struct wire_limits limits;
-    uint32_t string_size_max;     /* As it is in force. */
-    bool is_loading;              /* The map has the loading mark. */
-    enum wire_mark mark;          /* Its kind. */
-    bool has_leases;              /* Leaders answer reads without a round anyway. */
+    uint32_t string_size_max; /* As it is in force. */
+    bool is_loading;          /* The map has the loading mark. */
+    enum wire_mark mark;      /* Its kind. */
+    bool has_leases;          /* Leaders answer reads without a round anyway. */
+    bool
+        has_rounds; /* docs/understand/rounds.md. Not with three-phase commit, which is there to be seen. */
     uint32_t keyspace_events;     /* enum router_keyspace_class. */
     struct cluster_config config; /* Empty if this version cannot read the stored settings. */
     uint32_t recovery; /* The number of the last recovery from a lost majority that has begun. */

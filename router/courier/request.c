@@ -242,13 +242,14 @@ static size_t find_route(const struct router_request *request)
     return WIRE_REQUEST_HEADER_SIZE;
 }
 
-/* Other clients wait for the end of a long transaction, and for subscriptions. A stale read needs no leader. */
+/* Other clients wait for the end of a long transaction or a round, and for subscriptions. A stale read needs no leader. */
 static enum router_lane_kind whole_lane_kind(const struct router_request *request)
 {
     struct wire_request ops = router_request_encoded(request);
     uint8_t type = ops.ops.data[0];
     if (request->stale || type == WIRE_OP_LISTEN || type == WIRE_OP_SUBSCRIBE ||
-        type == WIRE_OP_STAGE_RENEW || type == WIRE_OP_STAGE_COMMIT || type == WIRE_OP_STAGE_ABORT)
+        type == WIRE_OP_STAGE_RENEW || type == WIRE_OP_STAGE_COMMIT ||
+        type == WIRE_OP_STAGE_ABORT || type == WIRE_OP_ROUND_DECIDE || type == WIRE_OP_ROUND_COMMIT)
         return ROUTER_LANE_EXEMPT;
     if (!request->writes)
         return ROUTER_LANE_READS;

@@ -8,6 +8,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/round.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
 
@@ -94,7 +95,7 @@ static void writes_report(const struct router_courier *courier,
     struct wire_op op;
     uint64_t clock = outcome->type == ROUTER_ANSWERED && !request->whole ? outcome->clock : 0;
     for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
-        if (wire_op_writes(op.type))
+        if (wire_op_writes(op.type) && wire_op_info(op.type)->kind != WIRE_KIND_ROUND)
             courier->sink.wrote(courier->sink.context, &op, outcome->group, clock);
     }
 }
@@ -130,6 +131,8 @@ bool router_request_spans_groups(const struct router_courier *courier,
     struct wire_request ops = router_request_encoded(request);
     uint32_t group = router_request_owner(courier, request)->id;
     struct wire_op op;
+    if (wire_request_is_of_round(&ops)) /* The group refuses the keys that it lacks. */
+        return false;
     for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
         if (router_courier_op_group(courier, &op) != group)
             return true;

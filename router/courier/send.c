@@ -117,22 +117,30 @@ static void resend_overdue(struct router_courier *courier, struct router_group *
     }
 }
 
+bool router_courier_asks_leader(struct router_courier *courier, uint32_t id, uint64_t since_us)
+{
+    struct router_group *group = router_courier_group(courier, id);
+    if (group == NULL || router_courier_misses_leader(courier, id) ||
+        since_us < group->answered_us + (uint64_t)courier->config.silence_ms * 1000)
+        return false;
+    if (group->asked_us == 0) {
+        group->replicas[group->leader].hello_wanted = true;
+        router_courier_wake(courier, courier->now_us); /* That group may have had its turn. */
+    }
+    return true;
+}
+
 /* A commit may wait for any of its groups, and the courier hears only from the first. So it asks the leaders of the
  * others too, unless it has lately heard from them. Callers then keep new work apart from a group that is down. */
 static void participants_ask(struct router_courier *courier, const struct router_request *request)
 {
     struct wire_request ops = router_request_encoded(request);
-    uint64_t silence_us = (uint64_t)courier->config.silence_ms * 1000;
     struct wire_op op;
     for (size_t cursor = 0;
          request->whole && request->writes && wire_op_next(&ops, &cursor, &op);) {
-        struct router_group *group =
-            router_courier_group(courier, router_courier_op_group(courier, &op));
-        if (group == request->group || group->leader == ROUTER_NO_LEADER || group->asked_us != 0 ||
-            courier->now_us - group->answered_us < silence_us)
-            continue;
-        group->replicas[group->leader].hello_wanted = true;
-        router_courier_wake(courier, courier->now_us); /* That group may have had its turn. */
+        uint32_t id = router_courier_op_group(courier, &op);
+        if (id != request->group->id)
+            (void)router_courier_asks_leader(courier, id, courier->now_us);
     }
 }
 

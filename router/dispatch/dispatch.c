@@ -20,21 +20,11 @@
 
 /* ---- Whether a command may begin ---- */
 
-static bool is_exec(const struct router_command *command)
-{
-    return command->begin == router_exec_begin;
-}
-
-static bool exec_runs(const struct router_connection *connection)
-{
-    return connection->multi.open && !connection->multi.failed && !connection->watch_failed;
-}
-
 static bool is_paused(const struct router *router, const struct router_connection *connection,
                       const struct router_command *command)
 {
     if (router->pause == ROUTER_PAUSE_WRITES)
-        return is_exec(command)
+        return router_command_is_exec(command)
                    ? connection->multi.writes
                    : (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
     return router->pause == ROUTER_PAUSE_EVERYTHING &&
@@ -60,7 +50,7 @@ static bool waits_for_all(const struct router *router, const struct router_conne
     if (connection->miss_count > 0 && command->local == NULL &&
         (command->flags & ROUTER_FLAG_READONLY) == 0 && !TORC_MUTANT(WRITE_PASSES_MISS))
         return true;
-    if (is_exec(command))
+    if (router_command_is_exec(command))
         return connection->multi.runs_alone;
     return walks || command->begin != NULL || command->code != NULL ||
            command->local == router_local_monitor ||
@@ -120,23 +110,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
                    &(struct router_words){command, resp->args, resp->arg_count})
                    ? router_configure_cluster_begin(router, connection, command)
                    : router_local_begin(router, connection, command);
-    if ((command->plan != NULL || command->computation != NULL) &&
-        !router_command_is_atomic(command, resp->args) &&
-        !router_command_needs_router(command, resp->args, resp->arg_count, router_limits(router)))
-        return router_key_begin(router, connection, command);
-    if (router->is_leaving && router_command_has(command, COLLECTION_BLOCKS))
-        return wait_for(connection, ROUTER_WAIT_ROSTER);
-    if ((command->begin == NULL || is_exec(command)) &&
-        !router_order_admit(router, connection, command, true /* is_transaction */))
-        return ROUTER_BEGUN_LATER;
-    if ((command->begin == NULL || (is_exec(command) && exec_runs(connection))) &&
-        router_lanes_intercept_transaction(router, connection, command, &begun))
-        return begun;
-    if (command->begin != NULL)
+    if (command->begin != NULL && !router_command_is_exec(command))
         return command->begin(router, connection, command);
-    if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
-        return ROUTER_BEGUN_LATER;
-    return router_transaction_of_command(router, connection, command);
+    return router_key_begin(router, connection, command);
 }
 
 /* ---- Commands ---- */
@@ -150,7 +126,7 @@ static void reject(struct router *router, struct router_connection *connection,
     connection->multi.failed = true;
     if (command != NULL)
         router_counts_of(router, command)->rejected++;
-    if (command != NULL && is_exec(command)) {
+    if (command != NULL && router_command_is_exec(command)) {
         size_t size = text->size;
         router_multi_discard(connection);
         base_builder_grow(text, strlen(aborted));
@@ -231,7 +207,7 @@ static bool run(struct router *router, struct router_connection *connection)
         return false;
     if (command != NULL && !fits)
         base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
-                            is_exec(command) ? "" : "ERR ", command->name);
+                            router_command_is_exec(command) ? "" : "ERR ", command->name);
     if (!fits || entry == ROUTER_TURNED_AWAY ||
         (connection->is_on_cluster_port && router_redirects(router, connection, command))) {
         reject(router, connection, command);

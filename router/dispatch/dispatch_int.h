@@ -5,6 +5,7 @@
 #define TORC_ROUTER_DISPATCH_DISPATCH_INT_H
 
 #include "router/command/command_int.h"
+#include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 
 /* ---- router.c ---- */
@@ -15,8 +16,30 @@ void router_init(struct router *router, const struct base_allocator *allocator,
                  const struct router_config *config);
 void router_fini(struct router *router);
 
-/* keys.c: begins an OPERATION, KEY or COMPUTED command. */
+/* ---- keys.c ---- */
+
+static inline bool router_command_is_exec(const struct router_command *command)
+{
+    return command->begin == router_exec_begin;
+}
+
+/* Begins a command on keys, a script or an EXEC. */
 router_begin_function router_key_begin;
+
+/* ---- way.c ---- */
+
+enum router_way {
+    ROUTER_WAY_OPERATION, /* Its one operation goes straight to the courier. */
+    ROUTER_WAY_PIPELINED, /* It is a transaction only to keep its place in its pipeline. */
+    ROUTER_WAY_TRANSACTION,
+};
+
+/* Whether the connection's command is a list of operations that shards can run. Only such a command has a plan. */
+bool router_way_has_plan(const struct router *router, const struct router_connection *connection,
+                         const struct router_command *command);
+/* `plan` NULL: the command has none. */
+enum router_way router_way_of(struct router *router, const struct router_connection *connection,
+                              const struct router_command *command, const struct router_plan *plan);
 
 /* ---- order.c ---- */
 

@@ -1,6 +1,5 @@
 /*
- * router/dispatch/keys -- begins commands on keys. A command on several keys becomes a
- * transaction, however large it is. Most others send their one operation.
+ * router/dispatch/keys -- admits a command on keys, and begins it in the way that way.c has chosen.
  */
 #include "router/dispatch/dispatch_int.h"
 
@@ -115,13 +114,6 @@ static void operation_begin(struct router *router, struct router_connection *con
         router_lanes_set_light(router->courier, false);
 }
 
-/* Whether the command runs as a transaction. */
-static bool is_atomic(const struct router_command *command, const struct router_plan *plan)
-{
-    return plan->op_count > 1 || command->computation != NULL || plan->if_all != WIRE_IF_ALWAYS ||
-           router_plan_needs_router(plan);
-}
-
 static enum router_begun fail_too_large(struct router *router, struct router_connection *connection,
                                         size_t size)
 {
@@ -132,38 +124,48 @@ static enum router_begun fail_too_large(struct router *router, struct router_con
     return router_fail(router, connection);
 }
 
+static bool exec_runs(const struct router_connection *connection)
+{
+    return connection->multi.open && !connection->multi.failed && !connection->watch_failed;
+}
+
 enum router_begun router_key_begin(struct router *router, struct router_connection *connection,
                                    const struct router_command *command)
 {
-    const struct base_bytes *args = connection->resp.args;
+    const struct router_resp *resp = &connection->resp;
+    bool has_plan = router_way_has_plan(router, connection, command),
+         is_exec = router_command_is_exec(command);
     struct router_plan plan;
-    base_builder_clear(&router->scratch);
-    if (!router_plan_make(command, router_plan_function_of(command), args,
-                          connection->resp.arg_count, router_limits(router), &plan,
-                          &router->scratch))
-        return router_fail(router, connection);
-    bool atomic = is_atomic(command, &plan) || router_transactions_notify(router, command);
-    bool is_pipelined = !atomic && router_order_batches(router, connection, command, &plan);
-    atomic = atomic || is_pipelined ||
-             (plan.writes && (router_order_joins(connection) ||
-                              (command->collection != COLLECTION_NO_COMMAND &&
-                               router_transactions_use(router, connection->database, args[1]))));
-    /* Several keys go in one request, or in the small parts of a long transaction. Those need no room for the whole. */
-    bool fits = router_courier_could_fit(router->courier, 1 /* operation */, plan.size);
-    if (!fits && plan.op_count == 1)
-        return fail_too_large(router, connection, plan.size);
-    if (!router_order_admit(router, connection, command, atomic))
-        return ROUTER_BEGUN_LATER;
     enum router_begun begun;
-    if (atomic ? router_lanes_intercept_transaction(router, connection, command, &begun)
-               : router_throttle_is_on(router) &&
-                     router_lanes_intercept_plan(router, connection, command, &plan, &begun))
+    base_builder_clear(&router->scratch);
+    if (has_plan &&
+        !router_plan_make(command, router_plan_function_of(command), resp->args, resp->arg_count,
+                          router_limits(router), &plan, &router->scratch))
+        return router_fail(router, connection);
+    if (router->is_leaving && router_command_has(command, COLLECTION_BLOCKS)) {
+        connection->wait = ROUTER_WAIT_ROSTER;
+        return ROUTER_BEGUN_LATER;
+    }
+    enum router_way way = router_way_of(router, connection, command, has_plan ? &plan : NULL);
+    /* Several keys go in one request, or in the small parts of a long transaction. Those need no room for the whole. */
+    bool fits = has_plan && router_courier_could_fit(router->courier, 1 /* operation */, plan.size);
+    if (has_plan && !fits && plan.op_count == 1)
+        return fail_too_large(router, connection, plan.size);
+    if (!router_order_admit(router, connection, command, way != ROUTER_WAY_OPERATION))
+        return ROUTER_BEGUN_LATER;
+    if (way == ROUTER_WAY_OPERATION
+            ? router_throttle_is_on(router) &&
+                  router_lanes_intercept_plan(router, connection, command, &plan, &begun)
+            : (!is_exec || exec_runs(connection)) &&
+                  router_lanes_intercept_transaction(router, connection, command, &begun))
         return begun;
+    if (is_exec)
+        return router_exec_begin(router, connection, command);
     if (!router_admit(router, connection, 1 /* operation */, fits ? plan.size : 0))
         return ROUTER_BEGUN_LATER;
-    if (is_pipelined)
+    if (way == ROUTER_WAY_PIPELINED)
         return router_transaction_of_pipeline(router, connection, command);
-    if (atomic)
+    if (way == ROUTER_WAY_TRANSACTION)
         return router_transaction_of_command(router, connection, command);
     operation_begin(router, connection, command, &plan);
     return ROUTER_BEGUN_CALL;

@@ -7,6 +7,7 @@
 #include "router/command/key/call.h"
 #include "router/command/local/local.h"
 #include "router/connection/throttle.h"
+#include "router/transaction/scheduler.h"
 #include "router/transaction/state/statements.h"
 
 enum { GROUPS_MAX = 4 }; /* The first keys of a transaction stand for all. */
@@ -126,7 +127,10 @@ static struct router_lane *lane_choose(const struct router *router,
                                        const struct router_connection *connection,
                                        const struct estimate *estimate)
 {
-    bool adds = estimate->kind == ROUTER_LANE_WRITES, spans = false;
+    /* Each part of a round takes the lane of its own shard. So no answer would open the lanes for several shards. */
+    bool adds = estimate->kind == ROUTER_LANE_WRITES &&
+                (estimate->reads || !router_transactions_form_rounds(router));
+    bool spans = false;
     for (size_t i = 1; i < estimate->group_count; i++)
         spans |= estimate->groups[i] != estimate->groups[0];
     struct router_lane *lane =
@@ -170,7 +174,10 @@ bool router_lanes_intercept_transaction(struct router *router, struct router_con
         estimate_guess(router, connection, &estimate);
     struct router_lane *lane =
         estimate.groups[0] != 0 ? lane_choose(router, connection, &estimate) : NULL;
-    if (lane == NULL)
+    /* A round takes whole pipelines. Their pieces would each cost the shards a request. */
+    if (lane == NULL || (router_throttle_is_on(router) && connection->throttled.since_us == 0 &&
+                         router_transactions_gather(router, connection) &&
+                         router_lane_room(router->courier, lane) != ROUTER_LANE_OVERFULL))
         return false;
     if (intercepts(router, connection, command, lane,
                    router_work_of(estimate.op_count, estimate.size), ret_begun))

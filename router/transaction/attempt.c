@@ -3,7 +3,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
 #include "router/command/local/time.h"
-#include "router/connection/waits.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/phase.h"
@@ -12,6 +11,7 @@
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/slices.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/blocking/waiters.h"
 
@@ -27,6 +27,7 @@ void router_attempt_free(struct router_batch *batch)
         at->batch = NULL;
     if (batch->walk != NULL)
         router_call_free(router, batch->walk);
+    router_round_leave(batch);
     router_eval_end(batch);
     router_staging_end(batch);
     router_patterns_free(batch->patterns);
@@ -50,16 +51,8 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
 void router_attempt_waited(struct router *router, struct router_call *call, uint64_t began_us,
                            const struct wire_waits *waits)
 {
-    struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
-    /* A turn may bring hundreds of the batch's answers, and the first one explains all the time up to now. */
-    if (batch->explained_us == router->now_us)
-        return;
-    batch->explained_us = router->now_us;
-    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        if (at->conflicts > 0 && at->call->idle_cause == WIRE_CAUSE_ROUTER_QUEUE)
-            at->call->idle_cause = WIRE_CAUSE_RETRIES;
-        router_call_add_waits(router, at->call, began_us, waits);
-    }
+    (void)router;
+    router_batch_add_waits(((struct router_transaction *)call->work)->batch, began_us, waits);
 }
 
 /* ---- The end ---- */
@@ -96,6 +89,35 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
         next = at->next_in_batch;
         conclude(router, at, failure);
     }
+}
+
+/* Takes those transactions out of a round's batch that are cut or have their outcome. The others go on waiting. */
+static void round_release(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    struct router_transaction *next = batch->first, **link = &batch->first;
+    batch->count = batch->size = batch->traits = 0;
+    router_transactions_of(router)->changed = true;
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        struct router_outcome failure;
+        enum router_round_end end = router_round_end_of(batch, at, &failure);
+        next = at->next_in_batch;
+        if (end == ROUTER_ROUND_GOES_ON) {
+            *link = batch->last = at;
+            link = &at->next_in_batch;
+            batch->count++;
+            batch->size += at->statements.bytes.size;
+            batch->traits |= at->traits;
+            continue;
+        }
+        at->batch = NULL;
+        if (end != ROUTER_ROUND_CUT)
+            conclude(router, at, end == ROUTER_ROUND_FAILED ? &failure : NULL);
+    }
+    *link = NULL;
+    batch->pending = 1;
+    if (batch->first == NULL)
+        router_attempt_free(batch);
 }
 
 static const struct router_outcome too_large = {
@@ -337,6 +359,10 @@ void router_attempt_advance(struct router_batch *batch)
     TORC_ASSERT((batch->first == NULL) == (batch->merged_into != NULL));
     if (batch->merged_into != NULL) {
         router_attempt_free(batch);
+        return;
+    }
+    if (batch->phase == ROUTER_PHASE_ROUND) {
+        round_release(batch);
         return;
     }
     if (computes_for_nobody(batch)) {

@@ -5,6 +5,7 @@
 #include "router/transaction/attempt.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/code/catalog.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/receipts/keeper.h"
 #include "router/transaction/run/slices.h"
@@ -28,7 +29,7 @@ static void members_check(const struct router_batch *batch)
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         TORC_ASSERT(at->batch == batch);
         TORC_ASSERT((at == batch->last) == (at->next_in_batch == NULL));
-        TORC_ASSERT(batch->count <= at->batch_count_max);
+        TORC_ASSERT(batch->count <= at->batch_count_max || batch->is_round);
         /* Other transactions must not share the fate of these. */
         TORC_ASSERT(batch->count == 1 || (!at->is_slow && at->room == 0 && at->code_needs == 0));
         TORC_ASSERT(at == batch->first || at->call->pending == 1);
@@ -41,16 +42,18 @@ static void members_check(const struct router_batch *batch)
     TORC_ASSERT(count == batch->count);
     TORC_ASSERT(traits == batch->traits);
     TORC_ASSERT(size == batch->size);
-    TORC_ASSERT(count == 1 || size <= ROUTER_BATCH_SIZE_MAX);
+    TORC_ASSERT(count == 1 ||
+                size <= (batch->is_round ? ROUTER_ROUND_SIZE_MAX : ROUTER_BATCH_SIZE_MAX));
 }
 
 /* The first transaction's call counts the requests, and one more for the transaction. Beside its requests, a
- * batch waits only for a walk or for the end of a pause between parts. */
+ * batch waits only for a walk, for its round, or for the end of a pause between parts. */
 static void pending_check(const struct router_batch *batch)
 {
     size_t requests = batch->first->call->pending - 1;
-    TORC_ASSERT(batch->pending == requests || (batch->pending == requests + 1 &&
-                                               (batch->walk != NULL || batch->staging != NULL)));
+    TORC_ASSERT(batch->pending == requests ||
+                (batch->pending == requests + 1 &&
+                 (batch->walk != NULL || batch->staging != NULL || batch->round != NULL)));
 }
 
 static bool is_between_commands(const struct router_batch *batch)
@@ -86,6 +89,8 @@ static void phase_check(const struct router_batch *batch)
     case ROUTER_PHASE_COUNT:
         break;
     case ROUTER_PHASE_DIRECT:
+    case ROUTER_PHASE_ROUND:
+        TORC_ASSERT((batch->phase == ROUTER_PHASE_ROUND) == (batch->round != NULL));
         TORC_ASSERT((batch->traits & ROUTER_COMPUTES) == 0);
         TORC_ASSERT((batch->traits & ROUTER_IS_CONDITIONAL) == 0 || batch->count == 1);
         TORC_ASSERT(batch->space.count == 0 && batch->staging == NULL && !batch->conflicts);

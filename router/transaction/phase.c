@@ -3,14 +3,16 @@
 #include "lib/base/assert.h"
 #include "router/transaction/commit/direct.h"
 #include "router/transaction/commit/optimistic.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 
 #define TO(phase) (1U << ROUTER_PHASE_##phase)
 
 /* The phases that may follow each phase. */
 static const unsigned transitions[ROUTER_PHASE_COUNT] = {
-    [ROUTER_PHASE_FORMING] = TO(DIRECT) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING),
+    [ROUTER_PHASE_FORMING] = TO(DIRECT) | TO(ROUND) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING),
     [ROUTER_PHASE_DIRECT] = 0,
+    [ROUTER_PHASE_ROUND] = 0,
     [ROUTER_PHASE_RESERVING] = TO(RUNNING),
     [ROUTER_PHASE_LOCKING] = TO(RUNNING),
     [ROUTER_PHASE_RUNNING] = TO(LOCKING) | TO(COMMITTING) | TO(STAGING),
@@ -34,6 +36,11 @@ static void enter(struct router_batch *batch, enum router_phase phase)
 
 void router_phase_begin(struct router_batch *batch)
 {
+    if (batch->is_round) {
+        enter(batch, ROUTER_PHASE_ROUND);
+        router_round_begin(batch);
+        return;
+    }
     if (router_direct_runs(batch->traits, batch->count)) {
         enter(batch, ROUTER_PHASE_DIRECT);
         router_direct_send(batch);
@@ -96,6 +103,8 @@ enum router_progress router_phase_advance(struct router_batch *batch)
         if ((progress = router_staging_advance(batch)) == ROUTER_DONE)
             router_phase_stop_waiting(batch);
         return progress;
+    case ROUTER_PHASE_ROUND:
+        return ROUTER_WAITS;
     default:
         TORC_ASSERT(router_batch_is_in_last_phase(batch));
         return ROUTER_DONE;

@@ -10,9 +10,16 @@
 
 #include "router/transaction/state/transaction.h"
 
-/* `first` is a pipelined command that is about to begin a batch. Sets `takes_turns` and `company` of it, and of the
- * pipelined commands that will follow it into that batch. Returns the number of all these. */
-size_t router_pipeline_plan(struct router_transaction *first);
+struct router_pipeline_plan {
+    size_t count;
+    bool fits_round; /* A round admits each of them. */
+};
+
+/* `first` is a pipelined command that is about to begin a batch. Looks at it, and at the pipelined commands that will follow
+ * it into that batch, up to `count_max` in all. Sets their `takes_turns` and `writes_to_shards`. */
+struct router_pipeline_plan router_pipeline_plan(const struct router *router,
+                                                 struct router_transaction *first,
+                                                 size_t count_max);
 /* Returns the connection's next transaction. NULL: there is none, or it is no pipelined command. */
 struct router_transaction *router_pipeline_next(const struct router_transaction *transaction);
 /* The error of a pipelined command whose time has passed before it was sent, while its shard had no leader. */

@@ -14,13 +14,22 @@ static bool is_shared_and_undone(const struct router_batch *batch)
     return batch->count > 1 && batch->failure.type != ROUTER_UNKNOWN;
 }
 
+static bool expects_small_values(const struct router_batch *batch)
+{
+    const struct router_transaction *at = batch->first;
+    while (at != NULL && !at->expects_small_values)
+        at = at->next_in_batch;
+    return at != NULL && batch->phase == ROUTER_PHASE_DIRECT && batch->count > 1 &&
+           (batch->traits & ROUTER_WRITES) != 0;
+}
+
 /* A round of a long transaction may time out behind the locks of another one. Both may even wait for each
  * other, since a read does not give way. */
 static bool has_waited_for_locks(const struct router_batch *batch)
 {
     return router_batch_is_long(batch) && batch->failure.type == ROUTER_NOTHING_DONE &&
            batch->failure.group != 0 &&
-           !router_courier_seeks_leader(batch->router->courier, batch->failure.group) &&
+           !router_courier_misses_leader(batch->router->courier, batch->failure.group) &&
            batch->phase != ROUTER_PHASE_DIRECT && !batch->eval.killed;
 }
 
@@ -67,6 +76,14 @@ static void divide(struct router_batch *batch)
         else
             at->batch_count_max = batch->count / 2;
         base_builder_fini(&at->last_keys);
+    }
+}
+
+static void expect_large_values(struct router_batch *batch)
+{
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->expects_small_values)
+            router_transaction_expect_large_values(at);
     }
 }
 
@@ -123,6 +140,9 @@ static const struct reason {
     /* The courier has kept back pops that their clients would not get. Those end, and the others go on. */
     [ROUTER_RETRY_WITHDRAWN] =
         {"withdrawn", FAILURE, router_withdrawal_has_happened, router_withdrawal_mark},
+    /* A shard has refused to answer a request that writes with large values. The router reads them first. */
+    [ROUTER_RETRY_LARGE_VALUES] =
+        {"large_values", OVERFLOW, expects_small_values, expect_large_values},
     /* Nothing was done, and one transaction may be the cause. Smaller batches single it out. So the other
      * reasons after a failure or an overflow apply only to batches of one transaction. */
     [ROUTER_RETRY_SHARED_FAILURE] =

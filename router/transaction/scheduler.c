@@ -13,6 +13,7 @@
 #include "router/transaction/run/predictor.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/direct.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/state/events.h"
 #include "router/transaction/blocking/waiters.h"
@@ -20,7 +21,15 @@
 
 enum {
     CLAIM_US = 100000,
-    COMPANY_BATCHES_MAX = 2,
+    /* A commit over several shards costs much more than the writes in it. So once this many connections have such writes
+     * under way, those share batches. A few connections are quicker alone: a round takes three syncs in a row, not two. */
+    CROWD_COUNT = 4,
+    SHARED_BATCHES_MAX = 2,
+    /* A small round costs the shards nearly as much as a large one. So it waits while one runs that is so much larger. */
+    LARGER_ROUND_TIMES = 3,
+    GATHERED_SIZE_MAX = 16 << 10, /* Bytes of a connection's commands. */
+    HALVED_FROM_COUNT =
+        256, /* From this size on, a round leaves half of the commands to the next one. */
     YIELDED_PER_TURN = 2, /* However many scripts never end, a turn runs only so many slices. */
 };
 
@@ -29,7 +38,26 @@ struct router_claimed {
     bool blocked;                /* By a batch that runs, or by a transaction that waits. */
     struct router_batch *batch;  /* It is forming. */
     struct router_batch *holder; /* The running batch that has this claim. */
-    uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
+    /* Only for a connection: */
+    bool is_in_crowd;
+    uint32_t round_count; /* Its transactions in the round that is forming. */
+};
+
+/* The batches that connections share only to save work. */
+struct sharing {
+    struct router_batch *forming;
+    size_t running_count;
+    size_t member_count; /* The transactions in the running ones. */
+};
+
+/* One pass over all transactions. */
+struct pass {
+    struct router *router;
+    struct router_transactions *all;
+    size_t count, waiting_count, crowd_count;
+    bool may_form_round;
+    struct sharing rounds,
+        commits; /* The latter go by two-phase commit, since they cannot be rounds. */
 };
 
 struct places {
@@ -45,6 +73,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     all->catalog = router_catalog_new(allocator);
     all->waiters = router_waiters_new(allocator);
     all->predictor = router_predictor_new(allocator);
+    all->rounds = router_rounds_new(allocator);
     all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
 }
@@ -56,6 +85,7 @@ void router_transactions_free(const struct base_allocator *allocator,
     router_waiters_free(all->waiters);
     router_keeper_free(allocator, all->keeper);
     router_predictor_free(allocator, all->predictor);
+    router_rounds_free(allocator, all->rounds);
     router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
     base_hash_table_fini(&all->claimed_by_hash);
@@ -303,34 +333,110 @@ static bool batch_find(const struct places *places, struct router_batch **ret_ba
     return true;
 }
 
-/* Two-phase commit costs much more than the writes in it. So plain writes to the same groups share a
- * batch, and wait for each other while COMPANY_BATCHES_MAX are under way. NULL: it is no such transaction. */
-static struct router_claimed *company_of(struct router_transactions *all,
-                                         const struct router_transaction *transaction)
+static struct router_batch *batch_new(struct router *router, struct router_transaction *first,
+                                      size_t count_max)
 {
-    uint64_t hash = 0;
-    if (transaction->avoids_company)
-        return NULL;
-    if (transaction->is_pipelined)
-        return transaction->company != 0 ? place_of(all, transaction->company) : NULL;
-    if (transaction->traits != ROUTER_WRITES || !transaction->takes_turns ||
-        transaction->claim_count == ROUTER_CLAIMS_MAX)
-        return NULL;
-    for (size_t i = 0; i < transaction->claim_count; i++) {
-        const uint32_t *group = &transaction->claims[i].group;
-        size_t first = 0;
-        while (transaction->claims[first].group != *group)
-            first++;
-        hash += first == i ? base_hash(base_bytes_of(group, sizeof(*group))) : 0;
-    }
-    return place_of(all, hash);
+    struct router_batch *batch = base_alloc(router->allocator, sizeof(*batch));
+    *batch = (struct router_batch){.router = router,
+                                   .count_max = count_max,
+                                   .space = router_workspace_empty(router->allocator),
+                                   .eval.reply = base_builder_empty(router->allocator)};
+    router_pool_enter(batch, first);
+    router_batch_list_append(&router_transactions_of(router)->ready, batch);
+    return batch;
 }
+
+static void batch_add(struct router_batch *batch, struct router_transaction *transaction)
+{
+    TORC_ASSERT(batch->phase == ROUTER_PHASE_FORMING && batch->count < batch->count_max);
+    *(batch->first != NULL ? &batch->last->next_in_batch : &batch->first) = transaction;
+    batch->last = transaction;
+    batch->count++;
+    batch->size += transaction->statements.bytes.size;
+    batch->traits |= transaction->traits;
+    transaction->next_in_batch = NULL;
+}
+
+static bool goes_alone(const struct router *router, const struct router_transaction *transaction)
+{
+    return transaction->is_slow || transaction->room > 0 || transaction->code_needs != 0 ||
+           router_transaction_lacks_leader(router, transaction);
+}
+
+/* ---- Shared batches ---- */
+
+/* Counts the connection of a transaction that writes to several shards. */
+static void crowd_note(struct pass *pass, struct router_claimed *own)
+{
+    pass->crowd_count += !own->is_in_crowd;
+    own->is_in_crowd = true;
+    if (pass->crowd_count >=
+        (pass->router->config.crowd_count != 0 ? pass->router->config.crowd_count : CROWD_COUNT))
+        pass->all->crowded_until_us =
+            pass->router->now_us + router_rounds_patience_us(pass->router);
+}
+
+static bool is_crowded(const struct pass *pass)
+{
+    return pass->router->now_us < pass->all->crowded_until_us;
+}
+
+bool router_transactions_form_rounds(const struct router *router)
+{
+    return router->now_us < router_transactions_of(router)->crowded_until_us &&
+           router_rounds_are_possible(router);
+}
+
+bool router_transactions_gather(const struct router *router,
+                                const struct router_connection *connection)
+{
+    const struct router_call *last = connection->last_call;
+    if (last == NULL || last->type != &call_type || last->finished ||
+        connection->commands_size > GATHERED_SIZE_MAX)
+        return false;
+    const struct router_transaction *transaction = last->work;
+    return transaction->is_pipelined && transaction->batch == NULL &&
+           router_transactions_form_rounds(router);
+}
+
+/* A round claims no keys, since rounds do not conflict. It takes whole pipelines. False: the transaction waits. */
+static bool round_join(struct pass *pass, struct router_transaction *transaction,
+                       struct router_claimed *own)
+{
+    struct router_batch *round = pass->rounds.forming;
+    bool is_closed =
+        round == NULL
+            ? pass->rounds.running_count >= SHARED_BATCHES_MAX ||
+                  pass->rounds.member_count > LARGER_ROUND_TIMES * pass->waiting_count
+            : round->count >= HALVED_FROM_COUNT && round->count >= pass->count / SHARED_BATCHES_MAX;
+    bool fits = round == NULL ||
+                (round->count < round->count_max &&
+                 round->size + transaction->statements.bytes.size <= ROUTER_ROUND_SIZE_MAX);
+    if ((own->batch == NULL && is_closed) || !fits ||
+        own->round_count >= transaction->batch_count_max || goes_alone(pass->router, transaction) ||
+        !router_round_admits(pass->router, transaction)) {
+        own->blocked = true;
+        pass->all->changed |= round != NULL && own->batch == NULL &&
+                              pass->rounds.running_count + 1 < SHARED_BATCHES_MAX;
+        return false;
+    }
+    if (round == NULL) {
+        round = pass->rounds.forming = batch_new(pass->router, transaction, ROUTER_ROUND_COUNT_MAX);
+        round->is_round = true;
+    }
+    batch_add(round, transaction);
+    own->batch = round;
+    own->round_count++;
+    return true;
+}
+
+/* ---- Other batches ---- */
 
 /* A pipeline waits as a whole while one of its keys is claimed. Otherwise its first commands would take a commit, and
  * the rest another one. It claims all its keys meanwhile, so that later pipelines cannot keep it waiting. */
-static bool pipeline_may_begin(struct router_transactions *all, struct router_transaction *first)
+static bool pipeline_may_begin(struct router_transactions *all, struct router_transaction *first,
+                               size_t count)
 {
-    size_t count = router_pipeline_plan(first);
     bool waits = false;
     struct router_transaction *at = first;
     if (!first->takes_turns)
@@ -355,26 +461,18 @@ static bool spoils(const struct router_batch *batch, const struct router_transac
            !router_direct_runs(batch->traits | transaction->traits, batch->count + 1);
 }
 
-/* Puts a waiting transaction into a batch. False: it goes on waiting. */
-static bool join(struct router *router, struct router_transaction *transaction)
+/* Puts a transaction into the batch that has its claims, or into a new one. False: it goes on waiting. */
+static bool batch_join(struct pass *pass, struct router_transaction *transaction)
 {
-    struct router_transactions *all = router_transactions_of(router);
-    if (transaction->is_pipelined) {
-        const struct router_claimed *own = connection_place_of(all, transaction);
-        if (own->blocked)
-            return false;
-        if (own->batch == NULL && !pipeline_may_begin(all, transaction))
-            return false;
-    }
+    struct router *router = pass->router;
     bool knows_code = transaction->code_needs == 0 || router_catalog_admits(router, transaction);
-    bool alone = transaction->is_slow || transaction->room > 0 || transaction->code_needs != 0 ||
-                 router_transaction_lacks_leader(router, transaction);
+    bool alone = goes_alone(router, transaction);
     size_t count_max = alone ? 1 : router_transaction_batch_max(transaction),
            size = transaction->statements.bytes.size;
-    struct router_batch *batch;
+    struct router_batch *batch, *shared = pass->commits.forming;
     struct places places;
     bool is_admitted = knows_code && router_pool_admits(router, transaction);
-    places_find(all, transaction, is_admitted && claims_keys(router, transaction), &places);
+    places_find(pass->all, transaction, is_admitted && claims_keys(router, transaction), &places);
     if (!is_admitted || !batch_find(&places, &batch) ||
         (batch != NULL && (!has_room(batch, 1, count_max, size) || spoils(batch, transaction)))) {
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
@@ -383,41 +481,60 @@ static bool join(struct router *router, struct router_transaction *transaction)
         holder_tell(&places);
         return false;
     }
-    struct router_claimed *company = batch == NULL && !alone ? company_of(all, transaction) : NULL;
-    if (company != NULL && company->running >= COMPANY_BATCHES_MAX) {
+    bool shares = batch == NULL && !alone && transaction->writes_to_shards &&
+                  !transaction->avoids_company && is_crowded(pass);
+    if (shares && pass->commits.running_count >= SHARED_BATCHES_MAX) {
         places_block(&places);
         return false;
     }
-    if (company != NULL && company->batch != NULL && company->batch->merged_into == NULL &&
-        has_room(company->batch, 1, count_max, size) &&
-        (!transaction->is_pipelined ||
-         router_direct_runs(company->batch->traits | ROUTER_WRITES, 2))) {
-        batch = company->batch;
+    if (shares && shared != NULL && shared->merged_into == NULL &&
+        has_room(shared, 1, count_max, size) &&
+        (!transaction->is_pipelined || router_direct_runs(shared->traits | ROUTER_WRITES, 2))) {
+        batch = shared;
         batch->has_company = true;
         batch->has_strangers |= transaction->is_pipelined || batch->first->is_pipelined;
     }
-    if (batch == NULL) {
-        batch = base_alloc(router->allocator, sizeof(*batch));
-        *batch = (struct router_batch){.router = router,
-                                       .count_max = count_max,
-                                       .space = router_workspace_empty(router->allocator),
-                                       .eval.reply = base_builder_empty(router->allocator)};
-        router_pool_enter(batch, transaction);
-        router_batch_list_append(&all->ready, batch);
-    }
-    TORC_ASSERT(batch->phase == ROUTER_PHASE_FORMING && batch->count < count_max);
-    if (company != NULL)
-        company->batch = batch;
-    *(batch->first != NULL ? &batch->last->next_in_batch : &batch->first) = transaction;
-    batch->last = transaction;
-    batch->count++;
-    batch->size += size;
-    batch->traits |= transaction->traits;
+    if (batch == NULL)
+        batch = batch_new(router, transaction, count_max);
+    if (shares)
+        pass->commits.forming = batch;
     batch->count_max = count_max < batch->count_max ? count_max : batch->count_max;
-    transaction->next_in_batch = NULL;
+    batch_add(batch, transaction);
     for (size_t i = 0; i < places.count; i++)
         places.at[i]->batch = batch;
     return true;
+}
+
+/* ---- Forming batches ---- */
+
+/* Chooses the kind of batch for a waiting transaction, and puts it into one. False: it goes on waiting.
+ *
+ * The first transaction of a connection decides. It joins a round if it writes plainly to several shards, or its
+ * pipeline does, and several other connections do so too. Later ones of the connection follow it, or wait. */
+static bool join(struct pass *pass, struct router_transaction *transaction)
+{
+    struct router *router = pass->router;
+    struct router_claimed *own = connection_place_of(pass->all, transaction);
+    if (own->blocked && transaction->is_pipelined)
+        return false;
+    if (own->batch != NULL && own->batch->is_round)
+        return !own->blocked && round_join(pass, transaction, own);
+    if (own->batch != NULL || own->blocked)
+        return batch_join(pass, transaction);
+    bool wants_round = pass->may_form_round && is_crowded(pass) && !goes_alone(router, transaction);
+    struct router_pipeline_plan plan = {1, router_round_admits(router, transaction)};
+    if (transaction->is_pipelined)
+        plan = router_pipeline_plan(router, transaction,
+                                    wants_round ? transaction->batch_count_max
+                                                : router_transaction_batch_max(transaction));
+    /* A piece of a pipeline may have only one shard. As a request on several keys it would cause cuts. */
+    bool is_piece =
+        transaction->is_cut || (transaction->is_pipelined && transaction->traits == ROUTER_WRITES &&
+                                transaction->call->connection->wait == ROUTER_WAIT_THROTTLE);
+    if (wants_round && plan.fits_round && (transaction->writes_to_shards || is_piece))
+        return round_join(pass, transaction, own);
+    return (!transaction->is_pipelined || pipeline_may_begin(pass->all, transaction, plan.count)) &&
+           batch_join(pass, transaction);
 }
 
 static void keys_note(struct router_transactions *all)
@@ -448,45 +565,82 @@ static void pattern_keep(struct router *router, const struct router_transaction 
         place_of(router_transactions_of(router), transaction->pattern_claim)->blocked = true;
 }
 
+/* Blocks the places of a transaction that is in a batch. Returns when its claims lapse. */
+static uint64_t running_note(struct pass *pass, const struct router_transaction *transaction)
+{
+    struct router_batch *batch = transaction->batch;
+    struct places places;
+    uint64_t until_us = batch->is_round
+                            ? batch->lapses_us
+                            : batch->began_us + CLAIM_US + (uint64_t)batch->reserve_ms * 1000;
+    bool holds = pass->router->now_us < until_us &&
+                 (batch->is_round || claims_keys(pass->router, transaction));
+    bool is_shared =
+        batch->is_round || (transaction->writes_to_shards && !transaction->avoids_company);
+    struct sharing *sharing = batch->is_round ? &pass->rounds : &pass->commits;
+    if (holds && is_shared && transaction == batch->first) {
+        sharing->running_count++;
+        sharing->member_count += batch->count;
+    }
+    if (is_shared)
+        crowd_note(pass, connection_place_of(pass->all, transaction));
+    places_find(pass->all, transaction, holds && !batch->is_round, &places);
+    places_block(&places);
+    batch->waiting_count = 0;
+    for (size_t i = 0; i < places.count; i++)
+        places.at[i]->holder = batch;
+    pattern_keep(pass->router, transaction);
+    return holds ? until_us : BASE_NEVER;
+}
+
+/* Whether a waiting transaction writes to several shards, or its pipeline goes on in another shard. */
+static bool adds_to_crowd(const struct router_transaction *transaction)
+{
+    if (transaction->avoids_company || transaction->traits != ROUTER_WRITES)
+        return false;
+    const struct router_transaction *next =
+        transaction->is_pipelined ? router_pipeline_next(transaction) : NULL;
+    return transaction->writes_to_shards ||
+           (next != NULL && next->claims[0].group != transaction->claims[0].group);
+}
+
 static void form_batches(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
-    size_t claims = 0, waiting = 0;
+    struct pass pass = {.router = router, .all = all};
+    size_t claims = 0;
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
+    const struct router_transaction *noted = NULL;
     struct router_transaction *at;
     router_withdrawals_end(router);
     all->changed = false;
     all->lapse_at_us = BASE_NEVER;
     keys_note(all);
     for (at = all->first; at != NULL; at = at->next) {
-        claims += at->claim_count + 3; /* Its connection, its company and its pattern. */
-        waiting += at->batch == NULL;
+        claims += at->claim_count + 2; /* Its connection and its pattern. */
+        pass.waiting_count += at->batch == NULL;
+        pass.count++;
     }
-    if (waiting == 0)
+    if (pass.waiting_count == 0)
         return;
+    pass.may_form_round = router_rounds_are_possible(router);
     all->claimed = base_array_reserve(router->allocator, all->claimed, &all->claimed_capacity,
                                       claims, sizeof(*all->claimed));
     base_hash_table_clear(&all->claimed_by_hash);
     for (at = all->first; at != NULL; at = at->next) {
-        struct places places;
-        if (at->batch == NULL)
+        /* The first of a crowd would lock keys, and so cut the rounds of all others. So the count comes first. */
+        if (at->batch == NULL && pass.crowd_count < CROWD_COUNT && adds_to_crowd(at))
+            crowd_note(&pass, connection_place_of(all, at));
+        /* In a round, only the connection has a place. */
+        if (at->batch == NULL ||
+            (at->batch->is_round && noted != NULL && noted->batch == at->batch &&
+             noted->call->connection == at->call->connection))
             continue;
-        uint64_t until_us = at->batch->began_us + CLAIM_US + (uint64_t)at->batch->reserve_ms * 1000;
-        bool holds = router->now_us < until_us && claims_keys(router, at);
-        lapse_at_us = holds && until_us < lapse_at_us ? until_us : lapse_at_us;
-        struct router_claimed *company =
-            holds && at == at->batch->first ? company_of(all, at) : NULL;
-        if (company != NULL)
-            company->running++;
-        places_find(all, at, holds, &places);
-        places_block(&places);
-        at->batch->waiting_count = 0;
-        for (size_t i = 0; i < places.count; i++)
-            places.at[i]->holder = at->batch;
-        pattern_keep(router, at);
+        lapse_at_us = base_earlier(lapse_at_us, running_note(&pass, at));
+        noted = at;
     }
     for (at = all->first; at != NULL; at = at->next) {
-        if (at->batch == NULL && !join(router, at))
+        if (at->batch == NULL && !join(&pass, at))
             all->lapse_at_us = lapse_at_us;
     }
 }
@@ -513,6 +667,8 @@ uint64_t router_transactions_start(struct router *router)
     router_catalog_release(router);
     if (all->keeper != NULL || router->config.pop_receipts)
         receipt_steps_begin(router);
+    router_rounds_turn(router);
+    advance_ready(all); /* The next round can then take the place of one that has ended. */
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
@@ -527,5 +683,6 @@ uint64_t router_transactions_start(struct router *router)
                ? router->now_us
                : base_earlier(
                      base_earlier(base_earlier(all->lapse_at_us, catalog_at_us), keeper_at_us),
-                     base_earlier(router_waiters_wake_at_us(router), stagings_at_us));
+                     base_earlier(base_earlier(router_waiters_wake_at_us(router), stagings_at_us),
+                                  router_rounds_wake_at_us(router)));
 }

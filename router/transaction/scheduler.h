@@ -49,4 +49,10 @@ void router_transactions_resume(struct router *router);
 /* Begins the transactions that need not wait any more. Returns when the next turn is due. */
 uint64_t router_transactions_start(struct router *router);
 
+/* Whether so many connections write to several shards that their plain writes go in rounds. */
+bool router_transactions_form_rounds(const struct router *router);
+/* Whether that holds, and the connection has begun a pipeline that is still short and waits for its round. */
+bool router_transactions_gather(const struct router *router,
+                                const struct router_connection *connection);
+
 #endif /* TORC_ROUTER_TRANSACTION_SCHEDULER_H */

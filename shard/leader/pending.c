@@ -13,6 +13,7 @@ struct pending_slot {
     uint64_t number;
     uint64_t route;
     struct shard_wait wait;
+    uint64_t clock;
     uint32_t before, after; /* Neighbours in the list. PENDING_NONE: there is none. */
 };
 
@@ -134,6 +135,13 @@ struct shard_wait *shard_pending_wait(struct shard_pending *pending, struct wire
 {
     uint32_t at = find(pending, id_hash(client, number), client, number);
     return at == PENDING_NONE ? NULL : &pending->slots[at].wait;
+}
+
+uint64_t *shard_pending_clock(struct shard_pending *pending, struct wire_client_id client,
+                              uint64_t number)
+{
+    uint32_t at = find(pending, id_hash(client, number), client, number);
+    return at == PENDING_NONE ? NULL : &pending->slots[at].clock;
 }
 
 bool shard_pending_next(const struct shard_pending *pending, uint32_t *cursor,

@@ -38,6 +38,9 @@ bool shard_pending_has(const struct shard_pending *pending, struct wire_client_i
 /* The wait of a request, valid until the table changes. NULL: it is not in the table. */
 struct shard_wait *shard_pending_wait(struct shard_pending *pending, struct wire_client_id client,
                                       uint64_t number);
+/* The same for the group's clock when the request came, which the caller sets if it needs it. At first it is 0. */
+uint64_t *shard_pending_clock(struct shard_pending *pending, struct wire_client_id client,
+                              uint64_t number);
 /* Removes a request. False: it is not in the table. */
 bool shard_pending_take(struct shard_pending *pending, struct wire_client_id client,
                         uint64_t number, uint64_t *ret_route);

@@ -60,6 +60,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
     service->reads_free = SERVICE_READ_NONE;
+    service->rounds.wanted = base_hash_table_empty(allocator);
     *ret_service = service;
     return TORC_OK;
 }
@@ -86,6 +87,7 @@ void shard_service_free(struct shard_service *service)
     shard_waiting_fini(&service->waiting);
     shard_waiting_fini(&service->blocked);
     shard_gate_fini(&service->gate);
+    base_hash_table_fini(&service->rounds.wanted);
     base_array_free(allocator, service->groups, &service->groups_capacity,
                     sizeof(*service->groups));
     shard_transactions_free(service->txns);
@@ -289,6 +291,7 @@ void service_start_write(struct shard_service *service, const struct wire_reques
     /* A flush would wait here for one arriving vnode after the other. Only its attempts make the senders pause. */
     bool spans =
         !is_late && request->op_count > 1 && !wire_request_is_staged(request) &&
+        !wire_request_is_of_round(request) &&
         (shard_request_locks_all(request) || !shard_moves_await(service->moves, request)) &&
         spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */
@@ -319,6 +322,9 @@ void service_start_write(struct shard_service *service, const struct wire_reques
         stage = service_block_cause(service, request);
     *shard_pending_add(service->pending, request->client, request->number, route) =
         shard_wait_begin(stage, turn->now_ms);
+    if (stage != SHARD_WAITS_AS_WRITE || service->rounds.has_met)
+        *shard_pending_clock(service->pending, request->client, request->number) =
+            service_came_clock(service);
 }
 
 bool service_admit_write(struct shard_service *service, const struct wire_request *request,
@@ -335,7 +341,7 @@ bool service_admit_write(struct shard_service *service, const struct wire_reques
         return false;
     }
     if (status == TORC_INVALID) {
-        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
+        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0 || request->passes_parts;
         service_answer_status(service, turn, route, internal ? WIRE_REFUSED : WIRE_TOO_EARLY,
                               request->number, internal ? TORC_INVALID : 0);
         return false;
@@ -390,6 +396,8 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
         service_answer_status(service, turn, route, WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
     service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
+    service_rounds_forget_wanted(service);
+    service->rounds.has_met = false;
     shard_upkeep_reset(&service->upkeep);
 }
 

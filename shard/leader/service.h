@@ -139,6 +139,10 @@ enum torc_status shard_service_move(struct shard_service *service,
 void shard_service_drain_stages(struct shard_service *service, uint64_t now_ms);
 /* Ends that pause early. */
 void shard_service_admit_stages(struct shard_service *service);
+/* Refuses all operations of new rounds until that time, so that the parts drain. 0 ends the pause. */
+void shard_service_refuse_parts(struct shard_service *service, uint64_t until_ms);
+/* Whether the group has a part of a round, or this leader has admitted one that is not applied yet. */
+bool shard_service_has_parts(struct shard_service *service);
 
 /* The last recovery that has ended for this shard. Messages between leaders name it, and a leader must
  * not get one with a lower number than its own: the sender's state may have been set back since. */

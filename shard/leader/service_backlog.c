@@ -271,7 +271,7 @@ void shard_service_add_backlog(const struct shard_service *service,
     backlog->pages += rows_between(sums, shard_sums_first_page_part(sums), SHARD_PART_NONE);
     backlog->expiries += shard_sums_of_part(sums, SHARD_PART_INDEX).rows;
     backlog->records += rows_of_letter(sums, 'r');
-    for (const char *letter = "cfpq"; *letter != '\0'; letter++)
+    for (const char *letter = "cefgpq"; *letter != '\0'; letter++)
         backlog->attempts += rows_of_letter(sums, *letter);
     backlog->stages += rows_of_letter(sums, 't') + rows_of_letter(sums, 'u');
 }

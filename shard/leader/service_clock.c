@@ -10,11 +10,6 @@
 
 enum { OP_CALL_AT = 12, OP_EXPIRY_AT = 20 }; /* Where `a` and `b` are in an encoded operation. */
 
-uint64_t service_machine_clock(const struct shard_service *service)
-{
-    return shard_machine_clock(service->machine);
-}
-
 static uint64_t advance(const struct shard_service *service, struct shard_stamp *stamp,
                         const struct shard_clocks *clocks, uint64_t now_ms)
 {

@@ -105,6 +105,18 @@ struct service_stages_off {
     uint64_t from_unix_us, until_ms;
 };
 
+/* The leader refuses operations of parts for these reasons (service_rounds.c). */
+struct service_rounds {
+    struct base_hash_table
+        wanted; /* The hashes of the keys for which requests wait that pass no part. */
+    bool are_all_wanted;
+    uint64_t refuses_until_ms;
+    struct wire_client_id
+        last_client; /* With last_number: the last prepare that it has admitted. */
+    uint64_t last_number;
+    bool has_met; /* This replica has queued a part in this leadership, or has found one. */
+};
+
 struct shard_service {
     const struct base_allocator *allocator;
     struct base_pool *pool;
@@ -127,6 +139,7 @@ struct shard_service {
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
     struct service_all_waiters waiters;
     struct service_stages_off stages_off;
+    struct service_rounds rounds;
     struct shard_next_entry next_entry;
     uint64_t entry_at_ms; /* When `waiting` is due. BASE_NEVER: it waits for no time. */
     bool
@@ -207,7 +220,11 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
 void service_claim_write(const struct shard_service *service, struct shard_claim *claim);
 
 /* service_clock.c */
-uint64_t service_machine_clock(const struct shard_service *service);
+static inline uint64_t service_machine_clock(const struct shard_service *service)
+{
+    return shard_machine_clock(service->machine);
+}
+
 /* Whether the group's stamps are more than SHARD_CLOCK_ERROR_MS ahead of those that other groups get
  * from this node. */
 bool service_outruns_other_groups(const struct shard_service *service,
@@ -259,6 +276,20 @@ bool service_has_failing_check(struct shard_service *service, const struct wire_
 bool service_may_lock(struct shard_service *service, const struct wire_request *part, bool is_own,
                       uint64_t now_ms);
 
+/* service_rounds.c */
+
+/* Notes that the request waits, so that new parts leave its keys alone. Each pass of service_unblock begins anew. */
+void service_rounds_want(struct shard_service *service, const struct wire_request *request);
+void service_rounds_forget_wanted(struct shard_service *service);
+/* Returns the clock for shard_pending_clock of a write that comes now. */
+uint64_t service_came_clock(const struct shard_service *service);
+/* Whether the stored write need not wait for the parts that have its key now. */
+bool service_write_passes_parts(struct shard_service *service, const struct wire_request *stored);
+/* Writes what only the leader knows into the last request of `waiting`, which is a copy of this one: which operations of a
+ * round's part are refused, or that a write passes parts. */
+void service_rounds_mark(struct shard_service *service, const struct wire_request *request,
+                         uint64_t now_ms);
+
 /* service_backlog.c */
 
 /* Takes an admitted write that has just come, if it may not start now: puts it into the gate, or refuses it. */
@@ -293,7 +324,10 @@ void service_fetch_release(struct shard_service *service);
 /* service_recover.c */
 
 /* The number of the recovery for which the node holds, or 0. */
-uint32_t service_hold(const struct shard_service *service);
+static inline uint32_t service_hold(const struct shard_service *service)
+{
+    return service->config.hold == NULL ? 0 : *service->config.hold;
+}
 /* Tells the parts of the leader if that number has changed. Call it before they act. */
 void service_follow_hold(struct shard_service *service, uint64_t now_ms);
 /* Call it when the leadership ends, or when queued requests were dropped. */

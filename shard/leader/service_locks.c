@@ -75,6 +75,7 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
         *ret_detail = is_stuck ? WIRE_BUSY_STUCK : WIRE_BUSY_KEY;
         return false;
     }
+    service_rounds_want(service, request);
     waiters->count++;
     waiters->stuck_count += is_stuck;
     if (service->waiters.pass_at_ms == BASE_NEVER)
@@ -151,7 +152,11 @@ bool service_stage_gives_way(struct shard_service *service, const struct wire_re
 
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
 {
+    /* A part never waits. A decision could commit a round whose part a recovery is about to lose. */
+    if (wire_request_is_of_round(request))
+        return request->ops.data[0] == WIRE_OP_ROUND_DECIDE && service_hold(service) != 0;
     struct wire_request stored = shard_request_stored(service->machine, request);
+    stored.passes_parts |= service_write_passes_parts(service, &stored);
     return (shard_txn_has_locked(service->machine, &stored) && !TORC_MUTANT(TXN_LOCKS_UNSEEN)) ||
            shard_moves_await(service->moves, request) || stage_must_wait(service, request) ||
            shard_reservations_hold_back(service->reservations, request);
@@ -178,6 +183,7 @@ static bool queue(struct shard_service *service, const struct wire_request *requ
 {
     if (!shard_waiting_add(&service->waiting, request->encoded))
         return false;
+    service_rounds_mark(service, request, now_ms);
     service->unlocked |= shard_reservations_queued(service->reservations, request, now_ms);
     return true;
 }
@@ -245,6 +251,7 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
         return;
     service->unlocked = false;
     service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
+    service_rounds_forget_wanted(service);
     service_reads_unlock(service, turn);
     struct base_bytes rest = shard_waiting_bytes(&service->blocked);
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->blocked.size_max);
@@ -340,14 +347,18 @@ bool service_has_failing_check(struct shard_service *service, const struct wire_
 bool service_may_lock(struct shard_service *service, const struct wire_request *part, bool is_own,
                       uint64_t now_ms)
 {
-    if (shard_swap_holds_back(service->machine, part))
-        return false;
+    if (shard_swap_is_prepared(service->machine)) {
+        const struct wire_request stored = shard_request_stored(service->machine, part);
+        if (shard_swap_holds_back(service->machine, &stored))
+            return false;
+    }
     if (shard_reservations_hold_back(service->reservations, part)) {
         shard_reservations_turned_away(service->reservations, part);
         /* Such a part will lock nothing. Its router reserves the keys itself only once it has heard of the conflict. */
         return service_has_failing_check(service, part);
     }
-    if (is_flush_in_the_way(service, part, is_own, now_ms))
+    if (is_flush_in_the_way(service, part, is_own, now_ms) ||
+        (shard_request_locks_all(part) && shard_round_part_count(service->machine) > 0))
         return false;
     if (shard_request_locks_all(part))
         shard_throttle_drain(&service->throttle);

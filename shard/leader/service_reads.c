@@ -241,8 +241,14 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
         service_walks_begin(service, request, service->stamp.last, reads->route, turn))
         return TORC_OK;
     uint64_t stamp = reads->stamp != 0 ? reads->stamp : service->stamp.last;
+    struct wire_request read = *request;
+    if (shard_round_part_count(service->machine) > 0 && !reads->is_stale) {
+        const struct wire_request stored = shard_request_stored(service->machine, request);
+        read.passes_parts =
+            shard_request_may_pass_parts(service->machine, &stored, reads->confirmed_clock);
+    }
     enum torc_status status =
-        shard_machine_read(service->machine, request, stamp, &reads->hold, service->answers);
+        shard_machine_read(service->machine, &read, stamp, &reads->hold, service->answers);
     if (status == TORC_STALE)
         reads->stamp = stamp;
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));

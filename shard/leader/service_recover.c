@@ -12,11 +12,6 @@
 #include "shard/leader/service_int.h"
 #include "shard/machine/locks/stages.h"
 
-uint32_t service_hold(const struct shard_service *service)
-{
-    return service->config.hold == NULL ? 0 : *service->config.hold;
-}
-
 /* Whether the shard has applied the RECOVER of the run for which the node holds. */
 static bool is_settled(const struct shard_service *service)
 {

@@ -65,7 +65,7 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
     txns->leadership = leadership;
     txns->growth_max = WIRE_GROWTH_ANY;
     txns->prng = base_prng_seeded(config->seed);
-    txns->wake_at_ms = BASE_NEVER;
+    txns->wake_at_ms = txns->rounds.look_at_ms = BASE_NEVER;
     return txns;
 }
 
@@ -83,6 +83,7 @@ void shard_transactions_retire(struct shard_transactions *txns)
     txns->coordinator = NULL;
     txns->voter = NULL;
     txns_refusals_free(txns);
+    txns_rounds_free(txns);
     txns->locking_all = (struct txn_attempt){0};
     txns->wants_room = false;
     txns->wake_at_ms = BASE_NEVER;
@@ -156,25 +157,6 @@ uint8_t *txns_scratch(struct shard_transactions *txns, size_t size)
     txns->scratch =
         base_array_reserve(txns->allocator, txns->scratch, &txns->scratch_capacity, size, 1);
     return txns->scratch;
-}
-
-/* Proposes an internal request. False: the log has no room. Then the rest of the turn proposes
- * nothing either, or small requests could overtake a large one for ever. */
-bool txns_propose(struct shard_transactions *txns, const struct shard_leader_sink *sink,
-                  struct base_bytes request)
-{
-    if (!txns->wants_room)
-        txns->wants_room = !sink->propose(sink->context, request);
-    return !txns->wants_room;
-}
-
-bool txns_propose_attempt(struct shard_transactions *txns, const struct shard_leader_sink *sink,
-                          enum wire_op_type type, const struct txn_attempt *attempt)
-{
-    uint8_t request[SHARD_TXN_VALUE_AT + TXN_ATTEMPT_SIZE];
-    txn_attempt_write(request + SHARD_TXN_VALUE_AT, attempt);
-    (void)shard_txn_op_write(type, TXN_ATTEMPT_SIZE, request, sizeof(request));
-    return txns_propose(txns, sink, base_bytes_of(request, sizeof(request)));
 }
 
 void shard_transactions_room(struct shard_transactions *txns)
@@ -334,7 +316,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
     struct wire_request request;
     struct wire_op op;
     if (wire_request_read(message->payload, &no_limits, &request) != TORC_OK ||
-        request.encoded.size != message->payload.size || request.flags != 0)
+        request.encoded.size != message->payload.size || request.flags != 0 || request.passes_parts)
         return false;
     for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
         if (op.key.size == 0)
@@ -421,6 +403,8 @@ enum torc_status shard_transactions_receive(struct shard_transactions *txns,
     if (!acts(txns))
         return TORC_OK;
     txns->wake_at_ms = 0;
+    if (txn_attempt_is_round(&message->attempt))
+        return txns_round_receive(txns, message);
     if (by_coordinator) {
         if (message->mark.group != coordinator || message->mark.counter == 0 ||
             base_generation_is_none(message->mark.generation))
@@ -469,7 +453,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
     if (!acts(txns))
         return;
     txns->wake_at_ms = 0;
-    if (txns->three_phase != NULL)
+    if (txns->three_phase != NULL && !txn_attempt_is_round(&outcome->attempt))
         txns_three_phase_applied(txns, outcome);
     switch (outcome->kind) {
     case SHARD_TXN_PRECOMMIT:
@@ -490,6 +474,15 @@ void shard_transactions_applied(struct shard_transactions *txns,
     case SHARD_TXN_UNDECIDED:
         txn_coordinator_undecided(txns->coordinator, &outcome->attempt);
         break;
+    case SHARD_ROUND_PREPARED:
+        txn_voter_round_prepared(txns->voter, &outcome->attempt, (uint32_t)outcome->number);
+        break;
+    case SHARD_ROUND_DEFERRED:
+        txn_voter_round_deferred(txns->voter, &outcome->attempt);
+        break;
+    case SHARD_ROUND_PLACED:
+    case SHARD_ROUND_DENIED:
+        break; /* The next turn finds it in the state. */
     case SHARD_TXN_REFUSE:
         txns_refusal_applied(txns, outcome);
         break;
@@ -562,25 +555,26 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
     }
 }
 
+static bool propose_value(struct shard_transactions *txns, enum wire_op_type type,
+                          struct base_bytes value, const struct shard_leader_sink *sink)
+{
+    size_t capacity = SHARD_TXN_VALUE_AT + value.size;
+    uint8_t *request = txns_scratch(txns, capacity);
+    memcpy(request + SHARD_TXN_VALUE_AT, value.data, value.size);
+    size_t size = shard_txn_op_write(type, value.size, request, capacity);
+    return txns_propose(txns, sink, base_bytes_of(request, size));
+}
+
 static bool propose_end(struct shard_transactions *txns, const struct txn_voter_action *action,
                         const struct shard_leader_sink *sink)
 {
-    uint8_t request[SHARD_TXN_VALUE_AT + TXN_ENTRY_END_SIZE];
+    if (txn_attempt_is_round(&action->attempt) && action->end == TXN_COMMITTED)
+        return propose_value(txns, WIRE_OP_TXN_RUN_LISTED, action->bytes, sink);
+    uint8_t value[TXN_ENTRY_END_SIZE];
     struct txn_entry_end entry = {action->attempt, mark_of(txns, action->attempt.group),
                                   action->end};
-    txn_entry_end_write(&entry, request + SHARD_TXN_VALUE_AT);
-    (void)shard_txn_op_write(WIRE_OP_TXN_END, TXN_ENTRY_END_SIZE, request, sizeof(request));
-    return txns_propose(txns, sink, base_bytes_of(request, sizeof(request)));
-}
-
-static bool propose_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
-                            const struct shard_leader_sink *sink)
-{
-    size_t capacity = SHARD_TXN_VALUE_AT + action->bytes.size;
-    uint8_t *request = txns_scratch(txns, capacity);
-    memcpy(request + SHARD_TXN_VALUE_AT, action->bytes.data, action->bytes.size);
-    size_t size = shard_txn_op_write(WIRE_OP_TXN_PREPARE, action->bytes.size, request, capacity);
-    return txns_propose(txns, sink, base_bytes_of(request, size));
+    txn_entry_end_write(&entry, value);
+    return propose_value(txns, WIRE_OP_TXN_END, base_bytes_of(value, sizeof(value)), sink);
 }
 
 /* Whether the part may lock its keys now. It may not in a vnode that is about to leave and waits
@@ -610,7 +604,8 @@ static void prepare_part(struct shard_transactions *txns, const struct txn_voter
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request part = txns_read_kept(entry.request);
-    if (!may_prepare(txns, action, &part, sink) || !propose_prepare(txns, action, sink))
+    if (!may_prepare(txns, action, &part, sink) ||
+        !propose_value(txns, WIRE_OP_TXN_PREPARE, action->bytes, sink))
         return;
     if (shard_request_locks_all(&part))
         txns->locking_all = action->attempt;
@@ -674,6 +669,8 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
         break;
     case TXN_VOTER_SEND_ASK:
         message.type = TXN_SAYS_ASK;
+        if (txn_attempt_is_round(&action->attempt))
+            message.age = action->age;
         txns_send(txns, &message, sink);
         break;
     }
@@ -707,6 +704,7 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
         acted = ready.action_count;
         if (txns->three_phase != NULL)
             acted += txns_three_phase_turn(txns, now_ms, sink, &wake_at_ms);
+        acted += txns_rounds_turn(txns, now_ms, sink);
         txn_voter_turn(txns->voter, now_ms, &votes);
         for (size_t i = 0; i < votes.action_count; i++)
             voter_act(txns, &votes.actions[i], sink);
@@ -717,7 +715,7 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
         txns->wish.until_ms = now_ms + TXNS_WISH_MS;
     txns->wish.is_new = false;
     txns->met_lock = counters->waited + counters->gave_way > met;
-    wake_at_ms = ready.wake_at_ms < wake_at_ms ? ready.wake_at_ms : wake_at_ms;
+    wake_at_ms = base_earlier(wake_at_ms, base_earlier(ready.wake_at_ms, txns->rounds.look_at_ms));
     txns->wake_at_ms = votes.wake_at_ms < wake_at_ms ? votes.wake_at_ms : wake_at_ms;
 }
 

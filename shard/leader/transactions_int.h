@@ -8,6 +8,15 @@
 
 struct refusal;
 
+/* The rounds whose routers this leader has to stand in for (transactions_rounds.c). */
+struct txns_rounds {
+    struct txns_question *questions;
+    struct txns_overdue *overdue;
+    size_t question_count, question_capacity, overdue_count, overdue_capacity;
+    uint64_t look_at_ms; /* When the list is looked at next. BASE_NEVER: it was empty. */
+    uint64_t seen_clock; /* The clock of its last place at the previous look. */
+};
+
 struct shard_transactions {
     const struct base_allocator *allocator;
     struct shard_transactions_config config;
@@ -40,6 +49,7 @@ struct shard_transactions {
     /* The last flush or swap whose PREPARE is proposed and not yet applied. Its group is 0 if there is none. */
     struct txn_attempt locking_all;
     struct shard_gap gap;
+    struct txns_rounds rounds;
     bool is_held, drains;
     enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */
 };
@@ -48,11 +58,28 @@ struct shard_transactions {
 
 /* Returns memory that is valid until the next call. */
 uint8_t *txns_scratch(struct shard_transactions *txns, size_t size);
-bool txns_propose(struct shard_transactions *txns, const struct shard_leader_sink *sink,
-                  struct base_bytes request);
+
+/* Proposes an internal request. False: the log has no room. Then the rest of the turn proposes
+ * nothing either, or small requests could overtake a large one for ever. */
+static inline bool txns_propose(struct shard_transactions *txns,
+                                const struct shard_leader_sink *sink, struct base_bytes request)
+{
+    if (!txns->wants_room)
+        txns->wants_room = !sink->propose(sink->context, request);
+    return !txns->wants_room;
+}
+
 /* Proposes an entry whose value is just an attempt. */
-bool txns_propose_attempt(struct shard_transactions *txns, const struct shard_leader_sink *sink,
-                          enum wire_op_type type, const struct txn_attempt *attempt);
+static inline bool txns_propose_attempt(struct shard_transactions *txns,
+                                        const struct shard_leader_sink *sink,
+                                        enum wire_op_type type, const struct txn_attempt *attempt)
+{
+    uint8_t request[SHARD_TXN_VALUE_AT + TXN_ATTEMPT_SIZE];
+    txn_attempt_write(request + SHARD_TXN_VALUE_AT, attempt);
+    (void)shard_txn_op_write(type, TXN_ATTEMPT_SIZE, request, sizeof(request));
+    return txns_propose(txns, sink, base_bytes_of(request, sizeof(request)));
+}
+
 void txns_send(struct shard_transactions *txns, const struct txn_message *message,
                const struct shard_leader_sink *sink);
 
@@ -71,6 +98,16 @@ void txns_give_up(struct shard_transactions *txns, const struct txn_action *acti
 void txns_propose_refusals(struct shard_transactions *txns, const struct shard_leader_sink *sink);
 void txns_refusal_applied(struct shard_transactions *txns, const struct shard_outcome *outcome);
 void txns_refusals_free(struct shard_transactions *txns);
+
+/* ---- transactions_rounds.c ---- */
+
+/* Takes a message about a round. Statuses of shard_transactions_receive. */
+enum torc_status txns_round_receive(struct shard_transactions *txns,
+                                    const struct txn_message *message);
+/* Does all that is due, and returns the number of messages that it has sent. */
+size_t txns_rounds_turn(struct shard_transactions *txns, uint64_t now_ms,
+                        const struct shard_leader_sink *sink);
+void txns_rounds_free(struct shard_transactions *txns);
 
 /* ---- transactions_three_phase.c ---- */
 

@@ -2,7 +2,7 @@
 #include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/state/empty_ranges.h"
-#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/txn/rounds_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
 /*
@@ -25,6 +25,10 @@ static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX}
 static void request_name(struct shard_needs *needs, const struct wire_request *request)
 {
     struct wire_op op;
+    if (wire_request_is_of_round(request)) {
+        shard_needs_round(needs, request);
+        return;
+    }
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
         shard_records_prefetch(&needs->machine->records, request->client, request->number);
         struct wire_request stored = shard_request_stored(needs->machine, request);
@@ -40,7 +44,8 @@ static void requests_name(struct shard_needs *needs, const struct wire_request *
                           size_t count)
 {
     for (size_t i = 0; i < count && count > 1; i++) {
-        if ((requests[i].flags & WIRE_REQUEST_INTERNAL) == 0)
+        if ((requests[i].flags & WIRE_REQUEST_INTERNAL) == 0 &&
+            !wire_request_is_of_round(&requests[i]))
             shard_machine_expect(needs->machine, &requests[i]);
     }
     for (size_t i = 0; i < count; i++)
@@ -79,6 +84,8 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
                 return TORC_MALFORMED;
             if (op.type == WIRE_OP_MOVE)
                 records += shard_move_records(op.value);
+            if (op.type == WIRE_OP_ROUND_COMMIT || op.type == WIRE_OP_TXN_RUN_LISTED)
+                records += (uint32_t)(op.value.size / WIRE_ROUND_PLACE_HEAD_SIZE);
         }
         if (needs->hold != NULL)
             unnamed[unnamed_count++] = request;
@@ -99,6 +106,19 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
 
 /* ---- Applying ---- */
 
+static enum torc_status round_step_run(struct shard_run *run, const struct wire_request *request,
+                                       enum shard_request_fate *ret_fate,
+                                       struct base_bytes *ret_answer)
+{
+    if (request->ops.data[0] == WIRE_OP_ROUND_PREPARE)
+        return shard_round_prepare_run(run, request, ret_fate, ret_answer);
+    if (request->ops.data[0] == WIRE_OP_ROUND_COMMIT)
+        return shard_round_commit_run(run, request, ret_fate);
+    *ret_fate = SHARD_REQUEST_RAN;
+    *ret_answer = shard_round_decide_run(run, request);
+    return TORC_OK;
+}
+
 /* Applies a client's request. If it ran and writes, records its answer for retries. */
 static enum torc_status client_request_apply(struct shard_run *run,
                                              const struct wire_request *request)
@@ -111,7 +131,8 @@ static enum torc_status client_request_apply(struct shard_run *run,
     if (shard_answer_without_running(run, request, &plan, &answer))
         return TORC_OK;
     enum torc_status status =
-        wire_request_is_staged(request)
+        wire_request_is_of_round(request) ? round_step_run(run, request, &fate, &answer)
+        : wire_request_is_staged(request)
             ? shard_part_run(run, request, &fate, &answer)
             : shard_request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
     run->has_drafts = false; /* They stay for the next request. */
@@ -123,7 +144,9 @@ static enum torc_status client_request_apply(struct shard_run *run,
                                         .answer = request->encoded};
         shard_outcomes_add(run->outcomes, &outcome);
     }
-    if (status != TORC_OK || fate != SHARD_REQUEST_RAN || !plan.writes)
+    /* The results of a round's part have a record of their own, so a ROUND_COMMIT may run again. */
+    if (status != TORC_OK || fate != SHARD_REQUEST_RAN || !plan.writes ||
+        request->ops.data[0] == WIRE_OP_ROUND_COMMIT)
         return status;
     struct shard_record record = {
         .client = request->client,
@@ -319,7 +342,7 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
                                      const struct wire_request *request, uint64_t stamp,
                                      struct shard_outcomes *outcomes)
 {
-    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0)
+    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0 || request->passes_parts)
         return TORC_INVALID;
     TORC_ASSERT(wire_request_writes(request));
     struct shard_record record;
@@ -331,6 +354,9 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
         (void)shard_answer_again(&run, request, record.answer);
         return TORC_EXISTS;
     }
+    if (request->ops.data[0] ==
+        WIRE_OP_ROUND_COMMIT) /* It frees locks, so full records must not hold it up. */
+        return shard_round_results_answer(&run, request) ? TORC_EXISTS : TORC_OK;
     uint64_t now = clock > stamp ? clock : stamp;
     uint64_t last_ms = base_hlc_to_ms(now) + machine->config.request_time_max_ms;
     if (request->last_time > base_hlc_from_ms(last_ms))

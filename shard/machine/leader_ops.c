@@ -4,7 +4,7 @@
 #include "shard/machine/requests/load.h"
 #include "shard/machine/state/counts_int.h"
 #include "shard/machine/state/names_int.h"
-#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/txn/rounds_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
 static bool always_fits(const struct shard_machine *machine, const struct wire_op *op)

@@ -56,7 +56,7 @@ static enum torc_status records_load(struct shard_machine *machine)
 static enum torc_status letters_check(struct shard_machine *machine)
 {
     static const char known[] =
-        "abcdfhijklmnopqrstuvwxyz"; /* shard/machine/machine.h has the list. */
+        "abcdefghijklmnopqrstuvwxyz"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -241,7 +241,7 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .next_expiry_ms = machine->queues[SHARD_REMOVAL_KEYS].next_ms,
         .txn_prepared = txn_participant_prepared_count(machine->participant),
         .txn_ends = txn_participant_ends_count(machine->participant),
-        .txn_unfinished = machine->unfinished_count,
+        .txn_unfinished = machine->unfinished_count + machine->rounds.place_count,
         .settings = machine->settings,
         .counters = machine->counters,
     };

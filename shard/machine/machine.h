@@ -28,6 +28,8 @@
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
+ *     'g' group32 'e' attempt            the part of a round: see shard/machine/txn/round_parts.c
+ *     'g' group32 'g' attempt            a round that this group has ordered: see round_places.c
  *     'g' group32 't' stage              a stage of a long transaction: see shard/machine/locks/stages.h
  *     'g' group32 'u' stage index32      one of its parts: locks and changes
  *     'g' group32 'x'                    the last recovery: see shard/machine/vnodes/recover.h
@@ -51,6 +53,7 @@
 #include "shard/machine/locks/locks.h"
 #include "shard/machine/requests/requests.h"
 #include "shard/machine/state/state.h"
+#include "shard/machine/txn/rounds.h"
 #include "shard/machine/txn/txn.h"
 #include "shard/machine/vnodes/vnodes.h"
 
@@ -166,7 +169,7 @@ struct shard_machine_info {
     uint64_t next_expiry_ms; /* No removable key expires earlier. 0: no key is known to expire. */
     size_t txn_prepared;     /* Prepared attempts. */
     size_t txn_ends;         /* Finished attempts that the group has to remember. */
-    size_t txn_unfinished;   /* See shard_machine_unfinished. */
+    size_t txn_unfinished;   /* See shard_machine_unfinished and shard_machine_place. */
     struct shard_settings settings;
     struct shard_machine_counters counters;
 };

@@ -12,6 +12,8 @@
 
 /* For a client's request, as shard_request_stored returns it. */
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored);
+/* For a step of a round, as its router has sent it. */
+void shard_needs_round(struct shard_needs *needs, const struct wire_request *request);
 /* For one of the leader's own operations. */
 void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op);
 

@@ -8,7 +8,7 @@
 #include "shard/machine/rows/split_rows.h"
 #include "shard/machine/state/counts_int.h"
 #include "shard/machine/state/names_int.h"
-#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/txn/rounds_int.h"
 #include "shard/machine/vnodes/vnodes_int.h"
 
 /*
@@ -204,6 +204,31 @@ static void step_name(struct shard_needs *needs, const struct wire_op *op)
                   stage->state == SHARD_STAGE_COMMITTED);
 }
 
+static void listed_name(struct shard_needs *needs, uint32_t orderer, struct base_bytes list)
+{
+    struct wire_round_place place;
+    struct wire_request ops;
+    while (wire_round_place_next(&list, &place)) {
+        const struct txn_attempt attempt = shard_attempt_of_round(orderer, place.id);
+        if (shard_round_part_ops(needs->machine, &attempt, &ops))
+            shard_needs_request(needs, &ops);
+    }
+}
+
+void shard_needs_round(struct shard_needs *needs, const struct wire_request *request)
+{
+    struct wire_request ops;
+    const struct wire_op step = shard_first_op(request, &ops);
+    struct base_bytes list;
+    uint32_t orderer;
+    if (step.type == WIRE_OP_ROUND_COMMIT && wire_round_commit_read(step.value, &orderer, &list))
+        listed_name(needs, orderer, list);
+    if (step.type == WIRE_OP_ROUND_PREPARE && shard_round_part_needs_trial(&ops)) {
+        ops = shard_request_stored(needs->machine, &ops);
+        shard_needs_request(needs, &ops);
+    }
+}
+
 static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
 {
     struct txn_entry_end end;
@@ -219,6 +244,8 @@ static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
     else if (op->type == WIRE_OP_TXN_DO_COMMIT &&
              txn_entry_forget_read(op->value, &attempt) == TORC_OK)
         end_name(needs, &attempt, true /* commits */);
+    else if (op->type == WIRE_OP_TXN_RUN_LISTED)
+        listed_name(needs, base_get_le32(op->value.data), shard_round_listed(op->value));
     else if (op->type == WIRE_OP_TXN_FORGET &&
              txn_entry_forget_read(op->value, &attempt) == TORC_OK)
         attempt_name(needs, SHARD_ATTEMPT_COMMITTED, &attempt);

@@ -158,7 +158,7 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
         for (const struct txn_lock *at = NULL; (at = next_on(locks, wants[i].key, at)) != NULL;) {
             if (!excludes(at->mode, wants[i].mode))
                 continue;
-            if (age != NULL && txn_age_compare(&at->hold->age, age) < 0 &&
+            if (age != NULL && at->hold->orderer == 0 && txn_age_compare(&at->hold->age, age) < 0 &&
                 (is_ending == NULL || !is_ending(context, at->hold)))
                 return TXN_LOCK_YIELD;
             verdict = TXN_LOCK_WAIT;
@@ -175,6 +175,26 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
     while (lock != NULL && lock->hold->is_staged && !excludes(lock->mode, mode))
         lock = next_on(locks, key, lock);
     return lock != NULL && excludes(lock->mode, mode);
+}
+
+bool txn_locks_conflict_by(const struct txn_locks *locks, struct base_bytes key,
+                           enum txn_lock_mode mode, uint64_t clock)
+{
+    for (const struct txn_lock *at = NULL; (at = next_on(locks, key, at)) != NULL;) {
+        if (excludes(at->mode, mode) && (at->hold->orderer == 0 || at->hold->since <= clock))
+            return true;
+    }
+    return false;
+}
+
+bool txn_locks_admit_part(const struct txn_locks *locks, struct base_bytes key, uint32_t orderer)
+{
+    for (const struct txn_lock *at = NULL; (at = next_on(locks, key, at)) != NULL;) {
+        if (at->hold->orderer == 0 ||
+            (at->hold->orderer != orderer && !TORC_MUTANT(ROUND_SHARES_ANY_LOCK)))
+            return false;
+    }
+    return true;
 }
 
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since)

@@ -47,6 +47,9 @@ struct txn_hold {
     /* If its lock is on a pattern: whether the lock keeps the keys of each vnode from expiring. Borrowed. */
     const bool *vnodes;
     bool is_staged; /* It belongs to a part of a long transaction, and not to an attempt. */
+    /* Not 0: it belongs to the part of a round that this group orders. Its locks are exclusive, but the parts with the
+     * same ordering group share them. A part waits for no lock, so any transaction may wait for a part. */
+    uint32_t orderer;
 };
 
 enum txn_lock_verdict {
@@ -73,6 +76,11 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
 /* True if a lock on the key conflicts with `mode`. Cheap while there are no locks. */
 bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
                         enum txn_lock_mode mode);
+/* The same, but the parts of rounds count only if they have had the key since `clock` or earlier. */
+bool txn_locks_conflict_by(const struct txn_locks *locks, struct base_bytes key,
+                           enum txn_lock_mode mode, uint64_t clock);
+/* True if the part of a round with this ordering group may lock the key. */
+bool txn_locks_admit_part(const struct txn_locks *locks, struct base_bytes key, uint32_t orderer);
 /* The earliest `since` of all locks on the key itself. The key has not changed after that time, whatever
  * the clock says now. Returns false if the key is not locked. */
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since);

@@ -14,7 +14,7 @@
  * may arrive late and in any order. */
 enum txn_message_type {
     TXN_SAYS_PREPARE = 1, /* payload: the group's part of the request. */
-    TXN_SAYS_COMMIT,
+    TXN_SAYS_COMMIT,      /* For a round, payload: its attempt, then the list up to its place. */
     TXN_SAYS_ABORT,
     TXN_SAYS_VOTE,        /* payload: the part's answer. Empty if the vote is AGAIN. */
     TXN_SAYS_ACKNOWLEDGE, /* The group has applied the commit. */
@@ -36,7 +36,7 @@ struct txn_message {
     uint32_t from, to; /* Groups. */
     struct txn_attempt attempt;
     struct txn_attempt mark; /* All attempts of that group before this one are over. */
-    struct txn_age age;      /* For PREPARE. */
+    struct txn_age age;      /* For PREPARE, and for ASK about a round. */
     enum txn_vote vote;      /* For VOTE. */
     struct txn_moved moved;  /* For VOTE, if it is NO because a key has moved. */
     struct base_bytes payload;

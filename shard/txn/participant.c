@@ -150,9 +150,12 @@ void txn_participant_prepare(struct txn_participant *participant, const struct t
 {
     enum txn_state state = txn_participant_state(participant, attempt);
     TORC_ASSERT(state == TXN_UNSEEN || state == TXN_FORGOTTEN);
-    TORC_ASSERT(txn_locks_decide(participant->locks, NULL, wants, count) == TXN_LOCK_FREE);
+    uint32_t orderer = txn_attempt_is_round(attempt) ? attempt->group : 0;
+    TORC_ASSERT(orderer != 0 ||
+                txn_locks_decide(participant->locks, NULL, wants, count) == TXN_LOCK_FREE);
     struct txn_prepared *prepared = base_alloc(participant->allocator, sizeof(*prepared));
-    *prepared = (struct txn_prepared){.attempt = *attempt, .hold = {.age = *age, .since = since}};
+    *prepared = (struct txn_prepared){.attempt = *attempt,
+                                      .hold = {.age = *age, .since = since, .orderer = orderer}};
     txn_locks_take(participant->locks, &prepared->hold, wants, count);
     size_t at = prepared_place(participant, attempt);
     participant->prepared = base_array_reserve(
@@ -208,6 +211,8 @@ void txn_participant_finish(struct txn_participant *participant, const struct tx
     TORC_ASSERT(prepared != NULL || end == TXN_ABORTED);
     if (prepared != NULL)
         prepared_remove(participant, prepared);
+    if (txn_attempt_is_round(&ended.attempt))
+        return;
     enum txn_state state = txn_participant_state(participant, &ended.attempt);
     TORC_ASSERT(state == TXN_UNSEEN || (state == TXN_FORGOTTEN && prepared != NULL));
     if (state == TXN_UNSEEN)

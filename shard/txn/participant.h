@@ -14,6 +14,8 @@
  * Each message of the coordinator carries a mark: all its attempts before the mark are over. The
  * group then forgets how they ended.
  *
+ * A round is PREPARED or UNSEEN. Its end is not remembered, because request records keep its late copies out.
+ *
  * The changes of a prepared attempt are in the state machine's storage, not here. Ownership: all
  * arguments are copied. Single-threaded and deterministic.
  */
@@ -54,7 +56,7 @@ const struct txn_locks *txn_participant_locks(const struct txn_participant *part
 enum txn_state txn_participant_state(const struct txn_participant *participant,
                                      const struct txn_attempt *attempt);
 
-/* Prepares an attempt and takes its locks, which must be free. The attempt must be UNSEEN. When the
+/* Prepares an attempt and takes its locks, which must be free or admit a round's part. The attempt must be UNSEEN. When the
  * state is loaded after a restart, it may also be FORGOTTEN, because a mark may pass a prepared
  * attempt. `since`: see txn_locks_since. */
 void txn_participant_prepare(struct txn_participant *participant, const struct txn_attempt *attempt,

@@ -21,6 +21,8 @@ struct item {
     uint8_t *request, *answer;
     size_t request_size, answer_size;
     uint64_t ask_at_ms; /* In PREPARED: when to ask the coordinator. */
+    uint32_t
+        patience_ms; /* For a round: the time before the first question, if that is longer than usual. */
     uint64_t since_ms;  /* Its first turn. Only for shard/txn/view.h. */
     enum txn_vote vote; /* The vote to send. 0: none. */
     bool acknowledge;   /* An acknowledgement must be sent. */
@@ -269,6 +271,19 @@ void txn_voter_acknowledge(struct txn_voter *voter, const struct txn_attempt *at
     item_of(voter, attempt)->acknowledge = true;
 }
 
+void txn_voter_run_listed(struct txn_voter *voter, const struct txn_attempt *attempt,
+                          struct base_bytes value)
+{
+    TORC_ASSERT(txn_attempt_is_round(attempt) && value.size > 0);
+    struct item *item = item_of(voter, attempt);
+    if (item->end != 0)
+        return;
+    item->end = TXN_COMMITTED;
+    item->request = copy_bytes(voter, value);
+    item->request_size = value.size;
+    voter->bytes += value.size;
+}
+
 static void give_way(struct txn_voter *voter, struct item *item)
 {
     txn_locks_release(voter->claims, &item->claim);
@@ -334,13 +349,31 @@ void txn_voter_prepare_applied(struct txn_voter *voter, const struct txn_attempt
     item->answer_size = answer.size;
 }
 
+void txn_voter_round_prepared(struct txn_voter *voter, const struct txn_attempt *attempt,
+                              uint32_t patience_ms)
+{
+    struct item *item = item_of(voter, attempt);
+    item->state = ITEM_PREPARED;
+    item->ask_at_ms = 0;
+    item->patience_ms = patience_ms;
+}
+
+void txn_voter_round_deferred(struct txn_voter *voter, const struct txn_attempt *attempt)
+{
+    struct item *item = find_item(voter, attempt);
+    if (item != NULL)
+        item->end_proposed = false;
+}
+
 void txn_voter_end_applied(struct txn_voter *voter, const struct txn_attempt *attempt)
 {
     struct item *item = find_item(voter, attempt);
     if (item == NULL)
         return;
-    enum txn_state state = txn_participant_state(voter->participant, attempt);
-    TORC_ASSERT(state != TXN_PREPARED);
+    /* A later entry may have prepared a late part of the round, and its outcome follows. */
+    TORC_ASSERT(txn_participant_state(voter->participant, attempt) != TXN_PREPARED ||
+                txn_attempt_is_round(attempt));
+    request_drop(voter, item);
     item->acknowledge |= item->end == TXN_COMMITTED;
     item->state = ITEM_OVER;
     item->vote = 0;
@@ -433,20 +466,26 @@ static void prepared_turn(struct txn_voter *voter, struct item *item, uint64_t n
     if (item->end != 0)
         return;
     if (item->ask_at_ms == 0)
-        item->ask_at_ms = now_ms + voter->config.ask_ms;
+        item->ask_at_ms =
+            now_ms +
+            (item->patience_ms > voter->config.ask_ms ? item->patience_ms : voter->config.ask_ms);
     if (now_ms < item->ask_at_ms)
         return;
     item->ask_at_ms = now_ms + voter->config.ask_ms;
     voter->counters.asked++;
-    add_action(voter, item, TXN_VOTER_SEND_ASK);
+    add_action(voter, item, TXN_VOTER_SEND_ASK)->age =
+        txn_participant_hold(voter->participant, &item->attempt)->age;
 }
 
 static void item_turn(struct txn_voter *voter, struct item *item, uint64_t now_ms)
 {
     if (item->state == ITEM_PREPARED)
         prepared_turn(voter, item, now_ms);
-    if (item->end != 0 && !item->end_proposed)
-        add_action(voter, item, TXN_VOTER_PROPOSE_END)->end = item->end;
+    if (item->end != 0 && !item->end_proposed) {
+        struct txn_voter_action *action = add_action(voter, item, TXN_VOTER_PROPOSE_END);
+        action->end = item->end;
+        action->bytes = base_bytes_of(item->request, item->request_size);
+    }
     if (item->vote != 0) {
         struct txn_voter_action *action = add_action(voter, item, TXN_VOTER_SEND_VOTE);
         action->vote = item->vote;
@@ -486,6 +525,11 @@ bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt
 {
     const struct item *item = find_item(voter, attempt);
     return item != NULL && item->end != 0;
+}
+
+const struct txn_locks *txn_voter_claims(const struct txn_voter *voter)
+{
+    return voter->claims;
 }
 
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter)

@@ -13,6 +13,8 @@
  * replicated state. It never decides alone: a prepared attempt stays prepared until the
  * coordinator's group has said how it ended, or shard/txn/three_phase.h has.
  *
+ * The part of a round needs no vote. The voter learns of it when it is PREPARED, and asks about it in the same way.
+ *
  * Attempts wait in order of age. An attempt also waits behind older ones that want the same key, so
  * every old transaction eventually finishes.
  *
@@ -71,6 +73,10 @@ void txn_voter_refuse(struct txn_voter *voter, const struct txn_attempt *attempt
                       struct base_bytes answer);
 /* The coordinator says how an attempt ended: TXN_COMMITTED or TXN_ABORTED. */
 void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, enum txn_state end);
+/* The ordering group has sent a round's list. `value` is that of the entry TXN_RUN_LISTED. The voter always logs it, and
+ * acknowledges only then: the state of a deposed leader may still lack the part. */
+void txn_voter_run_listed(struct txn_voter *voter, const struct txn_attempt *attempt,
+                          struct base_bytes value);
 /* Acknowledges a commit without applying it. Only for a recovery, in which the PREPARE was lost. */
 void txn_voter_acknowledge(struct txn_voter *voter, const struct txn_attempt *attempt);
 /* Votes AGAIN for all attempts of that coordinating group that wait for locks. */
@@ -93,6 +99,11 @@ enum txn_prepare_result {
 /* A PREPARE entry was applied, whichever leader proposed it. */
 void txn_voter_prepare_applied(struct txn_voter *voter, const struct txn_attempt *attempt,
                                enum txn_prepare_result result, struct base_bytes answer);
+/* The part of a round was stored. The voter asks about it after `patience_ms`, but not before ask_ms. */
+void txn_voter_round_prepared(struct txn_voter *voter, const struct txn_attempt *attempt,
+                              uint32_t patience_ms);
+/* The entry with a round's list was full before the round had run, so it is requested again. */
+void txn_voter_round_deferred(struct txn_voter *voter, const struct txn_attempt *attempt);
 /* The entry that ends an attempt was applied. */
 void txn_voter_end_applied(struct txn_voter *voter, const struct txn_attempt *attempt);
 
@@ -101,7 +112,8 @@ void txn_voter_end_applied(struct txn_voter *voter, const struct txn_attempt *at
 enum txn_voter_action_type {
     /* Requested in every turn until it is proposed. `bytes` is the request. */
     TXN_VOTER_PROPOSE_PREPARE = 1,
-    /* Requested in every turn until it is proposed. `end` says how the attempt ended. */
+    /* Requested in every turn until it is proposed. `end` says how the attempt ended. For a committed round,
+     * `bytes` is the value of txn_voter_run_listed. */
     TXN_VOTER_PROPOSE_END,
     /* Sends `vote` to the coordinator's group. For NO, `bytes` is the answer. For YES, the answer
      * is in the state. */
@@ -113,7 +125,7 @@ enum txn_voter_action_type {
 struct txn_voter_action {
     enum txn_voter_action_type type;
     struct txn_attempt attempt;
-    struct txn_age age; /* Only for PROPOSE_PREPARE. */
+    struct txn_age age; /* Only for PROPOSE_PREPARE and SEND_ASK. */
     enum txn_vote vote;
     enum txn_state end;
     struct base_bytes bytes;
@@ -131,6 +143,9 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 
 /* True if the voter knows how the attempt ends, and that entry is not applied yet. */
 bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt *attempt);
+
+/* The locks that waiting attempts want. */
+const struct txn_locks *txn_voter_claims(const struct txn_voter *voter);
 
 /* They never influence behaviour. */
 /* clang-format off */

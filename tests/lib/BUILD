@@ -202,6 +202,17 @@ cc_library(
 )
 
 cc_library(
+    name = "round_steps",
+    testonly = True,
+    srcs = ["round_steps.c"],
+    hdrs = ["round_steps.h"],
+    deps = [
+        "//lib/base",
+        "//lib/wire:op",
+    ],
+)
+
+cc_library(
     name = "group_rig",
     testonly = True,
     srcs = ["group_rig.c"],

@@ -283,7 +283,7 @@ static void client_reply(struct trio *trio, const struct wire_envelope *envelope
         }
         struct wire_result result;
         size_t cursor = 0;
-        if (wire_result_next(&answer, &cursor, &result)) {
+        if (trio->take == NULL && wire_result_next(&answer, &cursor, &result)) {
             trio->answer.kind = result.kind;
             trio->answer.value_number = result.number;
             TORC_ASSERT(result.bytes.size < sizeof(trio->answer.bytes));
@@ -794,7 +794,7 @@ uint32_t trio_group_of(struct trio *trio, const char *key)
     return learned != 0 ? learned : trio->map.owners[vnode];
 }
 
-/* Sends one request to the group that owns the first operation's key, and waits for the answer. */
+/* Sends one request to the group that owns the first operation's key, or that a round's step names, and waits for the answer. */
 static bool request_ask(struct trio *trio, uint32_t node, uint64_t number,
                         const struct wire_op *ops, uint16_t op_count, uint64_t last_time,
                         uint8_t flags, uint64_t ms, struct trio_answer *ret_answer)
@@ -805,11 +805,12 @@ static bool request_ask(struct trio *trio, uint32_t node, uint64_t number,
     for (uint16_t i = 0; i < op_count; i++)
         size += wire_op_write(request + size, sizeof(request) - size, &ops[i]);
     wire_request_end(request, size, op_count);
-    char key[256];
-    memcpy(key, ops->key.data, ops->key.size);
-    key[ops->key.size] = '\0';
+    char key[256] = "";
+    if (ops->key.size > 0)
+        memcpy(key, ops->key.data, ops->key.size);
     Torc__Wire__Request body = TORC__WIRE__REQUEST__INIT;
-    body.group = trio_group_of(trio, key);
+    body.group = wire_op_info(ops->type)->kind == WIRE_KIND_ROUND ? (uint32_t)ops->a
+                                                                  : trio_group_of(trio, key);
     body.request_count = 1;
     body.sequence = ++trio->sequence;
     uint64_t before = trio->answers;

@@ -147,6 +147,8 @@ cc_library(
         "resize/operator.c",
         "resp.c",
         "resp_client.c",
+        "rounds/check.c",
+        "rounds/faults.c",
         "router.c",
         "router_stop.c",
         "second_init.c",
@@ -205,6 +207,7 @@ cc_library(
         "recover.h",
         "resize/resize.h",
         "resp.h",
+        "rounds/rounds.h",
         "router.h",
         "indexes.h",
         "settings.h",
@@ -447,6 +450,23 @@ sh_test(
     for name, seeds, tags in [
         ("orders_test", "1..8", []),
         ("orders_long_test", "1..200", ["long"]),
+    ]
+]
+
+# Pipelines that share their keys in rounds.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--rounds --consensus mixed " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("rounds_test", "--seeds 1..60", ["quick"]),
+        ("rounds_long_test", "--seeds 1..600", ["long"]),
+        ("rounds_collections_long_test", "--collections --long --seeds 1..100", ["long"]),
+        ("rounds_recover_long_test", "--recover --seeds 1..40", ["long"]),
     ]
 ]
 

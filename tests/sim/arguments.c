@@ -35,6 +35,8 @@ static const char help[] =
     "  --bitmaps             with --collections: and strings that grow beyond value_size_max\n"
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
+    "  --rounds              many pipelines write the same keys in rounds; goes with each of "
+    "these\n"
     "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
     "  --history             a recorder writes points into an archive; goes with each of these\n"
     "  --old-logs            the disks come from an old release; goes only with --collections\n"
@@ -109,6 +111,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--bitmaps", AT(narrowing.bitmaps), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
+                                      {"--rounds", AT(narrowing.rounds), 0, 0},
                                       {"--confirm", AT(narrowing.confirm), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
@@ -229,11 +232,12 @@ static void check(const struct sim_arguments *arguments)
     if (arguments->narrowing.caches && arguments->narrowing.recover)
         refuse("--caches and --recover are two scenarios: give one of them");
     const struct sim_narrowing *n = &arguments->narrowing;
-    if (n->bandwidth && (n->zones || n->recover || n->collections || n->caches ||
+    if (n->bandwidth && (n->zones || n->recover || n->collections || n->caches || n->rounds ||
                          n->long_transactions || n->history))
         refuse("--bandwidth goes with no other scenario: give one of them");
-    if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
-                        n->long_transactions || n->history || n->confirm || n->faults != 0))
+    if (n->overload &&
+        (n->zones || n->recover || n->collections || n->caches || n->bandwidth || n->rounds ||
+         n->long_transactions || n->history || n->confirm || n->faults != 0))
         refuse("--overload goes with no other scenario, and with no faults");
     if (n->old_logs &&
         (n->zones || n->recover || n->bitmaps || n->caches || n->bandwidth || n->overload ||

@@ -188,6 +188,9 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
     struct txn_entry_commit commit;
     struct wire_request part;
     struct wire_op op;
+    rounds_note_proposed(sim, group, request);
+    if (wire_request_is_of_round(request))
+        return;
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
         note_additions(sim, request, request->client, request->number);
         note_executor(sim, request->client, request->number, request->last_time, proposal);
@@ -263,7 +266,14 @@ static void note_execution(struct sim *sim, uint32_t group, uint64_t slot, const
 {
     struct wire_client_id client = {.high = base_get_le64(record),
                                     .low = base_get_le64(record + 8)};
-    struct ledger_effect *effect = effect_of(sim, client, base_get_le64(record + 16));
+    uint64_t number = base_get_le64(record + 16);
+    struct base_bytes bytes = base_bytes_of(record + RECORD_HEAD_SIZE, base_get_le32(record + 36));
+    if ((number & client.high & WIRE_ROUND_BIT) !=
+        0) { /* Each group of a round has such a record. */
+        rounds_check_record(sim, group, client, number, bytes);
+        return;
+    }
+    struct ledger_effect *effect = effect_of(sim, client, number);
     if (effect->slot != 0 && taken) {
         sim->coverage->records_moved++;
         return;
@@ -278,9 +288,7 @@ static void note_execution(struct sim *sim, uint32_t group, uint64_t slot, const
     effect->group = group;
     effect->slot = slot;
     struct wire_answer answer;
-    if (wire_answer_read(base_bytes_of(record + RECORD_HEAD_SIZE, base_get_le32(record + 36)),
-                         &answer) == TORC_OK &&
-        answer.status != WIRE_DONE)
+    if (wire_answer_read(bytes, &answer) == TORC_OK && answer.status != WIRE_DONE)
         effect->is_refused = true;
     sim->coverage->requests_executed++;
 }
@@ -403,7 +411,8 @@ void check_effects(struct sim *sim)
             continue;
         }
         sim->coverage->effects_summed++;
-        int64_t stored = stored_value(sim, key), sum = executed_sum(effects, k);
+        int64_t stored = stored_value(sim, key),
+                sum = executed_sum(effects, k) + rounds_added(sim, k);
         if (stored != sum)
             sim_fail(sim, "effects", "S17: counter %s is %lld, and %lld was added to it", key->name,
                      (long long)stored, (long long)sum);

@@ -325,6 +325,7 @@ void check_live_report(struct sim *sim)
                                              : "");
         }
     }
+    rounds_report(sim);
     check_moves_report(sim);
     for (uint32_t i = 0; i < sim->options.clients * SIM_TASKS_MAX; i++) {
         const struct sim_client *client = &sim->clients[i / SIM_TASKS_MAX];

@@ -41,7 +41,9 @@ void check_request_sent(struct sim *sim, struct sim_router *router,
             kept->group = stale ? 0 : check_reads_group(sim, &request);
             kept->asked_us = sim->now_us;
             kept->question_before = check_confirm_question_before(sim, router);
+            kept->commits_round = request.ops.data[0] == WIRE_OP_ROUND_COMMIT;
             stages_note_sent(sim, &request, kept);
+            rounds_meet_request(sim, router, &request);
         }
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }
@@ -96,6 +98,11 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
             check_read(sim, host, group, request->asked_us);
         return;
     }
+    struct wire_result first;
+    /* The results of a part last only as long as the record of its prepare. Later the group says that it has none. */
+    if (request->commits_round && wire_result_next(answer, &(size_t){0}, &first) &&
+        first.kind == WIRE_RESULT_NIL)
+        return;
     uint64_t slot = check_effects_slot(sim, client_of(router), answer->number, &group);
     if (slot != 0)
         check_reads_written(sim, group, slot);

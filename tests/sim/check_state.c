@@ -89,6 +89,7 @@ void check_state(struct sim *sim, struct sim_host *host)
         check_members(sim, host, g, &info);
         check_owner(sim, host, g);
         check_stages_applied(sim, host, g);
+        rounds_check_applied(sim, host, g);
         if (state.slot % CHECK_INDEXES_SLOTS == 0)
             indexes_check(sim, host, g);
         if (sim->options.narrowing.collections && g > 0 && info.serving)

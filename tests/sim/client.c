@@ -174,8 +174,12 @@ static uint32_t ask_together(struct sim *sim, struct sim_client *client, uint32_
 static void ask_burst(struct sim *sim, struct sim_client *client)
 {
     bool rush = is_rushing(sim);
-    uint64_t left = !rush && sim_chance(sim, 600) ? 1 : sim_draw(sim, 1, SIM_TASKS_MAX);
+    uint64_t left = !rush && sim_chance(sim, sim->options.narrowing.rounds ? 300 : 600)
+                        ? 1
+                        : sim_draw(sim, 1, SIM_TASKS_MAX);
     uint64_t most = sim->options.operations_max;
+    bool only_writes =
+        sim->options.narrowing.rounds && sim_chance(sim, 600); /* So they make a round. */
     for (uint32_t i = 0; left > 0 && i < SIM_TASKS_MAX; i++, left--) {
         if (most != 0 && sim->operations_asked == most)
             return; /* Requests after the faults are not counted. */
@@ -189,7 +193,8 @@ static void ask_burst(struct sim *sim, struct sim_client *client)
         }
         do
             workload_choose(sim, &client->tasks[i]);
-        while (has_too_many_writes(sim, client, &client->tasks[i]));
+        while (has_too_many_writes(sim, client, &client->tasks[i]) ||
+               (only_writes && !wire_op_writes(client->tasks[i].op.type)));
         ask(sim, client, &client->tasks[i]);
     }
 }

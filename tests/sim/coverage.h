@@ -31,6 +31,8 @@ enum sim_need {
     SIM_OF_HISTORY = 256,   /* The same for batches with --history. */
     SIM_OF_ORDERS = 512,    /* The same for batches with --orders, from 200 seeds on. */
     SIM_OF_OLD_LOGS = 1024, /* The same for batches with --old-logs, from 40 seeds on. */
+    SIM_ROUNDS =
+        4096, /* The same for batches with --rounds and no other scenario, from 40 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -319,6 +321,23 @@ enum sim_need {
     X(holds_put_off, SIM_LONG) /* A backup met a commit. */                                        \
     X(walks_judged, SIM_LONG)                                                                      \
     X(sets_scanned, SIM_LONG)                                                                      \
+    /* Rounds. */                                                                                  \
+    X(round_runs, SIM_ROUNDS) /* Runs with --rounds. */                                            \
+    X(rounds_placed, SIM_ROUNDS)                                                                   \
+    X(rounds_with_cuts, SIM_ROUNDS)                                                                \
+    X(rounds_dropped, SIM_ROUNDS)            /* They had a part, and got no place. */              \
+    X(rounds_denied, SIM_ROUNDS)             /* The ordering group has logged that. */             \
+    X(rounds_overdue, SIM_ROUNDS)            /* The ordering group has sent their list. */         \
+    X(rounds_in_several_entries, SIM_ROUNDS) /* An entry was full amid a part. */                  \
+    X(parts_sharing_keys, SIM_ROUNDS)                                                              \
+    X(parts_of_two_orderers, SIM_ROUNDS)     /* In one group at once. */                           \
+    X(parts_run_by_other_rounds, SIM_ROUNDS) /* By the list of a later round. */                   \
+    X(parts_run_late, false)                 /* Too late for a record of the results. */           \
+    X(writes_passing_parts, SIM_ROUNDS)                                                            \
+    X(routers_died_in_rounds, SIM_ROUNDS)                                                          \
+    X(routers_paused_in_rounds, SIM_ROUNDS)                                                        \
+    X(leaders_died_in_rounds, SIM_ROUNDS)                                                          \
+    X(orderers_removed, false)                                                                     \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

@@ -34,6 +34,7 @@ enum sim_event_type {
     SIM_MEND,             /* One cut link comes back. */
     SIM_LYING_DISK_POWER, /* Power fails at a node whose disk ignored syncs. */
     SIM_CANDIDATE_DIES,
+    SIM_ROUND_LEADER_DIES, /* `place` is the group. */
     SIM_ROUTER_DIES,
     SIM_ROUTER_STOPS, /* A timer of a router's planned stop. */
     SIM_USURP,        /* See fault_usurpers. */

@@ -207,6 +207,7 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
     uint32_t group = sim->moves.removed_group;
     if (cluster_map_find_group(map, group) == NULL) {
         sim->coverage->groups_removed++;
+        sim->coverage->orderers_removed += group < map->groups[1].id;
         sim->moves.removed_group = 0;
         return;
     }
@@ -278,8 +279,11 @@ static bool leaves_moves_to_balancer(const struct sim *sim, const struct cluster
 static void change_map(struct sim *sim, const struct cluster_map *map)
 {
     uint64_t kind = draw(sim, 0, 19);
+    bool removes_orderer = sim->options.narrowing.rounds && sim->options.seed % 2 == 0;
     if (map->group_count == 2 || kind == 0)
         add_group(sim, map);
+    else if (removes_orderer && sim->moves.removed_group == 0 && map->group_count > 3)
+        sim->moves.removed_group = map->groups[1].id;
     else if (kind == 1 && sim->moves.removed_group == 0 && map->group_count > 3)
         sim->moves.removed_group = map->groups[draw(sim, 1, map->group_count - 1)].id;
     else if (kind < 4 || (map->moves.paused && kind < 9))
@@ -312,7 +316,7 @@ void moves_continue(struct sim *sim)
     if (map != NULL && !sim->options.narrowing.orders && !leaves_moves_to_balancer(sim, map))
         change_map(sim, map);
     uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
-    if (sim->options.narrowing.collections)
+    if (sim->options.narrowing.collections || sim->options.narrowing.rounds)
         most_us /= COLLECTIONS_HASTE;
     continue_after(sim, draw(sim, 1, recover_is_wanted(sim) ? most_us / RECOVER_HASTE : most_us));
 }

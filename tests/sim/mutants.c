@@ -75,7 +75,7 @@ static const char all_checkers[] =
     "goodput rebound unknown debt reader deleter copy outcomes "
     "served prompt flapping verdict readiness kept repaired "
     "bank expiring flushes hot indexes journal listing model progress ranges recover serial skew "
-    "swaps watch fields removal levels migrations";
+    "rounds swaps watch fields removal levels migrations";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -206,6 +206,11 @@ static bool is_of_confirm(const struct mutant *mutant)
     return strncmp(mutant->name, "CONFIRM_", strlen("CONFIRM_")) == 0;
 }
 
+static bool is_of_rounds(const struct mutant *mutant)
+{
+    return strncmp(mutant->name, "ROUND_", strlen("ROUND_")) == 0;
+}
+
 static bool is_of_overload(const struct mutant *mutant)
 {
     return strncmp(mutant->name, "OVERLOAD_", strlen("OVERLOAD_")) == 0;
@@ -247,7 +252,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
         is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant) ||
-        is_of_old_logs(mutant))
+        is_of_rounds(mutant) || is_of_old_logs(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -290,6 +295,7 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
                                             .narrowing.recover = is_of_recovery(mutant),
                                             .narrowing.collections = is_of_collections(mutant),
                                             .narrowing.caches = is_of_caches(mutant),
+                                            .narrowing.rounds = is_of_rounds(mutant),
                                             .narrowing.confirm = is_of_confirm(mutant),
                                             .narrowing.history = is_of_history(mutant),
                                             .narrowing.overload = is_of_overload(mutant),

@@ -363,6 +363,15 @@
 {"INDEX_FILL_SPLITS_TOKEN", "indexes", 0},
 {"INDEX_REMOVAL_NEVER_RETURNS", "indexes", 0},
 
+/* Rounds. The seeds are those of runs with --rounds. */
+{"ROUND_SKIPS_EARLIER", "rounds", 1},
+{"ROUND_SHARES_ANY_LOCK", "rounds", 2},
+{"ROUND_CUTS_ONE", "serial", 1},
+{"ROUND_PASSED_BY_LATE", "serial", 2},
+{"ROUND_PASSED_BY_MANY", "serial", 0},
+{"ROUND_REFUSAL_UNLOGGED", "rounds", 1},
+{"ROUND_FORGOTTEN_EARLY", "rounds", 10},
+
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
 {"STANDBY_REMOVES_EXPIRED", NULL, 0},

@@ -143,6 +143,7 @@ static void draw_workload(struct sim_options *options)
     options->output_pause = (uint32_t)draw(prng, 1, chance(prng, 500) ? 100 : 4096);
     options->router_message_max = (uint32_t)draw(prng, 400, chance(prng, 500) ? 1000 : 65536);
     options->confirm_reads = (int)draw(prng, ROUTER_CONFIRM_NEVER, ROUTER_CONFIRM_ALWAYS);
+    options->crowd_count = (uint32_t)draw(prng, 0, 2);
 }
 
 /* Chooses the limits of the map and of request records. A value and a list of some words must fit.
@@ -426,6 +427,53 @@ void sim_options_draw_long(struct sim_options *options)
         options->faults &= ~(quiet_faults | UINT64_C(1) << SIM_FAULT_candidates);
 }
 
+/* Rounds meet each other only while requests succeed. So these runs are short and busy, and have fewer random faults. */
+void sim_options_draw_rounds(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x726F756E6473));
+    struct base_prng *prng = &drawn;
+    static const enum sim_fault aimed[] = {SIM_FAULT_routers,    SIM_FAULT_pauses,
+                                           SIM_FAULT_stragglers, SIM_FAULT_partitions,
+                                           SIM_FAULT_crashes,    SIM_FAULT_moves};
+    options->crowd_count = chance(prng, 800) ? 1 : 2;
+    options->round_faults = 2u << draw(prng, 0, 3);
+    /* Other transactions make the shards refuse the operations of rounds, so most runs have few. */
+    options->other_jobs_share = options->narrowing.collections ? 700 : 10u << draw(prng, 0, 5);
+    options->several_keys_share = 20u << draw(prng, 0, 4);
+    if (options->node.work_max != 0 && chance(prng, 500))
+        options->node.work_max = 128; /* Then most parts take several entries. */
+    /* Heartbeats cost as much as before, and a second has room for more rounds. */
+    uint64_t *times[] = {&options->delay_us_min, &options->delay_us_max, &options->sync_us_min,
+                         &options->sync_us_max, &options->turn_us_max};
+    uint64_t haste = draw(prng, 2, 4);
+    for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
+        *times[i] = 10 + (*times[i] >> haste);
+    options->routers = SIM_ROUTERS_MAX;
+    options->clients = (uint32_t)draw(prng, SIM_CLIENTS_MAX / 2, SIM_CLIENTS_MAX);
+    options->groups = (uint32_t)draw(prng, 2, SIM_BORN_GROUPS_MAX);
+    options->vnode_bits = (uint32_t)draw(prng, 3, 4);
+    options->think_us_mean = draw(prng, 500, 4000);
+    if (chance(prng, 900)) { /* With less room, few commands are under way at once. */
+        options->inflight_max += 64;
+        options->node.credit += 32;
+        options->node.pending_max = options->node.credit * 8;
+        options->node.records_bytes_max = options->node.memory.memory_records = 4 << 20;
+    }
+    if (chance(prng, 600)) /* The faults that aim at rounds are then nearly the only ones. */
+        options->faults &= UINT64_C(1) << SIM_FAULT_duplicates | UINT64_C(1) << SIM_FAULT_reorder |
+                           UINT64_C(1) << SIM_FAULT_repairs;
+    options->loss = 1 + (options->loss >> draw(prng, 1, 6));
+    options->stragglers = 1 + (options->stragglers >> draw(prng, 1, 6));
+    for (size_t i = 0; i < sizeof(aimed) / sizeof(aimed[0]); i++)
+        options->faults |= (uint64_t)chance(prng, 500) << aimed[i];
+    if (options->narrowing.recover || options->narrowing.history)
+        return; /* These have chosen the length of the run. */
+    options->chaos_us = draw(prng, 3000000, 5000000);
+    options->fault_us_mean = options->chaos_us / draw(prng, 1, 8);
+    if (chance(prng, 800)) /* The quiet time after one of these would fill the run. */
+        options->faults &= ~(quiet_faults | UINT64_C(1) << SIM_FAULT_candidates);
+}
+
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
  * are right, so checkers can compare the clocks of groups with the true time. */
 static void draw_wrong_clock(struct sim_options *options)
@@ -512,6 +560,7 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     if (o->narrowing.long_transactions)
         fprintf(out, " long_ms=%u long_keys=%u/%u part=%u stall=%d", o->long_timeout_ms,
                 o->long_key_counts[0], o->long_key_counts[1], o->part_size, (int)o->stall);
+    fprintf(out, " crowd=%u round_faults=%u", o->crowd_count, o->round_faults);
     fprintf(out, " limits=%u/%u/%u records=%llu request_time_ms=%llu", o->limits.key_size_max,
             o->limits.value_size_max, o->limits.request_size_max,
             (unsigned long long)n->records_bytes_max, (unsigned long long)n->request_time_max_ms);

@@ -101,6 +101,11 @@ struct sim_options {
     enum { SIM_STALL_NONE, SIM_STALL_OPEN, SIM_STALL_VOTED } stall; /* See fault_stages.c. */
     uint32_t collections_share;                                     /* Per mille of jobs. */
 
+    uint32_t crowd_count;  /* So many connections form rounds. 0: as in production. */
+    uint32_t round_faults; /* With --rounds: per mille of the steps of rounds that meet a fault. */
+    uint32_t other_jobs_share; /* With --rounds: per mille of pipelines that have other jobs too. */
+    uint32_t several_keys_share; /* The same of the plain commands that are a MULTI or an MGET. */
+
     struct overload_plan overload;
     struct partial_plan partial;
     struct wire_limits limits;      /* In the first cluster map. */
@@ -122,6 +127,8 @@ void sim_options_draw_caches(struct sim_options *options);
 void sim_options_draw_bandwidth(struct sim_options *options);
 /* The same for --long, after those of the other scenarios. */
 void sim_options_draw_long(struct sim_options *options);
+/* The same for --rounds, after those of the other scenarios. */
+void sim_options_draw_rounds(struct sim_options *options);
 /* The same for --history. */
 void sim_options_draw_history(struct sim_options *options);
 /* The same for --old-logs. */

@@ -105,7 +105,8 @@ void resp_client_ask_job(struct sim *sim, struct sim_stream *stream, struct job 
     note_asked(stream, (struct sim_asked){.job = job});
     if (stream->state != SIM_STREAM_OPEN)
         stream->unsent.size = 0; /* The step is given up when the router closes the connection. */
-    else if (!sim->clients[stream->client].asking || sim_chance(sim, 300))
+    else if (!sim->clients[stream->client].asking ||
+             sim_chance(sim, sim->options.narrowing.rounds ? 50 : 300))
         resp_client_flush(sim, stream);
 }
 

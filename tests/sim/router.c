@@ -92,6 +92,7 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
     config.long_timeout_ms = sim->options.long_timeout_ms;
     config.long_key_count = sim->options.long_key_counts[router->index];
     config.part_size = sim->options.part_size;
+    config.crowd_count = sim->options.crowd_count;
     config.databases = JOBS_DATABASES;
     /* Without a clock for scripts, the time that one waits for shards counts as its own. */
     config.script_time_max_ms = UINT32_MAX;
@@ -123,7 +124,8 @@ static bool is_whole(const struct sim *sim, uint32_t index)
     if (sim->options.narrowing.overload)
         return index == 0 || !sim->options.overload.has_library;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
-    return index == 0 || sim->options.narrowing.caches || sim->options.narrowing.partial ||
+    return index == 0 || sim->options.narrowing.rounds || sim->options.narrowing.caches ||
+           sim->options.narrowing.partial ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }
 
@@ -171,6 +173,8 @@ void sim_router_start(struct sim *sim, uint32_t index)
     router->questions = (struct sim_questions){0};
     router->is_whole = is_whole(sim, index);
     router->commands_max = 1 + (uint32_t)(sim->options.seed / 4 % SIM_TASKS_MAX);
+    if (sim->options.narrowing.rounds && router->commands_max < SIM_TASKS_MAX / 2)
+        router->commands_max += SIM_TASKS_MAX / 2;
     struct router_courier_config config = courier_config(sim, router);
     if (router->is_whole)
         router->whole = whole_new(sim, router);

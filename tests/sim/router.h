@@ -29,7 +29,7 @@ struct sim_request {
     uint32_t dones;             /* Answers that said "done". */
     uint64_t answer;            /* Hash of the first of them. */
     enum wire_op_type stage_op; /* Its first operation, if that is on a stage. Otherwise 0. */
-    bool opens_stage;
+    bool opens_stage, commits_round;
 };
 
 /* How many requests for a group a node takes from a router. */

@@ -19,6 +19,7 @@
  *   partial/   one lasting fault             resize/     orders to grow, shrink and replace
  *   access.h   the access record              settings.h  settings that change at run time
  *   indexes.h  the indexes of names           old_logs/   disks of an old release
+ *   rounds/    rounds of pipelines
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -44,6 +45,7 @@
 #include "tests/sim/partial/verdict.h"
 #include "tests/sim/recover.h"
 #include "tests/sim/resize/resize.h"
+#include "tests/sim/rounds/rounds.h"
 #include "tests/sim/router.h"
 #include "tests/sim/indexes.h"
 #include "tests/sim/settings.h"
@@ -157,6 +159,7 @@ struct sim {
     struct sim_resize resize;
     struct sim_recovery recovery;
     struct sim_stages stages;
+    struct sim_rounds *rounds;
     struct sim_bandwidth bandwidth;
     struct sim_settings settings;
     struct sim_indexes indexes;
@@ -225,7 +228,7 @@ static inline uint64_t sim_base_of(uint64_t number)
 /* Whether the routers have pipeline_order=strict. The others have `keys`. */
 static inline bool sim_keeps_strict_order(const struct sim *sim)
 {
-    return sim->options.seed % 3 != 0;
+    return sim->options.seed % (sim->options.narrowing.rounds ? 9 : 3) != 0;
 }
 
 /* Returns true if the run has this kind of fault. */

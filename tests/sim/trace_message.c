@@ -30,10 +30,48 @@ static void print_generation(const char *label, const Torc__Wire__Generation *ge
         printf(" %s %llu.%u", label, (unsigned long long)generation->round, generation->node);
 }
 
-static void print_op(const struct wire_op *op)
+static void print_round_id(struct wire_round_id id)
+{
+    printf("round %llu of %llu.%llu", (unsigned long long)id.number,
+           (unsigned long long)(id.router.high & ~WIRE_ROUND_BIT),
+           (unsigned long long)id.router.low);
+}
+
+static void print_cuts(struct base_bytes cuts)
+{
+    for (size_t at = 0; at < cuts.size; at += WIRE_ROUND_CUT_SIZE)
+        printf(" without %u..%u", base_get_le16(cuts.data + at),
+               base_get_le16(cuts.data + at + 2) - 1);
+}
+
+static void print_round_step(const struct wire_request *request, const struct wire_op *op)
+{
+    struct wire_round_prepare prepare;
+    struct wire_round_decision decision;
+    struct base_bytes list;
+    print_round_id(wire_round_id_of(request->client, op->b));
+    if (op->type == WIRE_OP_ROUND_PREPARE && wire_round_prepare_read(op->value, &prepare)) {
+        printf(" ordered by group %u, positions", prepare.orderer);
+        for (size_t at = 0; at < prepare.positions.size; at += 2)
+            printf(" %u", base_get_le16(prepare.positions.data + at));
+    } else if (op->type == WIRE_OP_ROUND_DECIDE && wire_round_decision_read(op->value, &decision)) {
+        print_cuts(decision.cuts);
+    } else if (wire_round_commit_read(op->value, &(uint32_t){0}, &list)) {
+        printf(" list");
+        for (struct wire_round_place place; wire_round_place_next(&list, &place); putchar(']')) {
+            printf(" [");
+            print_round_id(place.id);
+            print_cuts(place.cuts);
+        }
+    }
+}
+
+static void print_op(const struct wire_request *request, const struct wire_op *op)
 {
     printf(", %s ", sim_op_name(op->type));
-    if (wire_op_info(op->type)->kind == WIRE_KIND_STAGE)
+    if (wire_op_info(op->type)->kind == WIRE_KIND_ROUND)
+        print_round_step(request, op);
+    else if (wire_op_info(op->type)->kind == WIRE_KIND_STAGE)
         printf("%08x/%llu", (uint32_t)base_key_stage_id(op->key).number, (unsigned long long)op->a);
     else
         printf("%.*s", (int)op->key.size, (const char *)op->key.data);
@@ -53,7 +91,9 @@ static void print_requests(struct base_bytes rest, uint32_t count, bool full)
         struct wire_op op;
         print_clock("(last time", request.last_time);
         for (size_t cursor = 0; full && wire_op_next(&request, &cursor, &op);)
-            print_op(&op);
+            print_op(&request, &op);
+        if (request.passes_parts)
+            printf(", passes parts");
         putchar(')');
     }
 }
@@ -224,9 +264,14 @@ static void print_transaction(const struct sim *sim, const struct sim_head *head
     static const char *const votes[] = {"", " YES", " AGAIN", " NO"};
     _Static_assert(sizeof(types) / sizeof(*types) == TXN_SAYS_ABORTED + 1, "a name for each type");
     begin(sim, head, body->to);
-    printf(" %s%s from group %u, attempt %llu of group %u, %zu bytes%s\n", types[body->type],
-           votes[body->vote], body->from, (unsigned long long)body->counter, body->group,
-           payload.size, body->moved != NULL ? ", a key has moved" : "");
+    printf(" %s%s from group %u, ", types[body->type], votes[body->vote], body->from);
+    const Torc__Wire__Generation *of = body->generation;
+    if (of != NULL && (of->round & WIRE_ROUND_BIT) != 0)
+        print_round_id((struct wire_round_id){{of->round, of->incarnation}, body->counter});
+    else
+        printf("attempt %llu", (unsigned long long)body->counter);
+    printf(" of group %u, %zu bytes%s\n", body->group, payload.size,
+           body->moved != NULL ? ", a key has moved" : "");
 }
 
 void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base_bytes bytes)

@@ -31,7 +31,7 @@ uint32_t upgrade_first_level(const struct sim *sim)
     if (n->old_logs)
         return sim->old_logs.first_level;
     bool stays_older = n->consensus == SIM_PAXOS && may_begin_older(sim) && !n->collections &&
-                       !n->caches && !n->long_transactions && !n->history &&
+                       !n->caches && !n->long_transactions && !n->rounds && !n->history &&
                        sim->options.seed % UPGRADE_SEEDS == 0;
     return upgrade_is_wanted(sim) || stays_older ? TORC_LEVEL_SERVED : TORC_LEVEL_MAX;
 }

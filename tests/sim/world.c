@@ -22,6 +22,7 @@ enum {
     WORLD_SENTENCE_SIZE = 1 << 16,
     WORLD_EXTENSIONS_MAX = 40,
     WORLD_REPAIRS_US = 60000000, /* How long all repairs may take, at rest. */
+    WORLD_INDEX_ROW_US = 50000,  /* A step of an index, with the leader's rest after it. */
     WORLD_MOVE_US = 1000000,     /* How long one vnode may take to move, at rest. */
 };
 
@@ -228,6 +229,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_CANDIDATE_DIES:
         faults_candidate_dies(sim);
         return;
+    case SIM_ROUND_LEADER_DIES:
+        rounds_kill_leader(sim, event->place);
+        return;
     case SIM_SUCCESSION:
         faults_check_succession(sim);
         return;
@@ -280,6 +284,7 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
     old_logs_draw(sim);
     map_make(sim);
     ledger_init(sim);
+    rounds_init(sim);
     check_moves_begin(sim);
     for (uint32_t i = 0; i < options->nodes; i++) {
         if (faults_starts_late(sim, &sim->hosts[i]))
@@ -306,6 +311,7 @@ void sim_fini(struct sim *sim)
     }
     client_fini(sim);
     load_free(sim);
+    rounds_fini(sim);
     ledger_fini(sim);
     history_set_fini(&sim->histories);
     cluster_map_fini(&sim->map);
@@ -414,6 +420,10 @@ static uint64_t rest_limit_us(const struct sim *sim)
         sim_has(sim, SIM_FAULT_moves) ? (20ull + (1u << options->vnode_bits)) * WORLD_MOVE_US : 0;
     if (repairs_are_wanted(sim))
         moving_us += WORLD_REPAIRS_US;
+    /* These runs write thousands of keys, and a tiny limit of work leaves a step of an index only a few of them. */
+    if (options->narrowing.rounds && options->narrowing.recover && options->node.work_max != 0 &&
+        sim->indexes.are_used)
+        moving_us += sim->operations_asked * WORLD_INDEX_ROW_US;
     if (options->link_rate != 0) /* A replica may need all entries, and from one link. */
         moving_us += sim->ledger->decided_size * 1000000 / options->link_rate;
     return moving_us + 5000000 + 20000ull * timing->election_timeout_ms +
@@ -552,6 +562,7 @@ uint64_t sim_run(struct sim *sim)
     check_owners(sim);
     check_moves(sim);
     check_rows(sim);
+    rounds_check_end(sim);
     check_effects(sim);
     check_keys(sim);
     check_histories(sim);

@@ -12,9 +12,10 @@ enum {
     ROUND_US = 1000000,
     RESEND_US = 250000,
     UNCONNECTED_US = 5000,
+    DRAINING_US = 2000,
 };
 
-enum round { NONE, LOOK, LOOK_MAP, HOLD, RELEASE, CHECK, CHECK_MAP, END };
+enum round { NONE, LOOK, LOOK_MAP, DRAIN, HOLD, RELEASE, CHECK, CHECK_MAP, END };
 
 struct peer {
     uint32_t node;
@@ -102,7 +103,8 @@ static bool question_send(const struct admin_instant *instant, const struct clus
     Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
     step.id = instant->question;
     step.cut = instant->id;
-    step.step = instant->round == HOLD      ? TORC__WIRE__BACKUP__STEP__HOLD
+    step.step = instant->round == DRAIN     ? TORC__WIRE__BACKUP__STEP__DRAIN
+                : instant->round == HOLD    ? TORC__WIRE__BACKUP__STEP__HOLD
                 : instant->round == RELEASE ? TORC__WIRE__BACKUP__STEP__RELEASE
                                             : TORC__WIRE__BACKUP__STEP__END;
     step.hold_ms = instant->round == HOLD ? instant->wish.hold_ms : 0;
@@ -244,7 +246,11 @@ static enum round round_after(struct admin_instant *instant)
     case LOOK:
     case LOOK_MAP:
         leaders_note(instant);
-        return will_hold(instant) ? HOLD : NONE;
+        if (!will_hold(instant))
+            return NONE;
+        return instant->map.feature_level >= CLUSTER_LEVEL_SAFE ? DRAIN : HOLD;
+    case DRAIN:
+        return HOLD;
     case HOLD:
         return RELEASE;
     case RELEASE:
@@ -266,6 +272,9 @@ static void round_end(struct admin_instant *instant, uint64_t now_us)
     if (late != NULL && round == HOLD)
         fail(instant, ADMIN_CUT_LAPSED, "node %u does not answer within %u ms", late->node,
              instant->wish.hold_ms);
+    else if (late != NULL && round == DRAIN)
+        fail(instant, ADMIN_CUT_FAILED, "node %u does not answer, or waits for the end of a round",
+             late->node);
     else if (late != NULL && !asks_status(round) && round != END)
         fail(instant, ADMIN_CUT_FAILED, "node %u does not answer", late->node);
     if (instant->held_at_us != BASE_NEVER &&
@@ -339,10 +348,14 @@ static void map_take(struct admin_instant *instant, struct peer *peer,
 
 /* A node refuses a RELEASE if its hold has ended by itself. */
 static void step_take(struct admin_instant *instant, struct peer *peer,
-                      const Torc__Wire__Result *result, struct base_bytes payload)
+                      const Torc__Wire__Result *result, struct base_bytes payload, uint64_t now_us)
 {
     if (!peer->is_asked || result->id != instant->question)
         return;
+    if (instant->round == DRAIN && result->status == TORC_BUSY) {
+        peer->send_at_us = now_us + DRAINING_US;
+        return;
+    }
     peer->is_asked = false;
     uint64_t told_us = payload.size == 4 ? base_get_le32(payload.data) * UINT64_C(1000) : 0;
     if (instant->round == RELEASE && told_us > instant->told_us)
@@ -366,7 +379,7 @@ void admin_instant_receive(struct admin_instant *instant, const struct wire_enve
     } else if (envelope->type == WIRE_TYPE_MAP) {
         map_take(instant, peer, (const Torc__Wire__MapReply *)body);
     } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY) {
-        step_take(instant, peer, (const Torc__Wire__Result *)body, envelope->payload);
+        step_take(instant, peer, (const Torc__Wire__Result *)body, envelope->payload, now_us);
     } else if (envelope->type == WIRE_TYPE_DENIED && peer->is_asked) {
         peer->is_asked = false;
         fail(instant, ADMIN_CUT_DENIED, "%s", ((const Torc__Wire__Result *)body)->text);

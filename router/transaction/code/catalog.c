@@ -420,7 +420,7 @@ static void store_begin(struct router *router, struct router_script *script, str
     uint8_t key[ROUTER_CODE_KEY_SIZE];
     uint32_t group = router_courier_key_group(router->courier,
                                               base_key_code_write(key, router_script_sha(script)));
-    bool is_down = router_courier_seeks_leader(router->courier, group);
+    bool is_down = router_courier_misses_leader(router->courier, group);
     struct store *store = base_alloc(router->allocator, sizeof(*store));
     *store = (struct store){.call = {.type = &type, .work = store},
                             .next = catalog->stores,

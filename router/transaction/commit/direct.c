@@ -6,7 +6,7 @@
 
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
-                               struct base_builder *ops)
+                               bool is_small, struct base_builder *ops)
 {
     struct router_plan plan;
     size_t count = 0;
@@ -17,6 +17,8 @@ static size_t statement_append(struct router_batch *batch, const struct router_s
     for (struct router_step step; router_steps_next(&steps, &step);) {
         if (step.known != NULL)
             continue;
+        if (is_small && wire_op_answers_value(&step.op))
+            step.op.flags |= WIRE_OP_SMALL;
         router_ops_append(ops, &step.op);
         count++;
     }
@@ -42,6 +44,22 @@ bool router_direct_runs(unsigned traits, size_t count)
            (count == 1 || ((traits & ROUTER_IS_CONDITIONAL) == 0 && (traits & both) != both));
 }
 
+/* RESTORE unpacks its value, so the operations may be far larger than the commands. */
+size_t router_direct_append(struct router_batch *batch,
+                            const struct router_transaction *transaction, struct base_builder *ops)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    bool is_small = transaction->expects_small_values && batch->count > 1 &&
+                    (batch->traits & ROUTER_WRITES) != 0 && map != NULL &&
+                    map->feature_level >= CLUSTER_LEVEL_SAFE;
+    size_t count = 0;
+    for (size_t i = 0; i < transaction->statements.count &&
+                       ops->size <= batch->router->config.transaction_size_max;
+         i++)
+        count += statement_append(batch, &transaction->statements.list[i], is_small, ops);
+    return count;
+}
+
 void router_direct_send(struct router_batch *batch)
 {
     struct base_builder *ops = &router_transactions_of(batch->router)->ops;
@@ -50,13 +68,9 @@ void router_direct_send(struct router_batch *batch)
     TORC_ASSERT(count == 0 || batch->count == 1);
     if (count > 0)
         base_builder_append(ops, base_builder_bytes(&batch->first->watches));
-    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
-        for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
-            count += statement_append(batch, &at->statements.list[i], ops);
-            batch->overflows = ops->size > batch->router->config.transaction_size_max;
-        }
-    }
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        count += router_direct_append(batch, at, ops);
+    batch->overflows = ops->size > batch->router->config.transaction_size_max;
     if (count > 0)
         router_batch_send(batch, count, 0 /* part */);
     else
@@ -100,12 +114,30 @@ static void statement_reply(struct router_batch *batch, struct router_transactio
         /* The operation has passed a limit of the shard. If the request has changed nothing, it can be
          * repeated in another way. */
         batch->overflows |= result.error == WIRE_ERROR_TOO_LARGE &&
+                            batch->phase == ROUTER_PHASE_DIRECT &&
                             ((batch->traits & ROUTER_WRITES) == 0 ||
                              (reader->answer->result_count == 1 && step.known == NULL &&
                               statement->command->collection != COLLECTION_NO_COMMAND));
         router_results_add(&results, &result, reader->answer->clock, &transaction->reply);
     }
     router_lookups_add(&transaction->lookups, results.lookups);
+}
+
+static void transaction_reply(struct router_batch *batch, struct router_transaction *transaction,
+                              struct reader *reader)
+{
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        struct router_statement *statement = &transaction->statements.list[i];
+        if (statement->command->plan != NULL)
+            statement_reply(batch, transaction, statement, reader);
+        statement->reply_end = transaction->reply.size;
+    }
+}
+
+void router_direct_reply(struct router_batch *batch, struct router_transaction *transaction,
+                         const struct wire_answer *answer)
+{
+    transaction_reply(batch, transaction, &(struct reader){answer, 0});
 }
 
 void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer)
@@ -120,12 +152,6 @@ void router_direct_answered(struct router_batch *batch, const struct wire_answer
         return;
     }
     results_skip(&reader, watch_count(batch->first));
-    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        for (size_t i = 0; i < at->statements.count; i++) {
-            struct router_statement *statement = &at->statements.list[i];
-            if (statement->command->plan != NULL)
-                statement_reply(batch, at, statement, &reader);
-            statement->reply_end = at->reply.size;
-        }
-    }
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        transaction_reply(batch, at, &reader);
 }

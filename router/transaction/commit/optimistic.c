@@ -182,7 +182,7 @@ static bool wants_group_without_leader(const struct router_batch *batch)
     const struct router_courier *courier = batch->router->courier;
     const struct router_row *row = router_courier_map(courier) == NULL ? NULL : batch->space.wanted;
     while (row != NULL &&
-           !router_courier_seeks_leader(courier, router_courier_key_group(courier, row->key)))
+           !router_courier_misses_leader(courier, router_courier_key_group(courier, row->key)))
         row = row->next_wanted;
     return row != NULL;
 }

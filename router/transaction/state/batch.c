@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "router/command/local/time.h"
+#include "router/connection/waits.h"
 
 enum {
     /* A batch yields after so many commands, or bytes of values. */
@@ -209,6 +210,21 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         router_lanes_set_light(batch->router->courier, false);
     }
     base_builder_clear(ops);
+}
+
+void router_batch_add_waits(struct router_batch *batch, uint64_t began_us,
+                            const struct wire_waits *waits)
+{
+    struct router *router = batch->router;
+    /* A turn may bring hundreds of the batch's answers, and the first one explains all the time up to now. */
+    if (batch->explained_us == router->now_us)
+        return;
+    batch->explained_us = router->now_us;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->conflicts > 0 && at->call->idle_cause == WIRE_CAUSE_ROUTER_QUEUE)
+            at->call->idle_cause = WIRE_CAUSE_RETRIES;
+        router_call_add_waits(router, at->call, began_us, waits);
+    }
 }
 
 void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)

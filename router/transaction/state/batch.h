@@ -14,7 +14,8 @@
 /* Only phase.c changes the phase of a batch. It has the table of transitions, and README.md draws them. */
 enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
-    ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
+    ROUTER_PHASE_DIRECT,  /* Nodes run its operations, as one request. */
+    ROUTER_PHASE_ROUND, /* The same as a round (commit/round.h). The later phases are for other batches. */
     ROUTER_PHASE_RESERVING,
     ROUTER_PHASE_LOCKING, /* Instead of reserving, for a batch that takes locks. Also before it lists keys. */
     ROUTER_PHASE_RUNNING,
@@ -91,7 +92,10 @@ struct router_batch {
     struct router_batch *merged_into; /* While it is FORMING. */
     bool has_company;                 /* Transactions have joined it only to share its commit, */
     bool has_strangers;               /* and it has pipelines. */
-    size_t waiting_count;             /* Transactions that wait for its keys or its connections. */
+    bool is_round; /* It is formed to be a round, and may be too large for anything else. */
+    struct router_round *round;
+    uint64_t lapses_us;   /* A round: from then on, the next one no longer waits for it. */
+    size_t waiting_count; /* Transactions that wait for its keys or its connections. */
     enum router_phase phase;
     bool is_light; /* It has a transaction of a light client (router/connection/throttle.h). */
     unsigned traits;
@@ -275,6 +279,9 @@ size_t router_batch_walks_check(const struct router_batch *batch, struct base_by
 /* Sets `failure` if the commit's operations have an expiry that was computed from a wrong clock. */
 bool router_batch_lacks_time(struct router_batch *batch, const struct base_builder *ops);
 
+/* Adds the waits of one of its requests to all its transactions. */
+void router_batch_add_waits(struct router_batch *batch, uint64_t began_us,
+                            const struct wire_waits *waits);
 /* Sends transactions->ops as one request, and empties it. Sets `overflows` if it is too large. */
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part);
 /* Counts a request or walk as ended. The last one makes the batch ready. `failure` may be NULL. */

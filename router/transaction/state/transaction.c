@@ -15,8 +15,7 @@
 
 enum {
     LOCAL_REPLIES_SIZE_MAX = 16 << 20, /* An EXEC makes them all in one turn. */
-    SMALL_VALUE_SIZE_MAX = 256,        /* For the mean of a connection's replies. */
-    REPLY_SIZE_WEIGHT = 16,            /* That mean is of about so many replies. */
+    REPLY_SIZE_WEIGHT = 16,            /* A connection's mean is of about so many replies. */
 };
 
 /* ---- Statements ---- */
@@ -112,10 +111,7 @@ bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->claim_count; i++) {
-        uint32_t group = transaction->claims[i].group;
-        /* A pipelined command has not asked for atomicity. So it leaves the others at the first doubt. */
-        if (transaction->is_pipelined ? router_courier_misses_leader(router->courier, group)
-                                      : router_courier_seeks_leader(router->courier, group))
+        if (router_courier_misses_leader(router->courier, transaction->claims[i].group))
             return true;
     }
     return false;
@@ -217,13 +213,27 @@ static void takes_note(struct router_transaction *transaction)
     transaction->only_takes = transaction->takes && transaction->may_only_take && !has_script;
 }
 
-/* Small values take little more of a request's record than the results of writes do. So a pipeline that mixes them with
- * writes runs on the shards, where it needs no round of reads and meets no conflict. If the values turn out to be too
- * large, a shard refuses the whole request. */
-static bool has_small_values(const struct router_transaction *transaction)
+/* A pipeline that mixes small values with writes runs on the shards, where it needs no round of reads and meets no
+ * conflict. The shards see the sizes, and refuse large values. The mean only saves an attempt that they would refuse. */
+static void values_expect(struct router_transaction *transaction)
 {
-    return transaction->is_pipelined &&
-           transaction->call->connection->batched_reply_size <= SMALL_VALUE_SIZE_MAX;
+    transaction->expects_small_values =
+        transaction->is_pipelined && (transaction->traits & ROUTER_RETURNS_VALUES) != 0 &&
+        transaction->call->connection->batched_reply_size <= WIRE_SMALL_VALUE_SIZE;
+    if (transaction->expects_small_values)
+        transaction->traits &= ~(unsigned)ROUTER_RETURNS_VALUES;
+}
+
+void router_transaction_expect_large_values(struct router_transaction *transaction)
+{
+    const struct router_call *first = transaction->call;
+    for (const struct router_call *call = first; call != NULL; call = call->next) {
+        struct router_transaction *at = call->work;
+        if (call->finished || call->type != first->type || !at->expects_small_values)
+            continue;
+        at->expects_small_values = at->writes_to_shards = false;
+        at->traits |= ROUTER_RETURNS_VALUES;
+    }
 }
 
 static void analyse(struct router *router, struct router_transaction *transaction)
@@ -267,10 +277,10 @@ static void analyse(struct router *router, struct router_transaction *transactio
                                                    statement->args[router_key_word(keys, k)]));
     }
     takes_note(transaction);
-    if (has_small_values(transaction))
-        transaction->traits &= ~(unsigned)ROUTER_RETURNS_VALUES;
+    values_expect(transaction);
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
+    transaction->writes_to_shards = takes_locks && transaction->traits == ROUTER_WRITES;
     transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;
     for (size_t i = 0; i < transaction->claim_count && has_collections &&
                        (transaction->traits & ROUTER_WRITES) != 0;

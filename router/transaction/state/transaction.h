@@ -50,6 +50,7 @@ enum router_code_needs {
 enum router_retry {
     ROUTER_RETRY_NONE,
     ROUTER_RETRY_WITHDRAWN,
+    ROUTER_RETRY_LARGE_VALUES,
     ROUTER_RETRY_SHARED_FAILURE,
     ROUTER_RETRY_LOCK_WAIT,
     ROUTER_RETRY_NO_TIME,
@@ -86,6 +87,8 @@ struct router_transaction {
     struct base_builder watches; /* Encoded CHECKs, or one guard (below). */
     bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec, is_pipelined;
+    bool
+        expects_small_values; /* So it lacks ROUTER_RETURNS_VALUES, and shards refuse it if they are large. */
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
     bool takes;             /* Its words show takes, whatever else it does. */
@@ -102,8 +105,12 @@ struct router_transaction {
     size_t claim_count;
     uint64_t pattern_claim; /* The hash of the claim for the first pattern that it lists, or 0. */
     bool takes_turns;       /* If not, the claims only tell which groups it needs. */
-    uint64_t
-        company; /* If it is pipelined: the hash of the groups of its commit. 0: it shares none. */
+    bool
+        writes_to_shards; /* It only writes plainly, and to several shards. Or the batch of its pipeline does. */
+    /* In a round: the position of its first operation, their number, and whether they do not run. */
+    uint16_t round_position, round_op_count;
+    bool is_cut;
+    uint64_t refused_us; /* When a round first left it out for its own keys. 0: none has. */
     size_t batch_count_max;
     size_t first_window_count; /* The largest batch that the window allowed at first. */
     bool is_slow;              /* It runs alone, and others do not wait for it. */
@@ -178,6 +185,9 @@ struct router_transactions {
     struct router_waiters *waiters;
     struct router_keeper *keeper;    /* NULL: the router has never used receipts. */
     struct router_staging *stagings; /* A list, for their timers. */
+    struct router_rounds *rounds;
+    uint64_t
+        crowded_until_us; /* Until then, plain writes to several shards share batches (scheduler.c). */
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
      * joins those batches, whose commits it would make fail. */
     uint8_t used[ROUTER_USED_BITS / 8];
@@ -234,6 +244,8 @@ bool router_transaction_has_claimed(const struct router_transaction *transaction
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
 bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction);
+/* A shard has refused its values. Makes it, and the later commands of its pipeline, read their values before a commit. */
+void router_transaction_expect_large_values(struct router_transaction *transaction);
 /* Returns how many transactions a batch may have that this one joins now. */
 size_t router_transaction_batch_max(const struct router_transaction *transaction);
 /* Publishes the messages and notifications of a transaction that has taken effect. */

@@ -78,6 +78,9 @@ enum shard_attempt_letter {
     SHARD_ATTEMPT_PRECOMMITTED = 'q',
     SHARD_ATTEMPT_ENDED = 'f',
     SHARD_ATTEMPT_COMMITTED = 'c', /* This group committed it. Some participants may not have. */
+    SHARD_ATTEMPT_PART = 'e',      /* The part of a round that this group has yet to run. */
+    SHARD_ATTEMPT_PLACED =
+        'g', /* A round that this group has ordered. Some groups may not have run it. */
 };
 void shard_key_attempt_write(uint8_t at[SHARD_KEY_ATTEMPT_SIZE], uint32_t group,
                              enum shard_attempt_letter letter, const struct txn_attempt *attempt);

@@ -77,6 +77,7 @@ enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepa
     if (bytes.data[0] != SHARD_STATE_VERSION)
         return bytes.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
     struct shard_prepared prepared = {
+        .scope = {bytes.data[1] != 0, bytes.data[2], bytes.data[3]},
         .age = txn_age_read(bytes.data + 16),
         .since = base_get_le64(bytes.data + 16 + TXN_AGE_SIZE),
         .lock_count = base_get_le32(bytes.data + 4),

@@ -1,7 +1,7 @@
 /*
  * shard/machine/format/prepared -- reads the row in which a group keeps its part of a prepared transaction.
  *
- * A prepared row: u8 version, 3 zero, u32 locks, u32 changes, u32 answer size, age, u64 since; for
+ * A prepared row: u8 version, the scope (3 bytes), u32 locks, u32 changes, u32 answer size, age, u64 since; for
  * each lock u8 mode, u8 zero, u16 key size, key; for each change u16 key size, u16 zero, u32 row
  * size, key, the new row of data (expiry SHARD_ROW_DELETED_MS: the key is deleted); the answer.
  *
@@ -27,7 +27,14 @@ enum {
  * of the deletion. */
 #define SHARD_ROW_DELETED_MS ((uint64_t)INT64_MAX + 1)
 
+/* The databases that a prepared flush or swap holds, by the numbers that clients use. All zero: it holds them all. */
+struct shard_scope {
+    bool is_limited;
+    uint8_t first, second;
+};
+
 struct shard_prepared {
+    struct shard_scope scope;
     struct txn_age age;
     uint64_t since;
     uint32_t lock_count, change_count;

@@ -20,6 +20,14 @@ static inline bool shard_request_is_swap(const struct wire_request *request)
 /* ---- conflicts.c ---- */
 
 bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock);
+/* All zero, unless the request is a flush of one database or a swap, and the level is at least 24. */
+struct shard_scope shard_scope_of(const struct shard_machine *machine,
+                                  const struct wire_request *request);
+/* Call it for each attempt that gets its locks. */
+void shard_swap_note(struct shard_machine *machine, const struct txn_lock_want *first_lock,
+                     struct shard_scope scope);
+/* Whether a prepared swap holds this stored key. */
+bool shard_swap_holds_key(const struct shard_machine *machine, struct base_bytes key);
 /* Returns true if a transaction has locked a key of the vnode. The cost is linear in the number of
  * locks. */
 bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode);

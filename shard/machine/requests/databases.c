@@ -1,3 +1,4 @@
+#include "lib/wire/round.h"
 #include "shard/machine/locks/stages_int.h"
 #include "shard/machine/requests/requests_int.h"
 
@@ -6,7 +7,7 @@
  *
  * After the first swap each vnode has a row with the table (database_table.h). So moves and snapshots
  * carry it like any other row. A swap is one transaction that writes the rows of all vnodes, and while
- * it is prepared no other request runs. So whenever one runs, all vnodes of the group have the same
+ * it is prepared no other request on its two databases runs. So whenever one runs, all vnodes of the group have the same
  * table, and the machine keeps one copy of it.
  */
 
@@ -75,6 +76,9 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
     bool swap = shard_request_is_swap(request);
     if (wire_op_info(request->ops.data[0])->kind == WIRE_KIND_STAGE)
         return shard_stage_request_fits(request);
+    /* A router sends a step to another group if its map no longer has the right one. */
+    if (wire_request_is_of_round(request))
+        return wire_op_next(request, &cursor, &op) && op.a == machine->config.group;
     if (request->ops.data[0] == WIRE_OP_LOCK_PATTERN)
         return request->op_count == 1;
     if (shard_request_is_flush(request))

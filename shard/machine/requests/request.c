@@ -41,9 +41,7 @@ static shard_run_function *const group_ops[] = {
 #undef OP
 };
 
-/* Runs a client's operation by its row in lib/wire/ops.def, and adds its result. `token` is that of its key, if it
- * is on one. TORC_OK, TORC_DAMAGED, TORC_STALE, TORC_IO. */
-static enum torc_status op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
     enum wire_op_kind kind = wire_op_info(op->type)->kind;
     if (kind == WIRE_KIND_KEY) {
@@ -78,7 +76,9 @@ struct shard_request_plan shard_request_plan(struct shard_machine *machine,
 {
     size_t size = request->op_count * sizeof(uint64_t);
     uint64_t *tokens = (uint64_t *)(void *)base_builder_resize(&machine->tokens, size);
-    struct shard_request_plan plan = {.tokens = tokens, .record_vnode = SHARD_RECORD_VNODE_NONE};
+    struct shard_request_plan plan = {.tokens = tokens,
+                                      .record_vnode = SHARD_RECORD_VNODE_NONE,
+                                      .values_max = machine->settings.limits.request_size_max};
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
@@ -86,6 +86,9 @@ struct shard_request_plan shard_request_plan(struct shard_machine *machine,
         tokens[i] = op.key.size > 0                   ? ring_token(op.key, vnode_bits)
                     : (op.flags & WIRE_OP_COVER) != 0 ? op.a
                                                       : 0;
+        if (wire_op_is_small(&op))
+            plan.values_max =
+                base_earlier(plan.values_max, wire_small_values_max(request->op_count));
         if (!wire_op_writes(op.type))
             continue;
         if (!plan.writes && op.key.size > 0)
@@ -211,14 +214,15 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     }
     shard_answer_begin(run, WIRE_DONE, request->number, after > run->stamp ? after : run->stamp,
                        machine->databases.swaps);
-    run->values_left = machine->settings.limits.request_size_max;
+    run->values_left =
+        shard_wait_runs_whole(run) ? plan->values_max : machine->settings.limits.request_size_max;
     run->is_cut_short = false;
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
         run->clock = op_tick(run, before, i);
         size_t values_left = run->values_left;
-        status = op_run(run, &op, plan->tokens[i]);
+        status = shard_op_run(run, &op, plan->tokens[i]);
         if (status != TORC_OK) {
             shard_answer_drop(run);
             return status;
@@ -306,8 +310,7 @@ enum torc_status shard_request_check_and_run(struct shard_run *run,
     run->kept_size = 0;
     run->request_work = run->machine->work;
     enum torc_status status =
-        run->has_drafts ? shard_request_judge(run, request, plan->tokens, is_recorded, &verdict)
-                        : TORC_OK;
+        run->has_drafts ? shard_request_judge(run, request, plan, is_recorded, &verdict) : TORC_OK;
     if (status != TORC_OK)
         return status;
     *ret_fate = verdict == SHARD_VERDICT_DEFERRED ? SHARD_REQUEST_DEFERRED

@@ -25,6 +25,11 @@ enum torc_status shard_request_evaluate(struct shard_run *run, const struct wire
                                         bool with_record, enum shard_request_fate *ret_fate,
                                         struct base_bytes *ret_answer) TORC_MUST_CHECK;
 
+/* Runs a client's operation by its row in lib/wire/ops.def, and adds its result. `token` is that of its key, if it
+ * is on one. TORC_OK, TORC_DAMAGED, TORC_STALE, TORC_IO. */
+enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op,
+                              uint64_t token) TORC_MUST_CHECK;
+
 /* The three steps of shard_request_evaluate follow, for a caller that does more between them. */
 
 /* The places on the ring that a request touches. */
@@ -34,6 +39,7 @@ struct shard_request_plan {
     const uint64_t *tokens;
     uint32_t record_vnode; /* The vnode of the first written key. SHARD_RECORD_VNODE_NONE: none. */
     bool writes;
+    size_t values_max; /* In the answer, if the request runs as a whole or not at all. */
 };
 /* Valid until the next plan is made. */
 struct shard_request_plan shard_request_plan(struct shard_machine *machine,
@@ -139,10 +145,9 @@ enum shard_verdict {
     SHARD_VERDICT_BUSY,      /* The request records have no room for the answer. */
     SHARD_VERDICT_TOO_LARGE, /* The request passes a limit in any entry. */
 };
-/* Decides whether a request of an entry may run, and changes no row. `tokens` has one for each
- * operation. TORC_OK, TORC_DAMAGED. */
+/* Decides whether a request of an entry may run, and changes no row. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_request_judge(struct shard_run *run, const struct wire_request *request,
-                                     const uint64_t *tokens, bool is_recorded,
+                                     const struct shard_request_plan *plan, bool is_recorded,
                                      enum shard_verdict *ret_verdict) TORC_MUST_CHECK;
 
 /* ---- tentative.c ---- */

@@ -77,7 +77,11 @@ struct base_bytes shard_prepared_make(struct shard_machine *machine, const struc
     shard_changes_prepared(machine, request);
     uint8_t *head = prepared_grow(machine, &size, SHARD_PREPARED_HEAD_SIZE);
     memset(head, 0, SHARD_PREPARED_HEAD_SIZE);
+    const struct shard_scope scope = shard_scope_of(machine, request);
     head[0] = SHARD_STATE_VERSION;
+    head[1] = scope.is_limited;
+    head[2] = scope.first;
+    head[3] = scope.second;
     base_put_le32(head + 4, request->op_count);
     base_put_le32(head + 8, (uint32_t)store_batch_count(machine->tentative));
     base_put_le32(head + 12, (uint32_t)answer.size);

@@ -239,11 +239,9 @@ static uint64_t result_size(const struct shard_machine *machine, const struct wi
                 : 0);
 }
 
-static uint64_t answer_size(const struct shard_machine *machine, const struct request_cost *cost)
+static uint64_t answer_size(const struct shard_request_plan *plan, const struct request_cost *cost)
 {
-    uint64_t values_max = machine->settings.limits.request_size_max;
-    return WIRE_ANSWER_HEADER_SIZE + cost->results +
-           (cost->values < values_max ? cost->values : values_max);
+    return WIRE_ANSWER_HEADER_SIZE + cost->results + base_min(cost->values, plan->values_max);
 }
 
 static enum shard_verdict verdict_of(const struct shard_run *run, const struct request_cost *cost,
@@ -295,18 +293,18 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
 /* Whether a limit may stop one operation of the request after another one has changed a row. A single
  * operation fails as a whole, and a tentative run changes no row anyway. */
 static bool needs_try(const struct shard_run *run, const struct wire_request *request,
-                      const struct request_cost *cost)
+                      const struct shard_request_plan *plan, const struct request_cost *cost)
 {
     const struct shard_machine *machine = run->machine;
     return machine->state.level >= CLUSTER_LEVEL_STEADY && run->tentative == NULL &&
            request->op_count > 1 && !cost->has_others &&
-           (cost->has_calls || cost->values > machine->settings.limits.request_size_max);
+           (cost->has_calls || cost->values > plan->values_max);
 }
 
 /* A full entry still runs cheap requests, so that these do not wait behind a queue of costly ones.
  * To tell them apart takes work too, so that ends at twice the entry's limit. */
 enum torc_status shard_request_judge(struct shard_run *run, const struct wire_request *request,
-                                     const uint64_t *tokens, bool is_recorded,
+                                     const struct shard_request_plan *plan, bool is_recorded,
                                      enum shard_verdict *ret_verdict)
 {
     struct shard_machine *machine = run->machine;
@@ -319,19 +317,19 @@ enum torc_status shard_request_judge(struct shard_run *run, const struct wire_re
         return TORC_OK;
     }
     bool only_cheap = shard_entry_is_full(run);
-    enum torc_status status = request_cost_find(run, request, tokens, only_cheap, &cost);
+    enum torc_status status = request_cost_find(run, request, plan->tokens, only_cheap, &cost);
     if (status != TORC_OK)
         return status;
     enum shard_verdict verdict = verdict_of(run, &cost, only_cheap);
     uint64_t size =
-        verdict == SHARD_VERDICT_RUNS ? answer_size(machine, &cost) : WIRE_ANSWER_HEADER_SIZE;
+        verdict == SHARD_VERDICT_RUNS ? answer_size(plan, &cost) : WIRE_ANSWER_HEADER_SIZE;
     if (verdict != SHARD_VERDICT_DEFERRED && is_recorded && run->records_bytes_max != 0 &&
         !record_fits(machine, run->records_bytes_max, size))
         verdict = SHARD_VERDICT_BUSY;
     machine->counters.deferred += verdict == SHARD_VERDICT_DEFERRED;
     if (verdict == SHARD_VERDICT_RUNS && entry_work > machine->counters.entry_work_most)
         machine->counters.entry_work_most = entry_work;
-    *ret_verdict = verdict == SHARD_VERDICT_RUNS && needs_try(run, request, &cost)
+    *ret_verdict = verdict == SHARD_VERDICT_RUNS && needs_try(run, request, plan, &cost)
                        ? SHARD_VERDICT_TRIED
                        : verdict;
     return TORC_OK;

@@ -108,6 +108,12 @@ void shard_changes_prepared(const struct shard_machine *machine, const struct wi
                                                          state_key.size - SHARD_KEY_DATA_SIZE)));
 }
 
+void shard_changes_may_write(const struct shard_machine *machine, struct base_bytes key)
+{
+    if (machine->changes != NULL && !TORC_MUTANT(PREPARE_UNREPORTED))
+        key_written(machine, base_key_read(key));
+}
+
 void shard_changes_commit(const struct shard_machine *machine, bool begins)
 {
     if (machine->changes != NULL)

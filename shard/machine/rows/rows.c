@@ -329,8 +329,11 @@ static void row_put(struct shard_run *run, uint64_t token, struct base_bytes key
     struct shard_machine *machine = run->machine;
     TORC_ASSERT(machine->value.capacity >= SHARD_DATA_HEAD_SIZE + value_size);
     /* Below level 7 a PREPARE may run into the millisecond in which a key expires that it has
-     * written. An operation that keeps this expiry then leaves a key that is gone at once. */
-    if (shard_expired(expiry_ms, run->clock) && !shard_settings_keep_expired(&machine->settings)) {
+     * written. An operation that keeps this expiry then leaves a key that is gone at once.
+     * But a round's part keeps its key from expiring, and later operations must still find that key. */
+    if (shard_expired(expiry_ms, run->clock) && !shard_settings_keep_expired(&machine->settings) &&
+        (run->tentative != NULL ||
+         shard_expired(expiry_ms, shard_expiry_clock(run, key, run->clock)))) {
         TORC_ASSERT(run->tentative != NULL);
         shard_row_delete(run, token, key, old);
         return;

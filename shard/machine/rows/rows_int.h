@@ -195,6 +195,8 @@ void shard_changes_fields(const struct shard_machine *machine, struct base_bytes
 /* The request has locked the keys of machine->tentative. */
 void shard_changes_prepared(const struct shard_machine *machine,
                             const struct wire_request *request);
+/* A round has locked the key, and may write it. */
+void shard_changes_may_write(const struct shard_machine *machine, struct base_bytes key);
 /* The writing of such keys begins or ends. */
 void shard_changes_commit(const struct shard_machine *machine, bool begins);
 /* The group has given a vnode away. */

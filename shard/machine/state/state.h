@@ -63,9 +63,13 @@ enum shard_outcome_kind {
     SHARD_TXN_FORGET,   /* All participants have applied the commit of the attempt. */
     SHARD_TXN_UNDECIDED, /* A DECIDE of the attempt did nothing. */
     SHARD_TXN_PRECOMMIT, /* The attempt is pre-committed, unless it had ended. */
-    SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
+    SHARD_ROUND_PREPARED, /* The group has stored its part of the round. `number`: its patience in ms. */
+    SHARD_ROUND_DEFERRED, /* The entry was full, so its TXN_RUN_LISTED must be proposed again. */
+    SHARD_ROUND_PLACED,   /* This group has given the round a place. */
+    SHARD_ROUND_DENIED,   /* A TXN_DENY_PLACE was applied. */
+    SHARD_VNODE_MOVES,    /* An entry about the moving vnode `number` was applied. It did nothing if
                            the vnode was not in the state that the entry needs. */
-    SHARD_RECOVERY,      /* An entry RECOVER of the run `number` was applied. */
+    SHARD_RECOVERY,       /* An entry RECOVER of the run `number` was applied. */
     SHARD_COLLECTION_WRITTEN, /* The key with the token `number` is or was a collection. */
     SHARD_PART_FINISHED,      /* A part of a long transaction has released its locks. */
 };

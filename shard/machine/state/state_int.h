@@ -13,6 +13,7 @@
 #include "shard/machine/format/database_table.h"
 #include "shard/machine/format/journal.h"
 #include "shard/machine/format/keys.h"
+#include "shard/machine/format/prepared.h"
 #include "shard/machine/memory/arrivals.h"
 #include "shard/machine/memory/drafts.h"
 #include "shard/machine/memory/merge.h"
@@ -143,6 +144,20 @@ struct shard_removal_queue {
     uint64_t load, removed;
 };
 
+/* A copy of a row about a round. */
+struct shard_round_row {
+    struct txn_attempt attempt;
+    struct base_builder bytes;
+    bool has_begun; /* It is a part, and some of its operations have run. */
+};
+
+/* Rounds (docs/understand/rounds.md). There are only a few for each router, so the arrays are searched linearly. */
+struct shard_rounds {
+    struct shard_round_row *parts;  /* In no order. */
+    struct shard_round_row *places; /* In the order of the places. */
+    size_t part_count, part_capacity, place_count, place_capacity;
+};
+
 /* Invariant: `state`, `settings` and `vnodes` already include the changes of the batch that is being
  * applied. */
 struct shard_machine {
@@ -196,6 +211,7 @@ struct shard_machine {
     uint64_t rows_walked;
     /* Since the machine was opened, so replicas differ. Only for INFO. */
     uint64_t keys_expired, fields_expired;
+    struct shard_scope swap_scope;  /* While one is prepared. */
     uint32_t swaps_prepared;        /* Flushes count too. */
     uint64_t swaps_committed;       /* The same, since the machine was opened. */
     struct base_builder stored_ops; /* For shard_request_stored. */
@@ -206,6 +222,7 @@ struct shard_machine {
     struct shard_stage *stages;
     struct shard_unfinished *unfinished; /* In the order of attempts. */
     size_t unfinished_count, unfinished_capacity;
+    struct shard_rounds rounds;
     /* Buffers for the current PREPARE: the rows that its request would write, ... */
     struct store_batch *tentative;
     struct shard_outcomes *tentative_outcomes; /* ... its answer, ... */

@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Applies the entries of transactions over several groups, and the parts of long transactions. Pure.
+# Applies the entries of transactions over several groups, of rounds, and the parts of long transactions. Pure.
 cc_library(
     name = "txn",
     srcs = glob(["*.c"]),
@@ -13,6 +13,7 @@ cc_library(
     ],
     deps = [
         "//lib/base",
+        "//lib/wire:op",
         "//shard/machine/format",
         "//shard/machine/locks",
         "//shard/machine/requests",

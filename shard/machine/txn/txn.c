@@ -2,7 +2,7 @@
 
 #include "lib/base/mutant.h"
 #include "shard/machine/state/settings.h"
-#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/txn/rounds_int.h"
 
 /*
  * Applies the entries of two-phase commit (docs/understand/two-phase-commit.md) to this group's
@@ -38,7 +38,7 @@ static bool request_fits(struct base_bytes bytes)
 {
     struct wire_request request;
     struct wire_op op;
-    if (!request_read(bytes, &request) || request.flags != 0)
+    if (!request_read(bytes, &request) || request.flags != 0 || request.passes_parts)
         return false;
     for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
         if (op.key.size == 0)
@@ -57,7 +57,8 @@ bool shard_txn_prepare_fits(const struct shard_machine *machine, const struct wi
 {
     (void)machine;
     struct txn_entry_prepare entry;
-    return txn_entry_prepare_read(op->value, &entry) == TORC_OK && request_fits(entry.request);
+    return txn_entry_prepare_read(op->value, &entry) == TORC_OK && request_fits(entry.request) &&
+           !txn_attempt_is_round(&entry.attempt);
 }
 
 bool shard_txn_end_fits(const struct shard_machine *machine, const struct wire_op *op)
@@ -186,7 +187,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
         size_t count = shard_txn_wants(&request, wants);
         txn_participant_prepare(machine->participant, &entry->attempt, &entry->age, since, wants,
                                 count);
-        machine->swaps_prepared += shard_txn_is_of_swap(&wants[0]);
+        shard_swap_note(machine, &wants[0], shard_scope_of(machine, &request));
         struct attempt_key key;
         shard_run_put_new(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, &entry->attempt, &key),
                           shard_prepared_make(machine, &entry->age, since, &request, answer));
@@ -256,6 +257,10 @@ enum torc_status shard_txn_end_run(struct shard_run *run, const struct wire_op *
     struct txn_entry_end entry;
     enum torc_status status = txn_entry_end_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
+    if (txn_attempt_is_round(&entry.attempt)) { /* Only a list commits a round. */
+        shard_round_part_drop(run, &entry.attempt);
+        return TORC_OK;
+    }
     mark_raise(run, &entry.mark);
     enum txn_state state = txn_participant_state(run->machine->participant, &entry.attempt);
     if (state == TXN_PREPARED)
@@ -402,6 +407,7 @@ enum torc_status shard_txn_forget_run(struct shard_run *run, const struct wire_o
     struct txn_attempt attempt;
     enum torc_status status = txn_entry_forget_read(op->value, &attempt);
     TORC_ASSERT(status == TORC_OK);
+    shard_place_forget(run, &attempt);
     size_t at = unfinished_place(machine, &attempt);
     if (at < machine->unfinished_count &&
         txn_attempt_compare(&machine->unfinished[at].attempt, &attempt) == 0) {

@@ -1,5 +1,5 @@
 #include "shard/machine/format/prepared.h"
-#include "shard/machine/txn/txn_int.h"
+#include "shard/machine/txn/rounds_int.h"
 
 /*
  * Reads the rows about transactions when the machine opens: after a restart, or after a snapshot.
@@ -54,7 +54,8 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
         txn_locks_decide(txn_participant_locks(machine->participant), NULL, wants, count) !=
             TXN_LOCK_FREE)
         return TORC_DAMAGED;
-    machine->swaps_prepared += count > 0 && shard_txn_is_of_swap(&wants[0]);
+    if (count > 0)
+        shard_swap_note(machine, &wants[0], prepared.scope);
     txn_participant_prepare(machine->participant, &attempt, &prepared.age, prepared.since, wants,
                             count);
     return TORC_OK;
@@ -106,12 +107,27 @@ enum torc_status shard_txn_open(struct shard_machine *machine)
         status = shard_state_rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
     if (status == TORC_OK)
         status = shard_state_rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
+    if (status == TORC_OK)
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_PART, shard_round_part_load);
+    if (status == TORC_OK)
+        status = shard_state_rows_load(machine, SHARD_ATTEMPT_PLACED, shard_place_load);
     return status;
+}
+
+static void round_rows_free(const struct base_allocator *allocator, struct shard_round_row *rows,
+                            size_t count, size_t *capacity)
+{
+    for (size_t i = 0; i < count; i++)
+        base_builder_fini(&rows[i].bytes);
+    base_array_free(allocator, rows, capacity, sizeof(*rows));
 }
 
 void shard_txn_close(struct shard_machine *machine)
 {
     const struct base_allocator *allocator = machine->allocator;
+    struct shard_rounds *rounds = &machine->rounds;
+    round_rows_free(allocator, rounds->parts, rounds->part_count, &rounds->part_capacity);
+    round_rows_free(allocator, rounds->places, rounds->place_count, &rounds->place_capacity);
     for (size_t i = 0; i < machine->unfinished_count; i++)
         base_free(allocator, machine->unfinished[i].groups, machine->unfinished[i].groups_size);
     base_array_free(allocator, machine->unfinished, &machine->unfinished_capacity,

@@ -114,7 +114,7 @@ size_t shard_genesis_write(const struct shard_vnode *vnodes, uint32_t count, uin
 bool shard_machine_is_unused(const struct shard_machine *machine)
 {
     if (!machine->state.genesis || machine->unfinished_count > 0 || machine->stages != NULL ||
-        txn_participant_prepared_count(machine->participant) > 0)
+        machine->rounds.place_count > 0 || txn_participant_prepared_count(machine->participant) > 0)
         return false;
     for (uint32_t vnode = 0; vnode < shard_vnode_count(machine); vnode++) {
         if (shard_vnode_state(machine, vnode)->move.state != MOVE_AWAY)

@@ -11,6 +11,7 @@
 
 enum {
     HOLD_MS_MAX = 1000,
+    DRAIN_MS = 1100, /* The tool waits for a second until the parts have gone on all nodes. */
     UNUSED_MS_MAX = 60000,
     RECORDER_UNUSED_MS_MAX = 20000,
     SERIES_AUDIT_MS = 3600000,
@@ -47,6 +48,7 @@ static void end_backup(struct node_backups *backups, struct node_backup *backup)
 /* The only refusals with TORC_BUSY, for which the tool waits longer. */
 static const char committing[] = "is committing a long transaction";
 static const char still_reading[] = "is still reading the rows";
+static const char draining[] = "waits for the end of a round";
 
 static const char malformed[] = "cannot read the request; use the torc-admin of the nodes' version";
 
@@ -57,8 +59,9 @@ static void answer(struct node_core *node, uint64_t route, uint64_t id, const ch
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     result.id = id;
     if (refusal != NULL) {
-        result.status =
-            refusal == committing || refusal == still_reading ? TORC_BUSY : TORC_CONDITION;
+        result.status = refusal == committing || refusal == still_reading || refusal == draining
+                            ? TORC_BUSY
+                            : TORC_CONDITION;
         result.text = (char *)(uintptr_t)refusal;
     }
     node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
@@ -104,6 +107,21 @@ static void admit_stages(struct node_core *node)
         if (node->replicas[i]->service != NULL)
             shard_service_admit_stages(node->replicas[i]->service);
     }
+}
+
+/* Shards run the parts of a round at different moments, and only a shard can run one. So no view may have a part.
+ * Sets for how long the leaders refuse new ones. Returns true if one of them still has some. */
+static bool refuse_parts(struct node_core *node, uint64_t until_ms)
+{
+    bool has_parts = false;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        if (node->replicas[i]->service == NULL)
+            continue;
+        shard_service_refuse_parts(node->replicas[i]->service, until_ms);
+        has_parts |=
+            leads(node->replicas[i]) && shard_service_has_parts(node->replicas[i]->service);
+    }
+    return has_parts;
 }
 
 /* A recorder uses at most two views. So its others are left over, from a lost END or from a recorder that has died,
@@ -162,6 +180,10 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
             shard_stages_are_committing(shard_service_machine(node->replicas[i]->service)) &&
             !TORC_MUTANT(BACKUP_CUTS_STAGES))
             return committing;
+        if (leads(node->replicas[i]) &&
+            shard_round_part_count(shard_service_machine(node->replicas[i]->service)) > 0 &&
+            !TORC_MUTANT(BACKUP_CUTS_ROUND))
+            return "has begun another round";
     }
     struct store_snapshot *view = store_kv_snapshot(node->kv);
     uint32_t hold_ms =
@@ -245,6 +267,15 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         return "is not ready for backups";
     if (request->step == TORC__WIRE__BACKUP__STEP__TRIM)
         return node_trim_journals(node, arguments) ? NULL : malformed;
+    if (request->step == TORC__WIRE__BACKUP__STEP__DRAIN) {
+        backups->drained_cut = request->cut;
+        return refuse_parts(node, node->now_ms + DRAIN_MS) && !TORC_MUTANT(BACKUP_CUTS_ROUND)
+                   ? draining
+                   : NULL;
+    }
+    if (backup == NULL &&
+        request->cut == backups->drained_cut) /* It is the HOLD, or the END of a failed try. */
+        (void)refuse_parts(node, 0 /* until */);
     if (backup == NULL && request->step == TORC__WIRE__BACKUP__STEP__HOLD)
         return hold(backups, request);
     if (backup == NULL)

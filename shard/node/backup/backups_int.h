@@ -64,6 +64,7 @@ struct node_backups {
     struct node_audit audits[NODE_BACKUPS_MAX];
     /* The tool that takes one cut after the other, and when the audit log last got a HOLD of it. */
     uint64_t series_route, series_audited_ms;
+    uint64_t drained_cut; /* That of the last DRAIN. */
     struct node_reports reports;
 };
 

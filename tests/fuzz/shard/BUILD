@@ -25,6 +25,7 @@ torc_fuzz_test(
         "//shard/txn",
         "//tests/fuzz:input",
         "//tests/lib:machine_fixture",
+        "//tests/lib:round_steps",
     ],
 )
 

@@ -1,17 +1,19 @@
 /*
  * Applies log entries that any leader could have written: operations with any arguments on a few
- * keys, steps of transactions, of stages, and of vnodes that move. The machine must apply or
+ * keys, steps of transactions, of rounds, of stages, and of vnodes that move. The machine must apply or
  * refuse an entry as a whole. Its invariants must hold afterwards, also when it is opened again.
  */
 #include <stdint.h>
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
+#include "lib/base/version.h"
 #include "ring/token.h"
 #include "shard/machine/locks/stages.h"
 #include "shard/machine/vnodes/recover.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"
+#include "tests/lib/round_steps.h"
 #include "shard/txn/entry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -176,6 +178,60 @@ static size_t take_transaction(struct input *input, struct fixture *fixture, uin
     return shard_txn_op_write(type, size, at, 2 * REQUEST_SIZE_MAX);
 }
 
+/* ---- Rounds ---- */
+
+/* Appends up to three places of the rounds 1 to 4, with any cuts. */
+static void take_list(struct input *input, struct base_builder *list)
+{
+    for (uint8_t left = take(input) % 4; left > 0; left--) {
+        uint8_t which = take(input);
+        const uint8_t cut[WIRE_ROUND_CUT_SIZE] = {which / 4 % 4, 0, which / 16 % 4, 0};
+        wire_round_place_write(
+            list, &(struct wire_round_place){wire_round_id_of(fixture_client(), 1 + which % 4U),
+                                             base_bytes_of(cut, which >= 128 ? sizeof(cut) : 0)});
+    }
+}
+
+/* Makes a step of a router, or one of a leader whose router is late. */
+static void take_round(struct input *input, struct fixture *fixture)
+{
+    uint8_t which = take(input), how = take(input) % 8;
+    const struct round_name round = {which % 8 < 4 ? FIXTURE_GROUP : OTHER_GROUP, 1 + which % 4U,
+                                     take_near(input, fixture->stamp + base_hlc_from_ms(1000))};
+    const struct txn_attempt attempt =
+        shard_attempt_of_round(round.orderer, wire_round_id_of(fixture_client(), round.number));
+    struct base_builder bytes = base_builder_empty(fixture->allocator);
+    struct round_step step = {.count = 0};
+    struct wire_op ops[OPS_MAX];
+    uint16_t count = which / 8 % (OPS_MAX + 1);
+    fixture->level = TORC_LEVEL_MAX;
+    if (how < 3) {
+        for (uint16_t i = 0; i < count; i++)
+            ops[i] = repair(take_op(input));
+        step = round_step_prepare(round, FIXTURE_GROUP, ops, count);
+    } else if (how == 3) {
+        step = round_step_decide(
+            round, (struct round_choice){{FIXTURE_GROUP}, 0, count, {take(input) % 5U}});
+    } else if (how < 6) {
+        take_list(input, &bytes);
+        step = round_step_commit(round, FIXTURE_GROUP, base_builder_bytes(&bytes));
+    } else if (how == 6) {
+        base_builder_grow(&bytes, SHARD_TXN_VALUE_AT + TXN_ATTEMPT_SIZE);
+        txn_attempt_write(bytes.data + SHARD_TXN_VALUE_AT, &attempt);
+        take_list(input, &bytes);
+        (void)shard_txn_op_write(WIRE_OP_TXN_RUN_LISTED, bytes.size - SHARD_TXN_VALUE_AT,
+                                 bytes.data, bytes.size);
+    } else {
+        (void)shard_place_denial_write(&attempt, round.deadline,
+                                       base_builder_grow(&bytes, SHARD_PLACE_DENIAL_SIZE));
+    }
+    if (step.count > 0)
+        fixture_request(fixture, step.ops, step.count);
+    else
+        fixture_request_encoded(fixture, base_builder_bytes(&bytes));
+    base_builder_fini(&bytes);
+}
+
 /* ---- Long transactions ---- */
 
 /* Makes a step, or a request on one of four stages. Two stages each belong to one transaction. */
@@ -271,6 +327,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint8_t what = take(&input);
         if (what == 251) {
             take_recover(&input, &fixture);
+        } else if (what % 2 == 1 && what / 16 == 11) {
+            take_round(&input, &fixture);
         } else if (what % 2 == 1 && what / 16 == 8) {
             take_stage(&input, &fixture);
         } else if (what % 2 == 1 && what / 16 > 11) {

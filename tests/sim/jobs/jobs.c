@@ -49,6 +49,8 @@ void jobs_init(struct sim *sim)
 {
     sim->jobs = base_alloc_zero(sim->allocator, sizeof(*sim->jobs));
     sim->jobs->share = (uint32_t)sim_draw(sim, 100, sim->options.groups == 1 ? 150 : 700);
+    if (sim->options.narrowing.rounds)
+        sim->jobs->share = 1000 - sim->options.other_jobs_share / 2;
     sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
     sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
@@ -89,6 +91,9 @@ uint32_t job_draw(struct job *job, uint32_t count)
 
 void job_rush(struct job *job, uint64_t us)
 {
+    const struct sim_options *options = &job->sim->options;
+    if (options->narrowing.rounds && !sim_chance(job->sim, options->other_jobs_share))
+        return; /* Rushes would fill these short runs. */
     job->sim->jobs->rush = job->workload;
     job->sim->jobs->rush_end_us = job->sim->now_us + us;
 }
@@ -151,6 +156,30 @@ static bool plain_pipeline_ask(struct sim *sim, struct sim_client *client)
     return true;
 }
 
+/* With --rounds, most pipelines begin with plain commands on the lists. Returns their number. Other jobs may follow,
+ * and their plain writes then come into the same round. */
+static uint32_t round_pipeline_ask(struct sim *sim, struct sim_client *client, bool *ret_goes_on)
+{
+    enum { WRITES, WRITE, READ, READS, BOTH };
+    static const int kinds[] = {WRITES, WRITES, WRITES, WRITES, WRITES,
+                                WRITE,  READ,   READ,   READS,  BOTH};
+    uint64_t most = sim->options.operations_max, count = sim_draw(sim, 2, JOBS_PIPELINE_MAX);
+    int kind = kinds[sim_draw(sim, 0, sizeof(kinds) / sizeof(kinds[0]) - 1)];
+    *ret_goes_on = sim_chance(sim, sim->options.other_jobs_share);
+    if (*ret_goes_on)
+        count = sim_chance(sim, 600) ? 2 : 0;
+    else if (kind == WRITE || kind == READ ||
+             (kind == READS && !sim_chance(sim, 3 * sim->options.several_keys_share)))
+        count = 1;
+    uint32_t i = 0;
+    for (; i < count && (most == 0 || sim->operations_asked < most); i++) {
+        bool writes = *ret_goes_on || (kind == BOTH ? sim_chance(sim, 500) : kind <= WRITE);
+        lists_round_add(job_new(sim, client, i, "serial"), writes);
+        sim->operations_asked++;
+    }
+    return i;
+}
+
 bool jobs_ask(struct sim *sim, struct sim_client *client)
 {
     uint64_t most = sim->options.operations_max;
@@ -158,10 +187,17 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
     if (!sim->routers[client->router].is_whole || sim->old_logs.level < CLUSTER_LEVEL_DATABASES ||
         (!rushes && !only_journal && !sim_chance(sim, sim->jobs->share)))
         return false;
-    if (!rushes && !only_journal && plain_pipeline_ask(sim, client))
+    bool goes_on = true;
+    uint32_t first = 0;
+    if (!rushes && !only_journal && sim->options.narrowing.rounds)
+        first = round_pipeline_ask(sim, client, &goes_on);
+    else if (!rushes && !only_journal)
+        goes_on = !plain_pipeline_ask(sim, client);
+    if (!goes_on)
         return true;
-    uint64_t count = rushes || sim_chance(sim, 700) ? 1 : sim_draw(sim, 2, JOBS_PIPELINE_MAX);
-    for (uint32_t i = 0; i < count && (most == 0 || sim->operations_asked < most);) {
+    uint64_t count =
+        rushes || sim_chance(sim, 700) ? first + 1 : sim_draw(sim, first + 2, JOBS_PIPELINE_MAX);
+    for (uint32_t i = first; i < count && (most == 0 || sim->operations_asked < most);) {
         const struct workload *workload =
             &workloads[sim_chance(sim, 500) ? sim->jobs->favourite
                                             : sim_draw(sim, 0, WORKLOAD_COUNT - 1)];

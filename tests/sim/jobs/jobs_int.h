@@ -299,6 +299,8 @@ void lists_fini(struct sim *sim);
 void lists_check(struct sim *sim);
 /* Sends the plain command with this index in a pipeline that only writes, or only reads. */
 void lists_pipeline_add(struct job *job, uint32_t index, bool writes);
+/* Sends plain appends, or a plain read, of any lists. */
+void lists_round_add(struct job *job, bool writes);
 
 void types_init(struct sim *sim);
 void types_fini(struct sim *sim);

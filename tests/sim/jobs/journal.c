@@ -103,7 +103,9 @@ static void put(struct job *job, uint32_t count)
         else
             job_add(job, "SET " JOURNAL_KEY " %u", i, i);
     }
-    job_send(job, count == 1 ? JOB_PLAIN : 0, put_ended);
+    unsigned several =
+        job->sim->options.narrowing.rounds ? JOB_PLAIN | JOB_EXEC : 0; /* No round has a script. */
+    job_send(job, count == 1 ? JOB_PLAIN : several, put_ended);
 }
 
 static void deletion_ended(struct job *job)

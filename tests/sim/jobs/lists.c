@@ -208,6 +208,28 @@ void lists_pipeline_add(struct job *job, uint32_t index, bool writes)
     job_send(job, JOB_PLAIN, ended);
 }
 
+/* Pipelines take the lists in any order, so two of them that cross each other close a cycle. Appends in MULTI are plain
+ * writes too, and they show a torn transaction better than an MSET does. */
+void lists_round_add(struct job *job, bool writes)
+{
+    const struct sim_options *options = &job->sim->options;
+    uint32_t count = sim_chance(job->sim, options->several_keys_share) ? 2 + job_draw(job, 2) : 1;
+    bool has_one_list =
+        sim_chance(job->sim, 500); /* Then a request on that list alone could come between. */
+    transaction_begin(job);
+    for (uint32_t i = 0, place = 0; i < count && writes; i++) {
+        place = i > 0 && has_one_list ? place : job_draw(job, LISTS_OPEN);
+        append_add(job, place);
+    }
+    if (!writes && count == 1)
+        job_add(job, "GET t:l%u", read_draw(job));
+    if (!writes && count > 1) {
+        uint32_t first = read_draw(job);
+        job_add(job, "MGET t:l%u t:l%u", first, read_draw(job));
+    }
+    job_send(job, JOB_PLAIN | (writes && count > 1 ? JOB_EXEC : 0), ended);
+}
+
 /* ---- At rest ---- */
 
 static void final_read(struct job *job)

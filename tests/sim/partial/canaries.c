@@ -23,6 +23,10 @@ static const struct {
     [CANARY_SET] = {.name = "SET", .words = "SET"},
     [CANARY_LARGE_SET] = {.name = "large SET", .words = "SET"},
     [CANARY_MSET] = {.name = "MSET", .words = "MSET"},
+    [CANARY_PIPELINE] = {.name = "pipeline", .words = "SET"},
+    [CANARY_PIPELINE_HEAD] = {.name = "first SET of a pipeline", .words = "SET"},
+    [CANARY_PIPELINE_BACK] = {.name = "backward pipeline", .words = "SET"},
+    [CANARY_SHARED_MSET] = {.name = "MSET of a shared key", .words = "MSET"},
     [CANARY_RPUSH] = {.name = "RPUSH", .words = "RPUSH"},
     [CANARY_PUBLISH] = {.name = "PUBLISH", .words = "PUBLISH"},
     [CANARY_TRACKING] = {"TRACKING", "HELLO 3\r\nCLIENT TRACKING ON BCAST PREFIX", CANARY_SET},
@@ -33,6 +37,19 @@ static const struct {
 static bool is_listener(const struct canary *canary)
 {
     return canary->kind >= CANARY_TRACKING;
+}
+
+static bool is_pipeline(enum canary_kind kind)
+{
+    return kind >= CANARY_PIPELINE && kind <= CANARY_PIPELINE_BACK;
+}
+
+/* Returns the shard of the second key. */
+static uint32_t second_group(const struct sim *sim, enum canary_kind kind, uint32_t group)
+{
+    if (kind == CANARY_PIPELINE_BACK)
+        return group > 1 ? group - 1 : sim->group_last;
+    return kind >= CANARY_MSET && kind <= CANARY_SHARED_MSET ? 1 + group % sim->group_last : group;
 }
 
 /* ---- Connections ---- */
@@ -56,7 +73,7 @@ static void canary_open(struct sim *sim, enum canary_kind kind, uint32_t router,
     *canary = (struct canary){
         .kind = kind,
         .router = router,
-        .groups = {group, kind == CANARY_MSET ? 1 + group % sim->group_last : group},
+        .groups = {group, kind == CANARY_PIPELINE_HEAD ? group : second_group(sim, kind, group)},
         .waits_since_us = BASE_NEVER};
     snprintf(canary->name, sizeof(canary->name), "%s on router %u for group %u", kinds[kind].name,
              router + 1, group);
@@ -73,7 +90,7 @@ void canaries_begin(struct sim *sim)
 {
     const struct partial_plan *plan = &sim->options.partial;
     enum canary_kind last = plan->has_subscriptions ? CANARY_SUBSCRIBE
-                            : plan->has_writes      ? CANARY_MSET
+                            : plan->has_writes      ? CANARY_SHARED_MSET
                                                     : CANARY_GET;
     sim->canaries = base_alloc_zero(sim->allocator, sizeof(*sim->canaries));
     for (uint32_t group = 1; group <= sim->group_last; group++)
@@ -108,7 +125,14 @@ static void key_write(const struct sim *sim, const struct canary *canary, uint32
 static void command_write(struct sim *sim, const struct canary *canary, struct base_builder *out)
 {
     base_builder_format(out, "%s", kinds[canary->kind].words);
-    key_write(sim, canary, canary->groups[0], out);
+    if (is_pipeline(canary->kind) || canary->kind == CANARY_SHARED_MSET) {
+        base_builder_format(out, " " JOBS_KEY_PREFIX "{%u}canaries 0%s",
+                            sim->canaries->tags[canary->groups[0]],
+                            is_pipeline(canary->kind) ? "\r\nSET" : "");
+        key_write(sim, canary, second_group(sim, canary->kind, canary->groups[0]), out);
+    } else {
+        key_write(sim, canary, canary->groups[0], out);
+    }
     if (canary->kind == CANARY_MSET) {
         base_builder_format(out, " 0");
         key_write(sim, canary, canary->groups[1], out);
@@ -123,6 +147,42 @@ static void command_write(struct sim *sim, const struct canary *canary, struct b
     base_builder_format(out, "\r\n");
 }
 
+static bool has_key_in(const struct txn_hold *hold, struct base_bytes command)
+{
+    struct txn_lock_want lock;
+    for (const struct txn_lock *at = NULL; txn_hold_next(hold, &at, &lock);) {
+        if (memmem(command.data, command.size, lock.key.data, lock.key.size) != NULL)
+            return true;
+    }
+    return false;
+}
+
+bool canary_is_held_up(struct sim *sim, const struct canary *canary)
+{
+    struct base_builder command = base_builder_empty(sim->allocator);
+    bool is_held_up = false;
+    if (canary->kind < CANARY_MSET || canary->kind > CANARY_SHARED_MSET)
+        return false;
+    for (size_t i = 0; i < 2; i++) {
+        const struct sim_host *leader =
+            &sim->hosts[sim->leaders[canary->groups[i]] - 1]; /* Or the last one. */
+        const struct shard_machine *machine = shard_node_machine(leader->node, canary->groups[i]);
+        const struct txn_prepared *at;
+        for (size_t k = 0;
+             machine != NULL &&
+             (at = txn_participant_prepared(shard_machine_participant(machine), k)) != NULL;
+             k++) {
+            if (partial_fault_spares(sim, canary->router, at->attempt.group))
+                continue;
+            if (command.size == 0)
+                command_write(sim, canary, &command);
+            is_held_up |= has_key_in(&at->hold, base_builder_bytes(&command));
+        }
+    }
+    base_builder_fini(&command);
+    return is_held_up;
+}
+
 static void canary_send(struct sim *sim, struct canary *canary)
 {
     struct sim_router *router = &sim->routers[canary->router];
@@ -130,6 +190,8 @@ static void canary_send(struct sim *sim, struct canary *canary)
     command_write(sim, canary, &out);
     canary->next_us = BASE_NEVER;
     canary->asked_us = sim->now_us;
+    canary->replies_left = is_pipeline(canary->kind) ? 2 : 0;
+    canary->has_failed = false;
     if (!is_listener(canary))
         canary->waits_since_us = base_earlier(canary->waits_since_us, sim->now_us);
     if (sim->trace)
@@ -175,12 +237,35 @@ static void note_served(struct sim *sim, struct canary *canary)
         listener->waits_since_us = base_earlier(listener->waits_since_us, sim->now_us);
 }
 
+static void note_failed(struct sim *sim, struct canary *canary, const struct resp_reply *reply)
+{
+    snprintf(canary->error, sizeof(canary->error), "%.*s", (int)reply->bytes.size,
+             (const char *)reply->bytes.data);
+    canary->failed_us = sim->now_us;
+    canary->has_failed = true;
+}
+
+static void pipeline_reply_take(struct sim *sim, struct canary *canary,
+                                const struct resp_reply *reply)
+{
+    uint32_t ignored = canary->kind == CANARY_PIPELINE_HEAD;
+    canary->replies_left--;
+    if (reply->type == '-' && canary->replies_left >= ignored)
+        note_failed(sim, canary, reply);
+    if (reply->type == '-' && canary->replies_left < 1 - ignored)
+        canary->second_failed_us = sim->now_us;
+    if (canary->replies_left == ignored && !canary->has_failed)
+        note_served(sim, canary);
+    if (canary->replies_left == 0)
+        canary->next_us = sim->now_us + sim_draw(sim, 1, PAUSE_US_MAX);
+}
+
 static void reply_take(struct sim *sim, struct canary *canary, const struct resp_reply *reply)
 {
-    if (reply->type == '-') {
-        snprintf(canary->error, sizeof(canary->error), "%.*s", (int)reply->bytes.size,
-                 (const char *)reply->bytes.data);
-        canary->failed_us = sim->now_us;
+    if (is_pipeline(canary->kind)) {
+        pipeline_reply_take(sim, canary, reply);
+    } else if (reply->type == '-') {
+        note_failed(sim, canary, reply);
         canary->next_us = sim->now_us + PAUSE_US_MAX / 10;
     } else if (!is_listener(canary)) {
         note_served(sim, canary);

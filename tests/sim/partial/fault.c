@@ -10,7 +10,6 @@ enum {
     RETRANSMIT_US = 200000,   /* The shortest timeout of Linux. It doubles with each try. */
     SILENCE_US_MAX = 5000000, /* As in lib/net/socket.c. */
     FIRST_ROUTER = SIM_NODES_MAX,
-    LOST_GROUP = 2,
 };
 
 /* ---- The beginning and the end ---- */
@@ -26,8 +25,11 @@ static void choose_nodes(struct sim *sim)
         return;
     }
     if (sim->options.partial.kind == PARTIAL_LOST_SHARD) {
-        fault->victim = sim->groups[LOST_GROUP].replicas[0].node - 1;
-        fault->other = sim->groups[LOST_GROUP].replicas[sim_draw(sim, 1, 2)].node - 1;
+        /* Group 1 orders the rounds. */
+        const struct cluster_map_group *lost =
+            &sim->groups[2 - sim->options.seed / PARTIAL_KIND_LAST % 2];
+        fault->victim = lost->replicas[0].node - 1;
+        fault->other = lost->replicas[sim_draw(sim, 1, 2)].node - 1;
         return;
     }
     uint32_t zones = sim->options.partial.kind == PARTIAL_ZONES_APART ? PARTIAL_ZONES : nodes;

@@ -101,7 +101,8 @@ void partial_plan_draw(struct sim_options *options)
     options->chaos_us = draw(&prng, 0, 2) == 0 ? LONG_FAULT_US : SHORT_FAULT_US;
     options->faults = options->partial.has_moves ? UINT64_C(1) << SIM_FAULT_moves : 0;
     options->wrong_clock_node = 0;
-    options->clients = 3; /* The usual clients bring their checkers of safety. */
+    options->crowd_count = 1; /* The canaries are too slow to make a crowd. */
+    options->clients = 3;     /* The usual clients bring their checkers of safety. */
     options->think_us_mean = 600000;
     options->value_size_max = 100;
     options->operations_max = options->partial.has_writes ? 0 : 1;

@@ -2,7 +2,7 @@
  * A cluster must serve while a link or a disk stays faulty. The cluster gets SETTLE_US after the fault begins, and again
  * after the fault ends. At all other times these checkers judge whatever the fault spares:
  *
- *   served    No request fails or waits longer than PAUSE_US_MAX, and moves end.
+ *   served    No request fails or waits longer than PAUSE_US_MAX, and moves end. A key that is locked in doubt excuses that.
  *   prompt    No client spends much of its time in slow requests.
  *   flapping  Each group changes its leader only a few times. This checker has a bound for the time of settling too.
  */
@@ -72,7 +72,8 @@ static bool is_spared(const struct run *run, const struct canary *canary)
         !partial_fault_spares(sim, 1 - canary->router, canary->groups[0]))
         return false;
     return partial_fault_spares(sim, canary->router, canary->groups[0]) &&
-           partial_fault_spares(sim, canary->router, canary->groups[1]);
+           partial_fault_spares(sim, canary->router, canary->groups[1]) &&
+           !canary_is_held_up(run->sim, canary);
 }
 
 static bool must_serve_all(const struct run *run)
@@ -93,6 +94,12 @@ static void check_served(struct run *run)
     const struct phase *phase = &run->phase;
     for (uint32_t i = 0; i < sim->canaries->count; i++) {
         const struct canary *canary = &sim->canaries->list[i];
+        /* It must wait for the first command of its pipeline, but it must not fail with that. */
+        if (phase->is_settled && canary->second_failed_us > phase->from_us &&
+            partial_fault_spares(sim, canary->router, canary->groups[1]) &&
+            !canary_is_held_up(sim, canary))
+            sim_miss(sim, "served", "%s, phase %s: the second SET of %s gets -%s", fault_name(run),
+                     phase->name, canary->name, canary->error);
         if (!is_spared(run, canary))
             continue;
         run->second_wait_us =

@@ -121,6 +121,10 @@ SCENARIOS = {
         ("LOCKED_EXPIRY_DUE", "a_locked_key_that_expires_waits_for_the_lock", "next_expiry_ms"),
         ("OVERDUE_KEY_SHARED", "no_new_reader_locks_a_key_that_is_due", "TXN_PREPARE_AGAIN"),
     ],
+    "shard:machine/txn/passing_test": [
+        ("ROUND_PASSED_BY_LATE", "a_read_passes_only_a_part_that_came_after_it", "misses a round"),
+        ("ROUND_PASSED_BY_MANY", "a_read_of_two_keys_passes_no_part", "without the round"),
+    ],
     "shard:machine/locks/stages_test": [
         ("PATTERN_LETS_EXPIRE", "no_key_of_a_pattern_expires_and_its_vnodes_stay", "the wrong keys have expired"),
         ("STAGE_COMMIT_UNCHECKED", "only_an_open_and_whole_stage_commits", "CHECK_FAILS"),

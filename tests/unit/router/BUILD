@@ -230,6 +230,14 @@ cc_library(
 ]
 
 torc_unit_test(
+    name = "transaction/commit/round_test",
+    deps = [
+        ":routed",
+        "//router/transaction",
+    ],
+)
+
+torc_unit_test(
     name = "settings/at_once_test",
     srcs = [
         "command/cluster/listed.h",

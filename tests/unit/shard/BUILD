@@ -76,6 +76,7 @@ torc_unit_test(
             "//tests/lib:counting",
             "//tests/lib:trio",
             "//tests/lib:long",
+            "//tests/lib:round_steps",
             "//tests/lib:trio_map",
             "//tests/lib:trio_old",
             "//tests/lib:trio_txn",
@@ -163,6 +164,32 @@ torc_unit_test(
         "//shard/leader",
         "//shard/machine",
         "//tests/lib:machine_fixture",
+    ],
+)
+
+torc_unit_test(
+    name = "leader/rounds_test",
+    deps = [
+        "//tests/lib:round_steps",
+        "//tests/lib:trio_txn",
+    ],
+)
+
+torc_unit_test(
+    name = "machine/txn/passing_test",
+    deps = [
+        "//tests/lib:machine_fixture",
+        "//tests/lib:round_steps",
+    ],
+)
+
+torc_unit_test(
+    name = "machine/txn/rounds_test",
+    deps = [
+        "//ring",
+        "//shard/snapshot",
+        "//tests/lib:machine_fixture",
+        "//tests/lib:round_steps",
     ],
 )
 

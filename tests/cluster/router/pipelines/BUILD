@@ -19,3 +19,8 @@ torc_python_test(
     script = "order.py",
     with_cluster = True,
 )
+
+torc_python_test(
+    name = "rounds_test",
+    script = "rounds.py",
+)

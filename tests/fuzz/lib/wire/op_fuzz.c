@@ -32,12 +32,13 @@ static void op_verify(const struct wire_request *request, const struct wire_op *
     bool leaders = info->kind >= WIRE_KIND_UPKEEP;
     TORC_ASSERT(leaders == internal);
     bool walk = info->kind == WIRE_KIND_WALK || info->kind == WIRE_KIND_FEED;
-    TORC_ASSERT((!leaders && !walk) == (op->key.size > 0));
+    bool round = info->kind == WIRE_KIND_ROUND;
+    TORC_ASSERT((!leaders && !walk && !round) == (op->key.size > 0));
     if (op->type == WIRE_OP_PUT && op->condition == WIRE_IF_VALUE)
         TORC_ASSERT(op->a <= op->value.size);
     if (op->condition > WIRE_IF_VALUE)
         TORC_ASSERT(op->type == WIRE_OP_EXPIRE);
-    if (!internal && op->type != WIRE_OP_LOAD)
+    if (!internal && !round && op->type != WIRE_OP_LOAD)
         TORC_ASSERT(op->value.size <= 2 * limits.value_size_max);
 }
 
@@ -56,8 +57,9 @@ static size_t request_verify(struct base_bytes bytes)
     size_t capacity = request.encoded.size;
     uint8_t *again = malloc(capacity);
     TORC_ASSERT(again != NULL);
-    size_t size = wire_request_begin(again, capacity, request.client, request.number,
-                                     request.last_time, request.flags);
+    size_t size =
+        wire_request_begin(again, capacity, request.client, request.number, request.last_time,
+                           request.passes_parts ? WIRE_REQUEST_PASSES_PARTS : request.flags);
     struct wire_op op;
     uint16_t count = 0;
     for (size_t cursor = 0; wire_op_next(&request, &cursor, &op); count++) {

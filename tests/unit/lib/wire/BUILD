@@ -51,6 +51,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "round_test",
+    deps = ["//tests/lib:round_steps"],
+)
+
+torc_unit_test(
     name = "skim_test",
     deps = ["//lib/wire:skim"],
 )

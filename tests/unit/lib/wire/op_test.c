@@ -294,6 +294,10 @@ Test(op, conditions_and_times_fit_their_type)
 static unsigned flags_of(enum wire_op_type type)
 {
     switch (type) {
+    case WIRE_OP_GET:
+    case WIRE_OP_GET_RANGE:
+    case WIRE_OP_ADD_DECIMAL:
+        return WIRE_OP_SMALL;
     case WIRE_OP_PUT:
         return WIRE_OP_RETURN_OLD | WIRE_OP_DRAINS;
     case WIRE_OP_DELETE:
@@ -753,7 +757,9 @@ Test(op, fields_out_of_range_are_refused)
     cr_assert_eq(build_read(&built, &request), TORC_OK);
     for (unsigned bit = 0; bit < 8; bit++) {
         built.bytes[1] = (uint8_t)(1u << bit);
-        cr_assert_eq(build_read(&built, &request), TORC_MALFORMED, "flag %u", bit);
+        cr_assert_eq(build_read(&built, &request),
+                     built.bytes[1] == WIRE_REQUEST_PASSES_PARTS ? TORC_OK : TORC_MALFORMED,
+                     "flag %u", bit);
     }
     built.bytes[1] = 0;
     for (size_t at = 6; at < 8; at++) {

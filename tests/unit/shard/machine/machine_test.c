@@ -395,7 +395,7 @@ Test(machine, unknown_rows_are_newer)
         store_batch_clear(fixture.batch);
         enum torc_status status =
             shard_machine_open(&fixture.config, fixture.kv, fixture.allocator, &machine);
-        bool known = letter != 0 && strchr("abcfhijklmnoprstuvxyz", letter) != NULL;
+        bool known = letter != 0 && strchr("abcefghijklmnoprstuvxyz", letter) != NULL;
         cr_assert_eq(status == TORC_NEWER, !known, "%d", letter);
         shard_machine_close(machine);
         fixture_fini(&fixture);

@@ -10,6 +10,7 @@ torc_unit_test(
     deps = [
         "//admin/data/cut:instant",
         "//ring",
+        "//tests/lib:round_steps",
         "//tests/lib:trio_map",
     ],
 )

@@ -8,9 +8,10 @@
 #include "lib/base/key.h"
 #include "ring/token.h"
 #include "lib/base/version.h"
+#include "tests/lib/round_steps.h"
 #include "tests/lib/trio_map.h"
 
-enum { SHARDS = 3, HOLD_MS = 20, STEPS = TORC__WIRE__BACKUP__STEP__END + 1 };
+enum { SHARDS = 3, HOLD_MS = 20, STEPS = TORC__WIRE__BACKUP__STEP__DRAIN + 1 };
 
 static struct trio *trio;
 static struct admin_instant *instant;
@@ -227,4 +228,25 @@ Test(admin_instant, a_long_commit_skips_the_try)
     cr_assert(take(false) == ADMIN_CUT_LONG_COMMIT && sent[TORC__WIRE__BACKUP__STEP__HOLD] > 0);
     trio_run(trio, 3000);
     cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
+}
+
+/* The router is dead, so the part stays until its leader has asked about it. */
+Test(admin_instant, no_node_holds_before_all_parts_of_rounds_have_gone)
+{
+    const struct wire_op put = {.type = WIRE_OP_PUT, .key = base_bytes_text("key")};
+    uint32_t group = trio_group_of(trio, "key");
+    const struct round_step prepare =
+        round_step_prepare((struct round_name){1, 1, 1}, group, &put, 1);
+    struct trio_answer answer;
+    cr_assert(trio_request_ops(trio, trio_leader(trio, group), 1, prepare.ops, 2, 500, &answer));
+    cr_assert(answer.status == WIRE_DONE && answer.size == 0);
+    for (begin(true); now_us < (ROUND_STEP_PATIENCE_MS - 50) * 1000;)
+        cr_assert(step() && sent[TORC__WIRE__BACKUP__STEP__HOLD] == 0);
+    cr_assert_eq(conclude(), ADMIN_CUT_TAKEN, "%s", result->failure);
+}
+
+Test(admin_instant, a_node_that_does_not_drain_fails_the_try_before_any_hold)
+{
+    lost_step = TORC__WIRE__BACKUP__STEP__DRAIN;
+    cr_assert(take(true) == ADMIN_CUT_FAILED && sent[TORC__WIRE__BACKUP__STEP__HOLD] == 0);
 }

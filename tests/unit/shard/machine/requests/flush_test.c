@@ -4,6 +4,7 @@
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/base/prng.h"
+#include "lib/base/version.h"
 #include "lib/wire/cover.h"
 #include "ring/token.h"
 #include "shard/machine/expiry/purge.h"
@@ -422,5 +423,59 @@ TEST_BODY(flush, random_steps_agree_with_a_dictionary, set_up, tear_down)
             cr_assert_eq(count_keys((uint8_t)database, WIRE_COUNT_KEPT), keys, "step %u", step);
             cr_assert_eq(count_keys((uint8_t)database, 7), keys, "step %u", step);
         }
+    }
+}
+
+/* ---- A flush or swap that is prepared ---- */
+
+/* Returns a bit for each of the databases 0 to 3 whose keys are held, and commits. A restart changes nothing. */
+static unsigned databases_held_by(const struct wire_op *ops, size_t count)
+{
+    static struct txn_attempt next = {9, {3, 1, 1}, 0};
+    unsigned held[2] = {0, 0};
+    next.counter++;
+    fixture_prepare(&fixture, &next, ops, count);
+    apply();
+    for (size_t i = 0; i < 2; i++, fixture_reopen(&fixture)) {
+        for (uint8_t database = 0; database < 4; database++) {
+            uint8_t key[KEY_SIZE];
+            const struct wire_op get = in_database(op_get("k"), database, key);
+            bool is_held = fixture_read(&fixture, &get, 1, &(struct wire_answer){0}) == TORC_BUSY;
+            held[i] |= (unsigned)is_held << database;
+        }
+    }
+    cr_assert_eq(held[0], held[1]);
+    for (uint8_t database = 0; database < 4; database++) {
+        uint8_t key[KEY_SIZE];
+        if ((held[0] >> database & 1) == 0)
+            fixture_do_op(&fixture, in_database(op_add("k", 1), database, key));
+    }
+    fixture_commit(&fixture, &next);
+    apply();
+    return held[0];
+}
+
+Test(flush_scope, a_prepared_flush_or_swap_holds_only_its_databases, .init = set_up,
+     .fini = tear_down)
+{
+    uint8_t keys[VNODES][BASE_KEY_TABLE_SIZE], key[KEY_SIZE];
+    struct wire_op swaps[VNODES];
+    for (uint64_t i = 0; i < VNODES; i++)
+        swaps[i] =
+            (struct wire_op){.type = WIRE_OP_SWAP,
+                             .a = 1,
+                             .b = 2,
+                             .key = base_key_table_write(keys[i], i << (64 - FIXTURE_VNODE_BITS))};
+    fixture.level = CLUSTER_LEVEL_SAFE - 1;
+    cr_assert_eq(databases_held_by((struct wire_op[]){op_flush(1)}, 1), 0xf);
+    fixture.level = TORC_LEVEL_MAX;
+    cr_assert_eq(databases_held_by((struct wire_op[]){op_flush(BASE_ALL_DATABASES)}, 1), 0xf);
+    cr_assert_eq(databases_held_by((struct wire_op[]){op_flush(1)}, 1), 0x2);
+    cr_assert_eq(databases_held_by(swaps, VNODES), 0x6);
+    cr_assert_eq(databases_held_by((struct wire_op[]){op_flush(2)}, 1), 0x4);
+    for (uint8_t database = 0; database < 4; database++) {
+        const struct wire_result sum =
+            fixture_do_op(&fixture, in_database(op_add("k", 0), database, key));
+        cr_assert_eq(sum.number, ((uint64_t[]){3, 2, 0, 3})[database]);
     }
 }

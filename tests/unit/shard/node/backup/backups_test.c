@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/key.h"
+#include "tests/lib/round_steps.h"
 #include "tests/lib/trio_map.h"
 
 static struct trio *trio;
@@ -179,4 +180,36 @@ Test(node_backups, a_cut_that_yields_leaves_long_transactions_alone)
     yields = true;
     cr_assert(STEP(3, HOLD) && STEP(3, RELEASE));
     cr_assert(!opens_stage(2, future, 300));
+}
+
+/* False: the leader has refused the round's part. */
+static bool prepares(uint64_t number)
+{
+    const struct wire_op put = {.type = WIRE_OP_PUT, .key = base_bytes_text("key")};
+    const struct round_step step =
+        round_step_prepare((struct round_name){1, number, 1}, 1, &put, 1);
+    struct trio_answer answer;
+    cr_assert(trio_request_ops(trio, leader, number, step.ops, step.count, 500, &answer));
+    cr_assert_eq(answer.status, WIRE_DONE);
+    return answer.size == 0;
+}
+
+Test(node_backups, no_view_has_a_part_of_a_round)
+{
+    cr_assert(prepares(1) && !STEP(1, HOLD));
+    cr_assert(!STEP(2, DRAIN) && trio_result(trio)->status == TORC_BUSY);
+    cr_assert_not(prepares(2));
+    trio_run(trio, 2 * ROUND_STEP_PATIENCE_MS);
+    cr_assert(STEP(2, DRAIN) && !prepares(3));
+    cr_assert(STEP(2, HOLD) && STEP(2, RELEASE) && prepares(4));
+}
+
+/* A tool that gives up or dies stops no rounds for long. */
+Test(node_backups, a_drain_ends_with_its_try_or_by_itself)
+{
+    cr_assert(STEP(1, DRAIN) && !prepares(1));
+    trio_run(trio, 1100);
+    cr_assert(prepares(2) && !STEP(2, DRAIN));
+    (void)STEP(2, END);
+    cr_assert(prepares(3));
 }

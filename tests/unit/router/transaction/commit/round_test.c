@@ -1,0 +1,292 @@
+/* Rounds on three shards that can fail one by one. Shard 1 orders while it answers. Each key begins with the value 0. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "router/transaction/state/transaction.h"
+#include "tests/unit/router/routed.h"
+
+#define THEN "\r\n"
+
+static void begin(void)
+{
+    routed_begin_apart();
+    struct router_config config = *router_config_of(routed.router);
+    config.client_inflight_max = 16;
+    config.courier.inflight_max = 64;
+    router_reconfigure(routed.router, &config);
+    router_transactions_of(routed.router)->crowded_until_us = BASE_NEVER;
+}
+
+/* Every round ends in all shards. */
+static void end(void)
+{
+    routed_run(2500);
+    for (uint32_t shard = 1; shard <= TRIO_TXN_GROUPS; shard++) {
+        if (trio_node(routed.trio, shard) != NULL)
+            cr_assert(trio_txn_rows(routed.trio, shard, shard, 'e') == 0 &&
+                      trio_txn_rows(routed.trio, shard, shard, 'g') == 0);
+    }
+    routed_end();
+}
+
+TestSuite(round, .init = begin, .fini = end);
+
+/* Returns all that the client gets in this time, or else what it gets next. */
+static const char *replies_within(uint32_t client, uint64_t ms)
+{
+    routed_run(ms);
+    return routed_await(client);
+}
+
+#define EXPECT_WITHIN(client, ms, text)                                                            \
+    do {                                                                                           \
+        uint64_t until_ms = trio_now_ms(routed.trio) + (ms);                                       \
+        const char *got = replies_within(client, ms);                                              \
+        cr_assert_str_eq(got, text);                                                               \
+        cr_assert_eq(trio_now_ms(routed.trio), until_ms);                                          \
+    } while (0)
+
+static void expect_ask(const char *line, const char *reply)
+{
+    routed_send(2, line);
+    EXPECT_WITHIN(2, 20, reply);
+}
+
+/* Kills the shard's node, and lets the router notice that. */
+static void shard_kill(uint32_t shard)
+{
+    trio_kill(routed.trio, shard);
+    routed_send(2, shard == 1 ? "GET $1" : "GET $3");
+    EXPECT_ERROR(2);
+}
+
+Test(round, pipelines_and_transactions_of_several_clients_share_a_round)
+{
+    routed_send(0, "INCR $1" THEN "SET $2 word" THEN "INCR $2" THEN "GET $1" THEN "INCR $3");
+    routed_send(1, "MSET $1 7 $3 7");
+    EXPECT_WITHIN(0, 20,
+                  ":1\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$1\r\n1\r\n:1\r\n");
+    EXPECT_REPLY(1, "+OK\r\n");
+    cr_assert(routed.router->stats.rounds == 1 && routed.router->stats.round_cuts == 0);
+    expect_ask("MULTI" THEN "INCR $3" THEN "INCR $1" THEN "EXEC",
+               "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:8\r\n:8\r\n");
+    cr_assert_eq(routed.router->stats.rounds, 2);
+    cr_assert_eq(trio_txn_rows(routed.trio, 1, 1, 'g'), 1, "the second round removes the first");
+}
+
+/* Database 1 gets each line in a pipeline that may be a round, and database 2 in one that may not. */
+Test(round, commands_reply_as_they_do_without_a_round)
+{
+    static const char *const lines[] = {
+        "SET $2 a EX 100" THEN "APPEND $2 b" THEN "GETSET $2 1.5" THEN "TTL $2",
+        "INCRBYFLOAT $2 1" THEN "SETNX $2 c" THEN "STRLEN $2" THEN "GETRANGE $2 0 0",
+        "SET $2 d XX GET" THEN "SETBIT $2 7 1" THEN "GET $2" THEN "EXPIRE $2 -1" THEN "EXISTS $2",
+        "RPUSH $2 a b" THEN "LPUSH $2 c d e f" THEN "LLEN $2" THEN "GET $2",
+        "LRANGE $2 0 -1" THEN "LSET $2 9 x" THEN "TYPE $2" THEN "DEL $2" THEN "RPUSHX $2 a",
+        "HSET $2 f 1" THEN "HINCRBY $2 f 2" THEN "HGET $2 f" THEN "HDEL $2 f" THEN "TYPE $2",
+        "ZADD $2 1 a 2 b" THEN "ZINCRBY $2 5 a" THEN "ZRANK $2 a" THEN "UNLINK $2",
+        "XADD $2 1-1 f v" THEN "XADD $2 1-1 f v" THEN "XLEN $2" THEN "PING" THEN "SET $2",
+        "SADD {$2}s a b c" THEN "SISMEMBER {$2}s a" THEN "SREM {$2}s a" THEN "SCARD {$2}s",
+    };
+    char text[256], replies[256];
+    expect_ask("SWAPDB 1 3", "+OK\r\n");
+    cr_assert_str_eq(routed_ask(0, "SELECT 1"), "+OK\r\n");
+    cr_assert_str_eq(routed_ask(1, "SELECT 2"), "+OK\r\n");
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        snprintf(text, sizeof(text), "INCR $1" THEN "%s" THEN "INCR $3", lines[i]);
+        router_transactions_of(routed.router)->crowded_until_us = 0;
+        routed_send(1, text);
+        snprintf(replies, sizeof(replies), "%s", replies_within(1, 50));
+        router_transactions_of(routed.router)->crowded_until_us = BASE_NEVER;
+        routed_send(0, text);
+        EXPECT_WITHIN(0, 50, replies);
+    }
+    cr_assert_geq(routed.router->stats.rounds, 5);
+}
+
+Test(round, a_lone_client_commits_without_a_round_and_a_crowd_with_one)
+{
+    struct router_config config = *router_config_of(routed.router);
+    router_transactions_of(routed.router)->crowded_until_us = 0;
+    config.crowd_count = 2;
+    router_reconfigure(routed.router, &config);
+    expect_ask("INCR $1" THEN "INCR $2", ":1\r\n:1\r\n");
+    cr_assert_eq(routed.router->stats.rounds, 0);
+    for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
+        routed_send(client, "SET $1 1" THEN "SET $2 1");
+    for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
+        EXPECT_WITHIN(client, 30, "+OK\r\n+OK\r\n");
+    cr_assert_gt(routed.router->stats.rounds, 0);
+}
+
+/* A transaction keeps the key of shard 2 locked while it waits for shard 3. */
+Test(round, a_cut_takes_the_later_commands_of_its_connection_along)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(2, "MSET $3 100 $2 100");
+    routed_run(10);
+    all->crowded_until_us = BASE_NEVER;
+    routed_send(0, "INCR $1" THEN "INCR $2" THEN "INCR $1");
+    routed_send(1, "INCRBY $1 10" THEN "INCRBY {$2}other 10");
+    EXPECT_WITHIN(1, 20, ":11\r\n:10\r\n");
+    EXPECT_REPLY(0, ":1\r\n");
+    cr_assert_str_eq(routed_ask(1, "GET $1"), "$2\r\n11\r\n");
+    trio_disk_hold(routed.trio, 3, false);
+    EXPECT_WITHIN(0, 50, ":101\r\n:12\r\n");
+    cr_assert_eq(routed.router->stats.round_cuts, 1);
+}
+
+Test(round, a_shard_that_prepares_late_is_cut)
+{
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(0, "INCR $1" THEN "INCR $3" THEN "INCR $2");
+    routed_send(1, "INCR $2" THEN "INCR $1");
+    EXPECT_WITHIN(1, 300, ":1\r\n:2\r\n");
+    EXPECT_REPLY(0, ":1\r\n");
+    trio_disk_hold(routed.trio, 3, false);
+    EXPECT_WITHIN(0, 50, ":1\r\n:2\r\n");
+}
+
+/* Runs until the shard has such a row. */
+static void run_until_row(uint32_t shard, char letter)
+{
+    for (int ms = 0; trio_txn_rows(routed.trio, shard, shard, letter) == 0; ms++) {
+        cr_assert_lt(ms, 100);
+        routed_run(1);
+    }
+}
+
+Test(round, a_shard_that_is_lost_after_its_prepare_fails_only_its_commands_and_runs_them_later)
+{
+    routed_send(0, "INCR $2" THEN "INCR $3");
+    routed_send(1, "INCR $2" THEN "INCR $1");
+    run_until_row(1, 'g');
+    trio_kill(routed.trio, 3);
+    EXPECT_WITHIN(1, 300, ":2\r\n:1\r\n");
+    EXPECT_REPLY(0, ":1\r\n");
+    cr_assert_eq(strncmp(routed_await(0), "-UNKNOWN", 8), 0);
+    trio_start(routed.trio, 3);
+    routed_run(3000);
+    cr_assert_str_eq(routed_ask(2, "GET $3"), "$1\r\n1\r\n");
+}
+
+Test(round, a_decision_in_doubt_is_unknown_and_takes_effect_in_all_shards)
+{
+    routed_send(0, "MSET $2 1 $3 1");
+    run_until_row(1, 'g');
+    routed.holds_replies = true;
+    cr_assert_eq(strncmp(routed_await(0), "-UNKNOWN", 8), 0);
+    routed.holds_replies = false;
+    routed_run(1000);
+    expect_ask("MGET $2 $3", "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+/* The shards have asked about their parts meanwhile, so the round gets no place. */
+Test(round, the_commands_of_a_denied_round_go_again_and_run_once)
+{
+    routed_send(0, "INCR $2" THEN "INCR $3");
+    run_until_row(3, 'e');
+    routed_hold_network(&routed.holds_requests, 700);
+    cr_assert_eq(trio_txn_rows(routed.trio, 3, 3, 'e'), 0);
+    EXPECT_WITHIN(0, 100, ":1\r\n:1\r\n");
+}
+
+Test(round, a_flush_and_a_swap_wait_for_the_parts)
+{
+    for (int swaps = 0; swaps < 2; swaps++) {
+        routed_send(0, "MSET $2 1 $3 1");
+        run_until_row(3, 'e');
+        routed_send(1, swaps ? "SWAPDB 0 1" : "FLUSHDB");
+        routed_hold_network(&routed.holds_replies, 50);
+        EXPECT_REPLY(0, "+OK\r\n");
+        EXPECT_REPLY(1, "+OK\r\n");
+        cr_assert_str_eq(routed_ask(1, "EXISTS $2 $3"), ":0\r\n");
+    }
+}
+
+Test(round, a_client_that_leaves_stops_no_round)
+{
+    routed_send(0, "INCR $2" THEN "INCR $3");
+    routed_send(1, "INCR {$3}other" THEN "INCR $1");
+    run_until_row(3, 'e');
+    router_connection_closed(routed.router, 0);
+    EXPECT_WITHIN(1, 20, ":1\r\n:1\r\n");
+    expect_ask("MGET $2 $3", "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+Test(round_life, a_router_that_ends_frees_its_rounds)
+{
+    for (uint64_t ms = 1; ms <= 7; ms += 2) {
+        begin();
+        routed_send(0, "INCR $2" THEN "INCR $3");
+        routed_run(ms);
+        routed_end();
+    }
+}
+
+Test(round, the_next_shard_orders_while_the_first_is_silent)
+{
+    shard_kill(1);
+    expect_ask("INCR $3" THEN "INCR $2", ":1\r\n:1\r\n");
+    cr_assert(routed.router->stats.rounds == 1 && trio_txn_rows(routed.trio, 2, 2, 'g') == 1);
+}
+
+/* ---- Large values ---- */
+
+enum { LARGE_SIZE = 6000 };
+
+/* The router has seen no large reply on connection 0. Returns the reply to a GET of the key. */
+static const char *make_key_2_large(void)
+{
+    static char reply[LARGE_SIZE + 16];
+    routed_send(2, "EVAL \"redis.call('set', KEYS[1], string.rep('0', 6000))\" 1 $2");
+    EXPECT_REPLY(2, "$-1\r\n");
+    snprintf(reply, sizeof(reply), "$%d\r\n%0*d\r\n", LARGE_SIZE, LARGE_SIZE, 0);
+    return reply;
+}
+
+/* The shard refuses its whole part. The later GET must not be sent in a round again. */
+Test(round, a_pipeline_leaves_the_rounds_at_its_first_large_value)
+{
+    static char replies[2 * LARGE_SIZE + 64];
+    const char *value = make_key_2_large();
+    snprintf(replies, sizeof(replies), ":1\r\n%s:2\r\n%s:3\r\n", value, value);
+    routed_send(0, "INCR $1" THEN "GET $2" THEN "INCR $1" THEN "GET $2" THEN "INCR $1");
+    EXPECT_WITHIN(0, 60, replies);
+    cr_assert_eq(routed.router->stats.rounds, 1);
+}
+
+Test(round, without_a_round_a_large_value_makes_the_batch_go_again_and_write_once)
+{
+    static char replies[LARGE_SIZE + 64];
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    expect_ask("INCR $1" THEN "GET $2", ":1\r\n$1\r\n0\r\n");
+    snprintf(replies, sizeof(replies), ":2\r\n%s", make_key_2_large());
+    routed_send(0, "INCR $1" THEN "GET $2");
+    EXPECT_WITHIN(0, 60, replies);
+    cr_assert(all->retries[ROUTER_RETRY_LARGE_VALUES] == 1 && routed.router->stats.rounds == 0);
+}
+
+/* ---- A dead shard ---- */
+
+#define SCRIPT "EVAL \"return redis.call('incr', KEYS[1])\" 1 "
+
+Test(round, a_dead_shard_fails_only_its_own_commands)
+{
+    shard_kill(3);
+    routed_send(0, SCRIPT "$1" THEN SCRIPT "$2" THEN SCRIPT "$3");
+    EXPECT_WITHIN(0, 50, ":1\r\n:1\r\n");
+    EXPECT_ERROR(0);
+    routed_send(0, "EVAL \"redis.call('get', KEYS[2]) redis.call('incr', KEYS[1])\" 2 $1 $3");
+    routed_send(1, SCRIPT "$1");
+    EXPECT_WITHIN(1, 50, ":2\r\n");
+    EXPECT_ERROR(0);
+    routed_send(0, "MSET $1 9 $3 9");
+    routed_send(1, "MSET $2 5 $1 5");
+    EXPECT_WITHIN(1, 50, "+OK\r\n");
+    EXPECT_ERROR(0);
+}

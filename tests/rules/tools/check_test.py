@@ -81,7 +81,7 @@ SAMPLES = {
             at_levels("router/x.c", "if (map->feature_level < CLUSTER_LEVEL_OLD)\n"),
             at_levels("admin/x.h", "/* From CLUSTER_LEVEL_LAST on. */\n"),
             at_levels("shard/node/x.c", "if (map->feature_level >= 2)\n"),
-            at_levels("tests/sim/x.c", "map.feature_level = CLUSTER_LEVEL_OLD;\n"),
+            at_levels("tests/golden/x.c", "map.feature_level = CLUSTER_LEVEL_OLD;\n"),
         ],
     ),
     "versions": (

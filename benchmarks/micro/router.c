@@ -157,6 +157,8 @@ static void *begin(const struct base_allocator *allocator, const char *folder, u
         .transaction_size_max = 256 << 20,
         .script_memory_max = 256 << 20,
         .databases = 16,
+        /* tests/cost/instructions counts the batches of the strict order. */
+        .pipeline_order = ROUTER_ORDER_KEYS,
         .script_time_max_ms = 5000,
         .version = "1",
         .run_id = "0",
@@ -207,6 +209,7 @@ static void end(void *context)
 
 const struct part parts_router[] = {
     {"router: a SET, its request and its answer", 1, begin, run, end},
-    {"router: a SET, its request and its answer, 16 together", 16, begin, run, end},
+    {"router: a SET, its request and its answer, 16 together in the order keys", 16, begin, run,
+     end},
     {NULL, 0, NULL, NULL, NULL},
 };

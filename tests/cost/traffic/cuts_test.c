@@ -4,7 +4,7 @@
 
 enum { SET_MS_MAX = 8 }; /* Without cuts. */
 
-/* All nodes are asked at once, so the pause is one round trip, and each node gets five small questions. */
+/* All nodes are asked at once, so the pause is one round trip, and each node gets six small questions. */
 Test(traffic_cuts, the_pause_does_not_grow_with_the_cluster)
 {
     for (uint32_t nodes = 3; nodes <= 24; nodes *= 8) {
@@ -12,7 +12,7 @@ Test(traffic_cuts, the_pause_does_not_grow_with_the_cluster)
             &(struct traffic_cuts_setup){.node_count = nodes, .seconds = 2, .interval_ms = 1000});
         cr_assert(found.tries == 2 && found.taken == 2);
         cr_assert_eq(found.pause_ms_max, 2);
-        cr_assert_leq(found.messages, found.taken * nodes * 5 * 2);
+        cr_assert_leq(found.messages, found.taken * nodes * 6 * 2);
         cr_assert_leq(found.bytes, found.taken * nodes * 2500);
         cr_assert_leq(found.max_ms, SET_MS_MAX + 2);
     }

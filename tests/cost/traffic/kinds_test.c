@@ -18,7 +18,8 @@ Test(traffic_kinds, work_on_twelve_nodes_concerns_only_its_shards)
         double steps = (double)work[kind].counts.arrived[WIRE_TYPE_TRANSACTION];
         double commits = (double)work[kind].commits;
         double messages = (double)work[kind].counts.messages / (double)work[kind].operations;
-        cr_expect_eq(commits > 0, kind == TRAFFIC_MULTI || kind == TRAFFIC_SCRIPT, "%s", name);
+        /* The MULTIs go in rounds, for which leaders send each other nothing. */
+        cr_expect_eq(commits > 0, kind == TRAFFIC_SCRIPT, "%s", name);
         cr_expect(steps >= 4 * commits && steps <= 4.5 * commits,
                   "%s: %.0f messages for %.0f commits", name, steps, commits);
         cr_expect_leq(messages, messages_max[kind], "%s: %.2f messages", name, messages);

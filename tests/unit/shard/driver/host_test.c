@@ -204,10 +204,13 @@ static void send_first_map(const struct process *process, const struct endpoint 
     for (size_t i = 0; i < 2; i++)
         snprintf(map.nodes[2 * i].address, CLUSTER_ADDRESS_SIZE, "%s", net_address(peers[i].net));
     init.map = simple_map_message(&map);
-    cr_assert_eq(net_client_call(client, WIRE_TYPE_INIT, &init.base, base_bytes_of(NULL, 0),
-                                 WIRE_TYPE_RESULT, CALL_MS, &answer, &body),
-                 TORC_OK);
-    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
+    const Torc__Wire__Result *result;
+    do { /* The node is busy until it has marked its data with the map's level. */
+        cr_assert_eq(net_client_call(client, WIRE_TYPE_INIT, &init.base, base_bytes_of(NULL, 0),
+                                     WIRE_TYPE_RESULT, CALL_MS, &answer, &body),
+                     TORC_OK);
+        result = (const Torc__Wire__Result *)body;
+    } while (result->status == TORC_BUSY);
     cr_assert_eq(result->status, TORC_OK, "%s", result->text);
     torc__wire__map__free_unpacked(init.map, NULL);
     cluster_map_fini(&map);

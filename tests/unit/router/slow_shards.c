@@ -7,7 +7,6 @@
 #include "lib/wire/bundle.h"
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
-#include "lib/wire/bundle.h"
 #include "lib/wire/waits.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"

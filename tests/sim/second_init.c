@@ -67,9 +67,13 @@ void second_init_refused(struct sim *sim)
         sim_run_until(sim, sim->now_us + STEP_US);
     }
     make_single_map(sim, host, &second);
-    map_send_first(sim, host->index, &second);
+    /* `init` asks again. A node takes no map before it has marked its data with the map's level, so
+     * a single message would get nowhere even if the node had not noticed the cluster. */
+    for (deadline_us = sim->now_us + ANSWERED_US; sim->now_us < deadline_us;) {
+        map_send_first(sim, host->index, &second);
+        sim_run_until(sim, sim->now_us + STEP_US);
+    }
     cluster_map_fini(&second);
-    sim_run_until(sim, sim->now_us + ANSWERED_US);
     if (shard_node_map(host->node)->version > 0)
         sim_fail(sim, "birth", "node %u became a second cluster with the same id", host->id);
     sim->coverage->second_inits_refused++;

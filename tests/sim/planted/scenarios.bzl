@@ -77,6 +77,9 @@ SCENARIOS = {
     "shard:node/core/map_test": [
         ("OLD_MAP_TAKEN", "a_peers_map_is_looked_at", "version) == (known + 1)"),
     ],
+    "shard:node/backup/backups_test": [
+        ("BACKUP_CUTS_ROUND", "no_view_has_a_part_of_a_round", "the view has a part of a round"),
+    ],
     "shard:node/health/room_test": [
         ("DELETES_REFUSED", "reads_and_deletes_go_on", "== (WIRE_DONE)"),
     ],
@@ -165,7 +168,7 @@ SCENARIOS = {
     "shard:leader/transactions_test": [
         ("TXN_NOT_RECOVERED", "the_next_leader_goes_on", "fixture_read"),
         ("TXN_HALF", "a_request_of_two_groups", "lacks the value"),
-        ("SWAP_BETWEEN_PARTS", "a_swap_between_the_parts_splits_no_transaction", "group 1 lacks the value"),
+        ("SWAP_BETWEEN_PARTS", "a_swap_between_the_parts_splits_no_transaction", "group 2 lacks the value"),
     ],
     "shard:leader/moves_test": [
         ("MOVE_OPEN_UNNAMED", "the_last_write_before_the_seal_arrives", "a write is lost"),

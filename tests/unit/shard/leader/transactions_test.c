@@ -204,13 +204,18 @@ static void world_begin(struct world *world)
         group_begin(world, id);
 }
 
+static size_t lock_count(struct world *world, uint32_t id)
+{
+    const struct txn_participant *participant =
+        shard_machine_participant(group_of(world, id)->fixture.machine);
+    return txn_locks_count(txn_participant_locks(participant));
+}
+
 static void world_end(struct world *world)
 {
     for (uint32_t id = A; id <= C; id++) {
         struct group *group = group_of(world, id);
-        const struct txn_participant *participant =
-            shard_machine_participant(group->fixture.machine);
-        cr_assert_eq(txn_locks_count(txn_participant_locks(participant)), 0);
+        cr_assert_eq(lock_count(world, id), 0);
         shard_transactions_free(group->txns);
         shard_moves_free(group->moves);
         shard_owners_free(group->owners);
@@ -357,19 +362,21 @@ static void swap_databases(struct world *world, uint32_t id)
     cr_assert_eq(fixture_do(&group_of(world, id)->fixture, ops, VNODES).status, WIRE_DONE);
 }
 
-/* A prepares its part before the swap, and B after it. Both keys must end in the same database. */
+/* B prepares its part before the swap. A runs its own part last, so after the swap if B's vote is
+ * late. Both keys must end in the same database. */
 Test(txns, a_swap_between_the_parts_splits_no_transaction)
 {
     static struct world world;
     world_begin(&world);
     struct wire_op ops[] = {put(A, 1, "1"), put(B, 1, "2")};
     world.number = 100; /* Above the numbers that the fixtures give to the swaps. */
-    group_of(&world, B)->deaf = true;
+    group_of(&world, A)->deaf = true;
     ask(&world, ops, 2);
     run(&world, 5);
+    cr_assert(lock_count(&world, A) == 0 && lock_count(&world, B) > 0);
     swap_databases(&world, A);
     swap_databases(&world, B);
-    group_of(&world, B)->deaf = false;
+    group_of(&world, A)->deaf = false;
     run(&world, ASK_MS);
     if (group_of(&world, A)->status == WIRE_BUSY) { /* The router sends the request again. */
         cr_assert_eq(ask_as(&world, world.number, ops, 2, 5000), TORC_OK);

@@ -196,7 +196,8 @@ static bool prepares(uint64_t number)
 
 Test(node_backups, no_view_has_a_part_of_a_round)
 {
-    cr_assert(prepares(1) && !STEP(1, HOLD));
+    cr_assert(prepares(1));
+    cr_assert_not(STEP(1, HOLD), "the view has a part of a round");
     cr_assert(!STEP(2, DRAIN) && trio_result(trio)->status == TORC_BUSY);
     cr_assert_not(prepares(2));
     trio_run(trio, 2 * ROUND_STEP_PATIENCE_MS);

@@ -35,7 +35,7 @@ expect 2 "VOTES_TWICE needs --consensus raft" VOTES_TWICE
 expect 2 "LOWEST_BALLOT needs --consensus paxos" --consensus raft LOWEST_BALLOT
 expect 2 "takes paxos or raft, not 'mixed'" --consensus mixed
 # The error lists all checkers. A checker that no bug names in mutants.inc may be given as well.
-expect 2 "no checker 'nobody'; .* recovery .* watch .* removal$" "SYNC_SKIPPED=recovery nobody"
-expect 2 "no checker ''; .* watch .* removal$" SYNC_SKIPPED=
+expect 2 "no checker 'nobody'; .* recovery .* watch .* removal levels migrations$" "SYNC_SKIPPED=recovery nobody"
+expect 2 "no checker ''; .* watch .* removal levels migrations$" SYNC_SKIPPED=
 expect 1 '^SYNC_SKIPPED  *SURVIVES .* by others)' "SYNC_SKIPPED=codec ownership"
 exit "$failed"

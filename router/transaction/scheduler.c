@@ -4,6 +4,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
 #include "router/command/key/call.h"
+#include "router/connection/throttle.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/pipeline.h"
@@ -507,12 +508,23 @@ static bool batch_join(struct pass *pass, struct router_transaction *transaction
 
 /* ---- Forming batches ---- */
 
-/* Chooses the kind of batch for a waiting transaction, and puts it into one. False: it goes on waiting.
+/* During an overload, two-phase commit is no quicker than a round. It would load the shards further, and its deadline
+ * would leave the outcome unknown. Waiters, receipts and long transactions have deadlines of their own. */
+static bool is_too_late(const struct router *router, const struct router_transaction *transaction)
+{
+    return transaction->writes_to_shards && transaction->waiter == NULL &&
+           transaction->receipt == NULL && transaction->long_since_us == 0 &&
+           router_throttle_is_on(router) && !router_round_has_time(router, transaction);
+}
+
+/* Chooses the kind of batch for a waiting transaction, and puts it into one or fails it. False: it goes on waiting.
  *
  * The first transaction of a connection decides. It joins a round if it writes plainly to several shards, or its
  * pipeline does, and several other connections do so too. Later ones of the connection follow it, or wait. */
 static bool join(struct pass *pass, struct router_transaction *transaction)
 {
+    static const struct router_outcome too_late = {.type = ROUTER_NOTHING_DONE,
+                                                   .reason = ROUTER_OVERLOADED};
     struct router *router = pass->router;
     struct router_claimed *own = connection_place_of(pass->all, transaction);
     if (own->blocked && transaction->is_pipelined)
@@ -527,6 +539,10 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         plan = router_pipeline_plan(router, transaction,
                                     wants_round ? transaction->batch_count_max
                                                 : router_transaction_batch_max(transaction));
+    if (wants_round && is_too_late(router, transaction)) {
+        router_transaction_fail(router, transaction, &too_late);
+        return true;
+    }
     /* A piece of a pipeline may have only one shard. As a request on several keys it would cause cuts. */
     bool is_piece =
         transaction->is_cut || (transaction->is_pipelined && transaction->traits == ROUTER_WRITES &&
@@ -611,7 +627,7 @@ static void form_batches(struct router *router)
     size_t claims = 0;
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
     const struct router_transaction *noted = NULL;
-    struct router_transaction *at;
+    struct router_transaction *at, *next;
     router_withdrawals_end(router);
     all->changed = false;
     all->lapse_at_us = BASE_NEVER;
@@ -639,7 +655,8 @@ static void form_batches(struct router *router)
         lapse_at_us = base_earlier(lapse_at_us, running_note(&pass, at));
         noted = at;
     }
-    for (at = all->first; at != NULL; at = at->next) {
+    for (at = all->first; at != NULL; at = next) {
+        next = at->next;
         if (at->batch == NULL && !join(&pass, at))
             all->lapse_at_us = lapse_at_us;
     }

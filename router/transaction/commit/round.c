@@ -184,20 +184,25 @@ uint64_t router_rounds_patience_us(const struct router *router)
     return patience_us > PATIENCE_US_MIN ? patience_us : PATIENCE_US_MIN;
 }
 
-/* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline.
- * A round ends at the earliest deadline of its transactions, so one with little time left would fail the others. */
-bool router_round_admits(const struct router *router, const struct router_transaction *transaction)
+/* A round ends at the earliest deadline of its transactions, so one with little time left would fail the others. */
+bool router_round_has_time(const struct router *router,
+                           const struct router_transaction *transaction)
 {
     uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
     uint64_t since_us = transaction->call->connection->progress_us;
     /* The slowest recent round took this long to its decision, and its commit and the wait in the router come on top. */
     uint64_t needed_us =
         timeout_us / 4 + base_earlier(2 * rounds_of(router)->slowest_us, timeout_us / 4);
+    return transaction->deadline_us >= router->now_us + needed_us ||
+           since_us + timeout_us >= router->now_us + needed_us;
+}
+
+/* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline. */
+bool router_round_admits(const struct router *router, const struct router_transaction *transaction)
+{
     return (transaction->traits & ~(unsigned)ROUTER_WRITES) == 0 && !transaction->takes &&
            !transaction->avoids_company && transaction->waiter == NULL &&
-           transaction->receipt == NULL &&
-           (transaction->deadline_us >= router->now_us + needed_us ||
-            since_us + timeout_us >= router->now_us + needed_us);
+           transaction->receipt == NULL && router_round_has_time(router, transaction);
 }
 
 /* ---- Outcomes ---- */

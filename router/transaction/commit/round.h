@@ -18,6 +18,9 @@ void router_rounds_free(const struct base_allocator *allocator, struct router_ro
 bool router_rounds_are_possible(const struct router *router);
 /* A few times as long as recent rounds have taken, and at least half a second. */
 uint64_t router_rounds_patience_us(const struct router *router);
+/* Whether enough of the transaction's time is left for a round. */
+bool router_round_has_time(const struct router *router,
+                           const struct router_transaction *transaction);
 /* Whether the transaction may be in a round, if the batch is direct. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction);
 /* Takes the steps that are due, and makes the batches ready from which transactions can leave. */

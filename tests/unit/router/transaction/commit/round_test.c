@@ -5,6 +5,7 @@
 
 #include "router/transaction/state/transaction.h"
 #include "tests/unit/router/routed.h"
+#include "tests/unit/router/small_router.h"
 
 #define THEN "\r\n"
 
@@ -192,6 +193,30 @@ Test(round, the_commands_of_a_denied_round_go_again_and_run_once)
     routed_hold_network(&routed.holds_requests, 700);
     cr_assert_eq(trio_txn_rows(routed.trio, 3, 3, 'e'), 0);
     EXPECT_WITHIN(0, 100, ":1\r\n:1\r\n");
+}
+
+/* Large values fill the lane of shard 3. The round cuts at that shard after 850 ms of the command's second. */
+Test(round, during_an_overload_a_write_without_time_for_a_round_times_out_at_once)
+{
+    enum { SIZE = 60000 };
+    static char set[SIZE + 128];
+    const char *key = routed.keys.names[2];
+    snprintf(set, sizeof(set), "*3\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%d\r\n%0*d\r\n", strlen(key), key,
+             SIZE, SIZE, 0);
+    trio_disk_hold(routed.trio, 2, true);
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(0, "MSET $2 1 $3 1");
+    for (uint32_t i = 0; i < 4; i++) {
+        routed_run(10);
+        small_send(routed.router, 1 + i % 2, set);
+    }
+    routed_run(560);
+    trio_disk_hold(routed.trio, 2, false);
+    const char *reply = replies_within(0, 300);
+    trio_disk_hold(routed.trio, 3, false);
+    cr_assert(strncmp(reply, "-TIMEOUT", 8) == 0 && strstr(reply, "overloaded") != NULL, "%s",
+              reply);
+    cr_assert_str_eq(routed_ask(0, "GET $2"), "$1\r\n0\r\n");
 }
 
 Test(round, a_flush_and_a_swap_wait_for_the_parts)

@@ -42,7 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             change_map(place);
         torc__wire__place__free_unpacked(place, NULL);
         for (unsigned steps = take(&input) % (STEPS_MAX + 1);
-             steps > 0 && cluster_order_is_under_way(rig.order); steps--) {
+             steps > 0 && cluster_order_is_under_way(&rig.map.order); steps--) {
             if (!rig_step())
                 rig_work(UINT32_MAX);
         }

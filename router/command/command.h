@@ -256,6 +256,8 @@ router_keys_function
 router_keys_function router_keys_stored; /* A key, a number, and so many keys. */
 router_keys_function router_keys_of_sort, router_keys_of_streams;
 router_keys_function router_keys_of_georadius, router_keys_of_georadiusbymember;
+/* For XREAD and XREADGROUP: returns the position of the word behind an option. 0: the command lacks that option. */
+size_t router_stream_option(const struct base_bytes *args, size_t arg_count, const char *option);
 /* Whether the command may read keys that its words do not name, as SORT does by its patterns. */
 bool router_command_has_key_patterns(const struct router_command *command,
                                      const struct base_bytes *args, size_t arg_count);

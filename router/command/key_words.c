@@ -73,19 +73,27 @@ bool router_command_has_key_patterns(const struct router_command *command,
     return false;
 }
 
-struct router_key_words router_keys_of_streams(const struct base_bytes *args, size_t arg_count)
+size_t router_stream_option(const struct base_bytes *args, size_t arg_count, const char *option)
 {
     for (size_t i = 1; i + 1 < arg_count; i++) {
+        if (base_word_is(args[i], option))
+            return i + 1;
         if (base_word_is(args[i], "STREAMS"))
-            return (struct router_key_words){
-                .first = i + 1, .count = (arg_count - i - 1) / 2, .step = 1};
+            break;
         if (base_word_is(args[i], "GROUP"))
             i += 2;
         else if (base_word_is(args[i], "BLOCK") || base_word_is(args[i], "COUNT") ||
                  base_word_is(args[i], "CLAIM"))
             i++;
     }
-    return (struct router_key_words){.step = 1};
+    return 0;
+}
+
+struct router_key_words router_keys_of_streams(const struct base_bytes *args, size_t arg_count)
+{
+    size_t first = router_stream_option(args, arg_count, "STREAMS");
+    return (struct router_key_words){
+        .first = first, .count = first == 0 ? 0 : (arg_count - first) / 2, .step = 1};
 }
 
 static struct router_key_words searched(const struct base_bytes *args, size_t arg_count,

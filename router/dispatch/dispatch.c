@@ -54,7 +54,7 @@ static bool waits_for_all(const struct router *router, const struct router_conne
         return connection->multi.runs_alone;
     return walks || command->begin != NULL || command->code != NULL ||
            command->local == router_local_monitor ||
-           router_command_has(command, COLLECTION_BLOCKS) ||
+           router_command_blocks(command, connection->resp.args, connection->resp.arg_count) ||
            (command->local != NULL && router_order_holds_local(router, connection, command));
 }
 

@@ -49,9 +49,10 @@ enum torc_status router_embedded_check(const struct base_bytes *words, size_t wo
         base_builder_format(error, "ERR wrong number of arguments for '%s' command", command->name);
         return TORC_INVALID;
     }
-    *ret_traits = ((command->flags & ROUTER_FLAG_WRITE) != 0 ? ROUTER_EMBEDDED_WRITES : 0U) |
-                  (router_command_has(command, COLLECTION_BLOCKS) ? ROUTER_EMBEDDED_BLOCKS : 0U) |
-                  (command->begin == router_watch_begin ? ROUTER_EMBEDDED_WATCHES : 0U);
+    *ret_traits =
+        ((command->flags & ROUTER_FLAG_WRITE) != 0 ? ROUTER_EMBEDDED_WRITES : 0U) |
+        (router_command_blocks(command, words, word_count) ? ROUTER_EMBEDDED_BLOCKS : 0U) |
+        (command->begin == router_watch_begin ? ROUTER_EMBEDDED_WATCHES : 0U);
     return TORC_OK;
 }
 

@@ -142,7 +142,7 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
         !router_plan_make(command, router_plan_function_of(command), resp->args, resp->arg_count,
                           router_limits(router), &plan, &router->scratch))
         return router_fail(router, connection);
-    if (router->is_leaving && router_command_has(command, COLLECTION_BLOCKS)) {
+    if (router->is_leaving && router_command_blocks(command, resp->args, resp->arg_count)) {
         connection->wait = ROUTER_WAIT_ROSTER;
         return ROUTER_BEGUN_LATER;
     }

@@ -160,7 +160,7 @@ bool router_lanes_intercept_transaction(struct router *router, struct router_con
     struct estimate estimate = {.size = router->throttle.command_size};
     /* A blocking command runs alone, and has a timeout of its own. */
     if (router_courier_map(router->courier) == NULL ||
-        router_command_has(command, COLLECTION_BLOCKS))
+        router_command_blocks(command, connection->resp.args, connection->resp.arg_count))
         return false;
     if (connection->multi.open)
         estimate_exec(router, connection, &estimate);

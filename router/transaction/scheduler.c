@@ -160,10 +160,13 @@ enum router_begun router_transaction_of_command(struct router *router,
                                                 const struct router_command *command)
 {
     command_begin(router, connection, command, ROUTER_OF_COMMAND);
-    if (router_command_has(command, COLLECTION_BLOCKS)) {
-        router_waiter_begin(router, connection->last_call->work);
-        router_receipt_prepare(router, connection->last_call->work);
+    struct router_transaction *transaction = connection->last_call->work;
+    if (router_command_blocks(command, connection->resp.args, connection->resp.arg_count)) {
+        router_waiter_begin(router, transaction);
+        router_receipt_prepare(router, transaction);
     }
+    if (router_predictor_runs_alone(router, &transaction->statements.list[0]))
+        transaction->takes_turns = false;
     if (command->code != NULL)
         router_call_run_alone(connection->last_call);
     return ROUTER_BEGUN_CALL;

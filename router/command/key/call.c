@@ -26,6 +26,14 @@ bool router_command_has(const struct router_command *command, unsigned traits)
            collection_command_is(collection_command(command->collection), traits);
 }
 
+bool router_command_blocks(const struct router_command *command, const struct base_bytes *args,
+                           size_t arg_count)
+{
+    if (command->keys_of == router_keys_of_streams)
+        return router_stream_option(args, arg_count, "BLOCK") != 0;
+    return router_command_has(command, COLLECTION_BLOCKS);
+}
+
 bool router_command_takes(const struct router_command *command)
 {
     switch (command->collection) {

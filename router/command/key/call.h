@@ -13,6 +13,10 @@
 /* Whether the row is that of a command on collections with these traits. */
 bool router_command_has(const struct router_command *command, unsigned traits);
 
+/* Whether the command may wait for its keys. XREAD and XREADGROUP do so only with the option BLOCK. */
+bool router_command_blocks(const struct router_command *command, const struct base_bytes *args,
+                           size_t arg_count);
+
 /* Whether the command is a *take*: it removes data from its place, and hands it to its caller in the reply. */
 bool router_command_takes(const struct router_command *command);
 

@@ -297,10 +297,48 @@ static uint64_t seed_after(uint64_t seed)
     return seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
 }
 
+typedef void trial_function(struct router_batch *batch, const struct router_statement *statement,
+                            struct collection_pace *pace);
+
+/* XREAD is no ONE_KEY command. So this takes, for each of its streams, the XRANGE that reads the same pages. An id
+ * such as `$` names the stream's end, whose pages come with the head. */
+static void stand_ins_take(struct router_batch *batch, const struct router_statement *statement,
+                           trial_function *take, struct collection_pace *pace)
+{
+    if (statement->command->collection != COLLECTION_XREAD) {
+        take(batch, statement, pace);
+        return;
+    }
+    struct router_key_words keys = router_keys_of_streams(statement->args, statement->arg_count);
+    size_t count_at = router_stream_option(statement->args, statement->arg_count, "COUNT");
+    struct base_builder after = base_builder_empty(batch->router->allocator);
+    for (size_t i = keys.first; i < keys.first + keys.count; i++) {
+        struct base_bytes id = statement->args[i + keys.count];
+        if (id.size == 0 || id.data[0] < '0' || id.data[0] > '9')
+            continue;
+        after.size = 0;
+        base_builder_text(&after, "(");
+        base_builder_append(&after, id);
+        const struct base_bytes args[] = {base_bytes_text("xrange"),  statement->args[i],
+                                          base_builder_bytes(&after), base_bytes_text("+"),
+                                          base_bytes_text("COUNT"),   statement->args[count_at]};
+        take(batch,
+             &(struct router_statement){
+                 .command = router_command_find(router_table(batch->router), args[0]),
+                 .args = args,
+                 .arg_count = count_at != 0 ? 6 : 4,
+                 .database = statement->database},
+             pace);
+    }
+    base_builder_fini(&after);
+}
+
 /* Has the shard try the command, so that one round brings the pages of all levels. */
-static void trial_add(struct router_batch *batch, const struct router_statement *statement)
+static void trial_add(struct router_batch *batch, const struct router_statement *statement,
+                      struct collection_pace *pace)
 {
     size_t size = 0;
+    (void)pace;
     if (!router_command_has(statement->command, COLLECTION_ONE_KEY))
         return;
     struct router_row *row =
@@ -330,7 +368,7 @@ void router_collections_want(struct router_batch *batch, const struct router_sta
         else
             (void)router_batch_row(batch, statement->database, name, ROUTER_DEPTH_VALUE);
     }
-    trial_add(batch, statement);
+    stand_ins_take(batch, statement, trial_add, NULL /* pace */);
 }
 
 /* The context of a run. */
@@ -449,7 +487,7 @@ void router_collections_run(const struct router_execution *execution)
     batch->has_too_many_bytes |= run.is_too_large;
     batch->overflows |= run.is_too_large;
     if (batch->space.wanted != NULL)
-        trial_add(batch, statement);
+        stand_ins_take(batch, statement, trial_add, NULL /* pace */);
     else if (run.wait != NULL && run.wait->blocks && !batch->overflows)
         keys_await(waiter, &running.opening);
     bool has_run = router_opening_end(&running.opening,
@@ -586,7 +624,7 @@ void router_collections_scout_pops(struct router_batch *batch,
     if (row->pages->stop_count == 0 && statement->command->collection == id &&
         statement->arg_count == 2) {
         row->pages->trial_id = row->pages->trial_words.size = 0;
-        trial_add(batch, &larger);
+        trial_add(batch, &larger, NULL /* pace */);
     } else {
         statement_try(batch, id, &larger, &pace);
     }
@@ -648,7 +686,7 @@ void router_collections_scout(struct router_batch *batch)
     for (const struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
         for (size_t i = first; i < at->statements.count && count < SCOUTED_MAX && !pace.is_stopped;
              i++, count++)
-            statement_scout(batch, &at->statements.list[i], &pace);
+            stand_ins_take(batch, &at->statements.list[i], statement_scout, &pace);
         first = 0;
     }
     batch->scouted_count += pace.is_stopped ? SCOUTED_MAX : count;

@@ -77,7 +77,7 @@ size_t router_pops_ahead_count(const struct router_batch *batch)
 /* The context of key_want. */
 struct wanting {
     struct router_batch *batch;
-    struct router_suffixes *predicted_for;
+    struct router_habits *predicted_for;
     uint8_t database;
     enum router_depth depth;
     struct base_builder name;
@@ -100,7 +100,7 @@ static void key_want(void *context, struct base_bytes element)
 }
 
 bool router_pops_ahead_want(struct router_batch *batch, const struct router_row *row,
-                            struct router_suffixes *predicted_for)
+                            struct router_habits *predicted_for)
 {
     struct router_popped *popped = &batch->prediction.popped;
     struct base_key key = base_key_read(row->key);

@@ -18,6 +18,6 @@ size_t router_pops_ahead_count(const struct router_batch *batch);
  * a key with the same beginning for each later run of the script. The new rows get `predicted_for`.
  * Returns true if there are any. */
 bool router_pops_ahead_want(struct router_batch *batch, const struct router_row *row,
-                            struct router_suffixes *predicted_for);
+                            struct router_habits *predicted_for);
 
 #endif /* TORC_ROUTER_TRANSACTION_RUN_POPS_AHEAD_H */

@@ -18,6 +18,8 @@
 enum {
     FIRST_STOPS = 16, /* A batch waits so often before it guesses, since a second run costs too. */
     LATER_STOPS = 4,  /* The same after a run with guesses. */
+    EARLY_GUESSES_MIN = 4, /* An early run with fewer guesses has cost more than it has saved. */
+    EARLY_SIZE_MAX = 256 << 10, /* The next run fetches the whole workspace again. */
     KEYS_FOR_A_STOP =
         512,          /* A second run reads all keys again, so a large batch waits more often. */
     GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
@@ -35,7 +37,7 @@ enum {
 
 /* For patterns. */
 enum {
-    SUFFIXED_SCRIPTS = 64,
+    SCRIPTS_COUNT = 64,
     SUFFIXES_MAX = 8,
     SUFFIX_SIZE_MAX = 24,
     KEPT_US = 10000000,
@@ -49,12 +51,16 @@ enum {
     PAUSE_US = 60000000,
 };
 
-/* The suffixes of one script. All zero: none. */
-struct router_suffixes {
+/* The habits that the router has learnt of one script. All zero: none. */
+struct router_habits {
     uint64_t script_hash;
-    /* The router forgets the entry at this time, since the script may need other suffixes by then. */
+    /* The router forgets the entry at this time, since the script may behave otherwise by then. */
     uint64_t until_us;
-    bool is_paused; /* The router reads nothing ahead for the script before until_us. */
+    bool is_paused;    /* The router reads nothing ahead for the script before until_us. */
+    bool guesses_late; /* An early guess has not paid. */
+    bool has_written;
+    bool
+        delays_batches; /* Several of its runs in the last batch have waited for pages, and none has had a conflict. */
     uint32_t
         bitmaps; /* A mask of the declared keys whose bits its arguments name (ranges_ahead.h). */
     uint32_t count;
@@ -80,8 +86,8 @@ struct router_series {
 };
 
 struct router_predictor {
-    struct router_suffixes suffixes[SUFFIXED_SCRIPTS]; /* By the hash of a script. */
-    struct router_series series[SERIES_COUNT];         /* By their hashes. */
+    struct router_habits habits[SCRIPTS_COUNT]; /* By the hash of a script. */
+    struct router_series series[SERIES_COUNT];  /* By their hashes. */
     uint64_t
         bitmaps_until_us; /* From then on no script has `bitmaps`, so none need be looked up. */
 };
@@ -120,18 +126,18 @@ static uint64_t script_hash(const struct router_statement *statement)
     return base_hash_seeded(base_bytes_of(word.data + word.size - size, size), word.size);
 }
 
-static struct router_suffixes *suffixes_of(const struct router_batch *batch,
-                                           const struct router_statement *statement)
+static struct router_habits *habits_of(const struct router *router,
+                                       const struct router_statement *statement)
 {
-    uint64_t hash = script_hash(statement), now_us = batch->router->now_us;
-    struct router_suffixes *known =
-        &router_transactions_of(batch->router)->predictor->suffixes[hash % SUFFIXED_SCRIPTS];
+    uint64_t hash = script_hash(statement), now_us = router->now_us;
+    struct router_habits *known =
+        &router_transactions_of(router)->predictor->habits[hash % SCRIPTS_COUNT];
     if (known->script_hash != hash || known->until_us <= now_us)
-        *known = (struct router_suffixes){.script_hash = hash, .until_us = now_us + KEPT_US};
+        *known = (struct router_habits){.script_hash = hash, .until_us = now_us + KEPT_US};
     return known;
 }
 
-static void row_want(struct router_batch *batch, struct router_suffixes *known, uint8_t database,
+static void row_want(struct router_batch *batch, struct router_habits *known, uint8_t database,
                      const struct base_builder *name, enum router_depth depth)
 {
     size_t count = batch->space.count;
@@ -152,7 +158,7 @@ void router_predictor_after_read(const struct router_batch *batch, const struct 
 
 /* ---- Patterns: suffixes ---- */
 
-static void suffix_add(struct router_suffixes *known, size_t key_index, struct base_bytes suffix,
+static void suffix_add(struct router_habits *known, size_t key_index, struct base_bytes suffix,
                        enum router_depth depth)
 {
     struct router_suffix *at = known->list;
@@ -191,11 +197,11 @@ static void suffixes_learn(struct router_batch *batch, const struct router_row *
             continue;
         struct base_bytes suffix = base_bytes_of(name.data + key.size, name.size - key.size);
         if (may_recur(suffix))
-            suffix_add(suffixes_of(batch, statement), i, suffix, row->wanted);
+            suffix_add(habits_of(batch->router, statement), i, suffix, row->wanted);
     }
 }
 
-static void suffixes_want(struct router_batch *batch, struct router_suffixes *known,
+static void suffixes_want(struct router_batch *batch, struct router_habits *known,
                           const struct router_statement *statement)
 {
     struct router_key_words keys =
@@ -242,7 +248,7 @@ static void name_write(struct base_builder *name, struct base_bytes prefix, int6
     base_builder_append(name, base_bytes_of(digits, base_number_write(number, digits)));
 }
 
-static uint64_t series_hash(const struct router_suffixes *known,
+static uint64_t series_hash(const struct router_habits *known,
                             const struct router_statement *statement)
 {
     struct router_key_words keys =
@@ -276,7 +282,7 @@ static void series_learn(struct router_batch *batch, uint64_t hash, const struct
 }
 
 /* Wants the next number of the statement's series. A batch follows only one series. */
-static void series_want(struct router_batch *batch, struct router_suffixes *known,
+static void series_want(struct router_batch *batch, struct router_habits *known,
                         const struct router_statement *statement)
 {
     struct router_prediction *prediction = &batch->prediction;
@@ -320,7 +326,7 @@ static bool numbers_want(struct router_batch *batch, const struct router_row *ro
 {
     struct numbered last, now;
     const struct router_statement *statement = &batch->current->statements.list[batch->statement];
-    struct router_suffixes *known = suffixes_of(batch, statement);
+    struct router_habits *known = habits_of(batch->router, statement);
     if (known->is_paused || batch->prediction.stopped_at == NULL ||
         !numbered_read(batch->prediction.stopped_at->key, &last) ||
         !numbered_read(row->key, &now) || now.number != last.number + 1 ||
@@ -345,7 +351,7 @@ static bool elements_want(struct router_batch *batch, const struct router_row *r
 {
     struct numbered first;
     const struct router_statement *statement = &batch->current->statements.list[batch->statement];
-    struct router_suffixes *known = suffixes_of(batch, statement);
+    struct router_habits *known = habits_of(batch->router, statement);
     if (known->is_paused || !router_pops_ahead_want(batch, row, known))
         return false;
     if (batch->prediction.series == NULL && numbered_read(row->key, &first))
@@ -361,7 +367,7 @@ static void bitmaps_learn(struct router_batch *batch)
     uint32_t bitmaps = searches ? router_ranges_ahead_bitmaps(batch) : 0;
     if (bitmaps == 0)
         return;
-    suffixes_of(batch, batch->eval.statement)->bitmaps |= bitmaps;
+    habits_of(batch->router, batch->eval.statement)->bitmaps |= bitmaps;
     router_transactions_of(batch->router)->predictor->bitmaps_until_us =
         batch->router->now_us + KEPT_US;
 }
@@ -369,10 +375,11 @@ static void bitmaps_learn(struct router_batch *batch)
 void router_predictor_want(struct router_batch *batch, const struct router_statement *statement)
 {
     if (router_transactions_of(batch->router)->predictor->bitmaps_until_us > batch->router->now_us)
-        router_ranges_ahead_want_bits(batch, statement, suffixes_of(batch, statement)->bitmaps);
+        router_ranges_ahead_want_bits(batch, statement,
+                                      habits_of(batch->router, statement)->bitmaps);
     if (!uses_patterns(batch))
         return;
-    struct router_suffixes *known = suffixes_of(batch, statement);
+    struct router_habits *known = habits_of(batch->router, statement);
     if (known->is_paused)
         return;
     suffixes_want(batch, known, statement);
@@ -395,7 +402,46 @@ static bool patterns_follow(struct router_batch *batch)
     return reads_ahead;
 }
 
+/* ---- Scripts that only read ---- */
+
+bool router_predictor_runs_alone(const struct router *router,
+                                 const struct router_statement *statement)
+{
+    if (statement->command->script == ROUTER_NO_SCRIPT)
+        return false;
+    const struct router_habits *known = habits_of(router, statement);
+    return known->delays_batches && !known->has_written;
+}
+
+/* Call it after a whole run without guesses. Lone readers of a key that is written steadily would each conflict once. */
+static void readers_learn(const struct router_batch *batch)
+{
+    for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->is_exec || at->statements.list[0].command->script == ROUTER_NO_SCRIPT)
+            continue;
+        struct router_habits *known = habits_of(batch->router, &at->statements.list[0]);
+        known->has_written |= at->has_written || at->has_taken;
+        known->delays_batches =
+            at->conflicts == 0 && (known->delays_batches || batch->prediction.has_later_stop);
+    }
+}
+
 /* ---- Guesses of keys ---- */
+
+/* Whether a script that has waited once guesses already. Only a small run is cheap to repeat. */
+static bool guesses_early(struct router_batch *batch)
+{
+    const struct router_transaction *first = batch->first;
+    if (batch->prediction.guess_count > 0)
+        return batch->prediction.early != NULL;
+    if (batch->count > 1 || first->has_guessed_early || first->guessed_runs > 0 || first->is_slow ||
+        first->conflicts > 0 || batch->reserve_ms > 0 || router_batch_takes_locks(batch) ||
+        batch->space.size > EARLY_SIZE_MAX || batch->read_count > FIRST_STOPS)
+        return false;
+    struct router_habits *known = habits_of(batch->router, batch->eval.statement);
+    batch->prediction.early = known->guesses_late ? NULL : known;
+    return !known->guesses_late;
+}
 
 static bool may_guess(struct router_batch *batch)
 {
@@ -415,7 +461,8 @@ static bool may_guess(struct router_batch *batch)
                      : runs == 0                          ? FIRST_STOPS
                                                           : LATER_STOPS;
     return ++batch->prediction.script_stops > stops + batch->read_count / KEYS_FOR_A_STOP ||
-           (key_count != 0 && batch->prediction.script_stops >= key_count);
+           (key_count != 0 && batch->prediction.script_stops >= key_count) ||
+           (batch->prediction.script_stops > 1 && guesses_early(batch));
 }
 
 static bool ranges_guess(struct router_batch *batch)
@@ -470,10 +517,12 @@ static bool names_its_pages(const struct router_command *command)
            router_long_strings_name_pages(command);
 }
 
-static bool may_guess_reply(const struct router_batch *batch, const struct router_row *row)
+static bool may_guess_reply(struct router_batch *batch, const struct router_command *command,
+                            const struct router_row *row)
 {
     return batch->count == 1 && batch->first->guessed_runs < PAGE_RUNS_MAX &&
-           (router_pages_ahead_fails(row) || batch->prediction.guess_count >= GUESSES_MIN);
+           (router_pages_ahead_fails(row) || batch->prediction.guess_count >= GUESSES_MIN ||
+            (router_command_has(command, COLLECTION_BOUNDED) && guesses_early(batch)));
 }
 
 /* Keeps a command for the next run. The value of a field names no page, and may be large. */
@@ -491,6 +540,20 @@ static void stop_keep(struct router_batch *batch, const struct router_statement 
     kept.args = args;
     router_statement_append(router_table(batch->router), &batch->current->stops, &kept);
     base_free(batch->router->allocator, args, size);
+}
+
+/* Counts the guess for the command that was kept from `at` on. A script that follows links gets the same reply again
+ * and again, and so may repeat one command for ever. That is no new guess. */
+static void reply_guess_count(struct router_batch *batch, size_t at)
+{
+    const struct base_builder *stops = &batch->current->stops;
+    size_t size = stops->size - at;
+    bool is_new = size != batch->prediction.guessed_size ||
+                  memcmp(stops->data + at - size, stops->data + at, size) != 0;
+    batch->prediction.guessed_size = size;
+    batch->prediction.guess_count += is_new;
+    if (is_new)
+        batch->prediction.guessing_yields = 0;
 }
 
 enum router_progress router_predictor_after_call(const struct router_execution *execution,
@@ -517,20 +580,21 @@ enum router_progress router_predictor_after_call(const struct router_execution *
         row->wanted != ROUTER_DEPTH_PAGES || row->next_wanted != NULL ||
         (batch->traits & ROUTER_FETCHES_ON_DEMAND) != 0)
         return progress;
+    batch->prediction.has_later_stop |= batch->current != batch->first;
     router_collections_scout_pops(batch, execution->statement, router_pops_ahead_count(batch));
     if (router_collections_scout_draws(batch, execution->statement) || !names_its_pages(command) ||
         batch->current->stops.size >= batch->router->config.transaction_size_max / STOPS_SHARE)
         return ROUTER_WAITS;
+    size_t kept_at = batch->current->stops.size;
     stop_keep(batch, execution->statement);
-    if (sample == NULL || sample->command == NULL || !may_guess_reply(batch, row)) {
+    if (sample == NULL || sample->command == NULL || !may_guess_reply(batch, command, row)) {
         batch->eval.has_stopped = true;
         return ROUTER_WAITS;
     }
     row->wanted = row->read;
     batch->space.wanted = NULL;
     base_builder_append(execution->out, base_builder_bytes(&sample->reply));
-    batch->prediction.guess_count++;
-    batch->prediction.guessing_yields = 0;
+    reply_guess_count(batch, kept_at);
     return ROUTER_DONE;
 }
 
@@ -585,17 +649,27 @@ static void keys_remember(const struct router_workspace *space, struct base_buil
     }
 }
 
+/* Such a run ends at its first pause, since few scripts compute for so long between few lookups. And it does not count
+ * as a run with guesses, since the right values may lead the script to many further keys. */
+static bool is_short_and_early(const struct router_batch *batch)
+{
+    return batch->prediction.early != NULL && batch->prediction.guess_count < GUESSES_MIN;
+}
+
 bool router_predictor_ends_run(struct router_batch *batch, enum router_progress progress)
 {
     if (batch->prediction.guess_count == 0) {
         if (progress == ROUTER_DONE && batch->prediction.series != NULL)
             series_advance(batch);
+        if (progress == ROUTER_DONE)
+            readers_learn(batch);
         return false;
     }
-    bool is_endless = progress == ROUTER_YIELDS &&
-                      (++batch->prediction.guessing_yields > YIELDS_MAX ||
-                       (batch->prediction.guess_count > GUESSES_MAX &&
-                        batch->prediction.guess_count > GUESSES_FOR_A_KEY * batch->read_count));
+    bool is_endless =
+        progress == ROUTER_YIELDS &&
+        (is_short_and_early(batch) || ++batch->prediction.guessing_yields > YIELDS_MAX ||
+         (batch->prediction.guess_count > GUESSES_MAX &&
+          batch->prediction.guess_count > GUESSES_FOR_A_KEY * batch->read_count));
     return progress == ROUTER_DONE || is_endless || batch->prediction.is_cut_short;
 }
 
@@ -605,8 +679,13 @@ void router_predictor_keep_keys(struct router_batch *batch)
     uint32_t key_guess_count = batch->prediction.guess_count - batch->prediction.range_guess_count;
     bool is_last = key_guess_count < GUESSES_MIN && batch->count < ROUTER_CROWDED_COUNT;
     uint32_t runs = is_last ? RUNS_MAX : batch->first->guessed_runs + 1;
+    if (batch->prediction.early != NULL) {
+        batch->prediction.early->guesses_late |= key_guess_count < EARLY_GUESSES_MIN;
+        batch->first->has_guessed_early = true;
+    }
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        at->guessed_runs = key_guess_count > 0 ? runs : at->guessed_runs;
+        if (key_guess_count > 0 && !is_short_and_early(batch))
+            at->guessed_runs = runs;
         at->last_keys.size = 0;
         if (batch->prediction.range_guess_count == 0)
             continue;

@@ -24,6 +24,11 @@
  * and each later run fetches their pages together at its start. The pages that follow from the shape of a tree come
  * from pages_ahead.h, and those of known commands from collections.h. Only the predictor asks these two.
  *
+ * A lone script guesses *early*, at its second stop, unless that has lately saved it too few rounds.
+ *
+ * The stops of a batch's scripts add up. So a script that only reads, and whose runs need different pages, is quicker
+ * without a batch.
+ *
  * A script stops for the bytes of a large string too. ranges_ahead.h has a pattern and guesses for those.
  */
 #ifndef TORC_ROUTER_TRANSACTION_RUN_PREDICTOR_H
@@ -38,6 +43,9 @@ void router_predictor_free(const struct base_allocator *allocator,
 
 /* ---- Before a run ---- */
 
+/* Whether the statement is a script that should claim no keys. A wrong answer costs at most a conflict. */
+bool router_predictor_runs_alone(const struct router *router,
+                                 const struct router_statement *statement);
 /* Takes up the commands that have lacked pages in earlier runs. */
 void router_predictor_begin(struct router_batch *batch);
 /* Wants the keys that the script of a statement will probably read without declaring them. */

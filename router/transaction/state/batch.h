@@ -78,10 +78,13 @@ struct router_prediction {
     size_t foreseen_at;
     uint32_t foreseen_tries;
     uint32_t script_stops, guessing_yields;
-    uint32_t guess_count;       /* A batch with guesses never commits. */
-    uint32_t range_guess_count; /* So many of them were bytes of strings. */
-    size_t whole_count;         /* Large strings that commands have needed whole, or got ahead. */
-    bool is_cut_short;          /* A script has guessed too many bytes, so the run ends. */
+    uint32_t guess_count;        /* A batch with guesses never commits. */
+    uint32_t range_guess_count;  /* So many of them were bytes of strings. */
+    size_t whole_count;          /* Large strings that commands have needed whole, or got ahead. */
+    bool is_cut_short;           /* A script has guessed too many bytes, so the run ends. */
+    struct router_habits *early; /* Not NULL: this script has guessed after a single wait. */
+    size_t guessed_size;         /* Bytes of the last of first->stops, if its reply was guessed. */
+    bool has_later_stop;         /* A script behind the first one has stopped for pages. */
 };
 
 /* Transactions that run one after the other, and take effect by one request. */

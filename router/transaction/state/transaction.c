@@ -197,14 +197,16 @@ static void takes_note(struct router_transaction *transaction)
     bool has_script = false, has_read = false;
     transaction->may_only_take = true;
     for (size_t i = 0; i < transaction->statements.count; i++) {
-        const struct router_command *command = transaction->statements.list[i].command;
+        const struct router_statement *statement = &transaction->statements.list[i];
+        const struct router_command *command = statement->command;
         transaction->reads_and_removes |=
             has_read &&
             (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_DENYOOM)) == ROUTER_FLAG_WRITE;
         has_read |= (command->flags & ROUTER_FLAG_READONLY) != 0;
         if (router_command_takes(command))
             transaction->takes =
-                transaction->is_exec || !router_command_has(command, COLLECTION_BLOCKS);
+                transaction->is_exec ||
+                !router_command_blocks(command, statement->args, statement->arg_count);
         else if (command->script != ROUTER_NO_SCRIPT)
             has_script = true;
         else if (!changes_nothing(command))

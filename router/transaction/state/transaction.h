@@ -128,6 +128,7 @@ struct router_transaction {
     uint32_t guessed_runs;     /* predictor.c */
     uint32_t range_runs;       /* Runs that have guessed bytes of strings (ranges_ahead.c). */
     bool has_guessed_keys;     /* last_keys has come from such a run. */
+    bool has_guessed_early;
     /* When it has become long (batch.h), by the router's monotonic clock and by the nodes' time. 0: it is not long. The
      * older of two transactions gets a lock first, so with its wall clock one router could starve all others. */
     uint64_t long_since_us, long_since_unix_us;

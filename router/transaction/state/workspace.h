@@ -67,7 +67,7 @@ struct router_row {
     struct router_row_extra *extra; /* NULL: all its members are zero. */
     struct router_pages *pages;     /* NULL: none. They count only while `now` is a collection. */
     struct router_opened *opened;   /* For collections.c. */
-    struct router_suffixes
+    struct router_habits
         *predicted_for; /* Not NULL: a pattern of predictor.c has named the row first. */
     struct base_bytes key;
     struct router_row *next_wanted, *next_staged, *next_noted;

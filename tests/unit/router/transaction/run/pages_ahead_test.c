@@ -52,6 +52,53 @@ TEST(a_script_uses_a_hash_in_few_rounds)
     expect_few_rounds("c('HDEL', 'k', p .. j) == 1");
 }
 
+/* The head, the first field, the head again, and a round for each level of the tree. */
+TEST(twenty_lookups_take_a_round_for_each_level)
+{
+    fill("HSET", PADDING "#,#");
+    with_shard_expect(0,
+                      "EVAL \"local n = 0 for i = 1, 20 do n = n + redis.call('HGET', KEYS[1], "
+                      "'" PADDING "' .. i * 397) end return n\" 1 k|",
+                      ":83370|");
+    cr_assert_lt(with_shard.reads, 16, "%u", with_shard.reads);
+}
+
+/* The guessed reply names the same field again and again. */
+TEST(a_script_that_follows_links_guesses_for_one_slice)
+{
+    fill("HSET", PADDING "#,#");
+    with_shard_expect(0,
+                      "EVAL \"local i = 1 while i < 4000 do i = 5 * redis.call('HGET', KEYS[1], "
+                      "'" PADDING "' .. i) end return i\" 1 k|",
+                      ":15625|");
+    cr_assert_lt(with_shard.turns, 30, "%u", with_shard.turns);
+}
+
+/* Sends a script on three connections at once, each with another field. Returns the number of batches. */
+static uint64_t lookups_run(const char *rest)
+{
+    char line[200];
+    uint64_t before = with_shard.router->stats.batches;
+    for (size_t i = 0; i < 3; i++) {
+        snprintf(line, sizeof(line),
+                 "EVAL \"redis.call('HGET', KEYS[1], ARGV[1]) %s\" 1 k " PADDING "%zu|", rest,
+                 2000 * (i + 1));
+        with_shard_send(i, line);
+    }
+    with_shard_wait(0);
+    return with_shard.router->stats.batches - before;
+}
+
+TEST(scripts_that_read_different_pages_leave_their_batch)
+{
+    static const char writing[] = "redis.call('HINCRBY', KEYS[1], ARGV[1], 1)";
+    fill("HSET", PADDING "#,#");
+    cr_assert_eq(lookups_run(""), 1);
+    cr_assert_eq(lookups_run(""), 3);
+    cr_assert_eq(lookups_run(writing), 1);
+    cr_assert_eq(lookups_run(writing), 1);
+}
+
 TEST(a_script_uses_a_set_in_few_rounds)
 {
     fill("SADD", PADDING "#");
@@ -136,6 +183,23 @@ TEST(a_script_uses_a_stream_in_few_rounds)
     expect_few_rounds("#c('XRANGE', 'k', j, j) == 1");
     expect_few_rounds("#c('XRANGE', 'k', i * 4, '+', 'COUNT', 4) == 4");
     expect_few_rounds("c('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 4, 'STREAMS', 'k', '>')");
+}
+
+TEST(xread_takes_one_round_and_a_pipeline_of_them_few)
+{
+    char line[100];
+    with_shard_expect(0, "EVAL \"for i = 1, 8000 do redis.call('XADD', 'k', i, 'f', 'v') end\" 0|",
+                      "$-1|");
+    with_shard_expect(0, "XREAD COUNT 1 STREAMS k 4000|", "*1|*2|$1|k|*1|*2|$6|4001-0|...");
+    cr_assert_eq(with_shard.reads, 1);
+    with_shard.router->config.client_inflight_max = 64;
+    with_shard_restart();
+    for (int i = 1; i <= 50; i++) {
+        snprintf(line, sizeof(line), "XREAD COUNT 1 STREAMS k %d|", i * 7919 % COUNT);
+        with_shard_send(0, line);
+    }
+    with_shard_expect(0, "", "*1|*2|$1|k|*1|*2|$6|7920-0|...");
+    cr_assert_lt(with_shard.rounds, 20, "%u", with_shard.rounds);
 }
 
 /* Nothing that a script writes or raises after a guessed reply takes effect. */

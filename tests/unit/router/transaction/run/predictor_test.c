@@ -28,6 +28,30 @@ TEST(a_script_reads_its_keys_in_few_rounds)
     cr_assert_lt(with_shard.rounds, 150);
 }
 
+TEST(a_short_script_guesses_at_its_second_stop)
+{
+    with_shard_expect(0,
+                      "EVAL \"local n = 0 for i = 1, 10 do n = n + (redis.call('GET', 'b' .. i) or "
+                      "0) end return n\" 0|",
+                      ":55|");
+    cr_assert_lt(with_shard.rounds, 6);
+}
+
+/* The guess ends the script at once. Its second run must still guess, and its next call must not. */
+TEST(an_early_guess_that_saves_nothing_is_made_once)
+{
+    static const char script[] =
+        "EVAL \"local n = 0 if redis.call('GET', 'a1') and redis.call('GET', 'a2') then for i = 1, "
+        "200 do n = n + (redis.call('GET', 'b' .. i) or 0) end end return n\" 0|";
+    const uint64_t *guessed =
+        &router_transactions_of(with_shard.router)->retries[ROUTER_RETRY_GUESSED];
+    with_shard_expect(0, script, ":20100|");
+    cr_assert_lt(with_shard.rounds, 40);
+    cr_assert_eq(*guessed, 2);
+    with_shard_expect(0, script, ":20100|");
+    cr_assert_eq(*guessed, 3);
+}
+
 /* Nothing that a script writes or raises after a wrong guess takes effect. */
 TEST(a_run_with_guesses_leaves_no_trace)
 {
@@ -64,7 +88,7 @@ TEST(guessing_stops_when_it_saves_nothing)
                       "EVAL \"local i = 1 while i <= 200 do "
                       "i = redis.call('GET', 'b' .. i) + 1 end return i\" 0|",
                       ":201|");
-    cr_assert_lt(with_shard.reads, 200 + 20);
+    cr_assert_lt(with_shard.reads, 200 + 2 + 20); /* The early guess reads two keys again. */
 }
 
 /* The first script has sent its reads when the others come. Each reads a key that it has not declared. */

@@ -46,13 +46,14 @@ struct collection_config {
                             struct base_bytes *ret_page);
     void *context;
     uint64_t read_size_max;  /* Bytes of the pages that may be asked for. */
+    uint64_t item_count_max; /* Items that may be got by their ranks. 0: any number. */
     uint32_t value_size_max; /* A page may be only a little larger. */
     uint32_t page_size;      /* For a collection that begins now. */
     uint64_t now_ms;
     struct collection_clock *clock; /* NULL: no field has expired. */
     struct collection_pace *pace;   /* May be NULL. */
-    /* The source keeps all pages in memory until the command ends. So they are not copied for reading, and a
-     * range that must pass read_size_max is refused before its first page is asked for. */
+    /* The source keeps all pages in memory until the command ends, so they are not copied for reading. With this, or
+     * with item_count_max, a range that must pass a limit is refused before its first page is asked for. */
     bool keeps_pages;
     /* A removal goes through its range from left to right, as shards must below feature level 14. The first
      * page may then merge with each page of the range in turn, and so read them all. */
@@ -98,7 +99,7 @@ struct collection {
     struct collection_node **nodes; /* In the order of their first use. */
     size_t node_count, node_capacity;
     struct base_hash_table by_number;
-    uint64_t first_new_page, read_size;
+    uint64_t first_new_page, read_size, item_count;
     uint64_t shape; /* From 1 on. Each change counts it up, since references may move then. */
     struct base_builder garbage;
     struct base_builder

@@ -1,6 +1,7 @@
 #include "lib/collection/tree.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 
 /* An inner page with fewer children is not split, even if its separators make it too large. So each
@@ -115,14 +116,26 @@ static bool path_has_key(const struct path *path, struct base_bytes key)
     return has_key_at(&path->steps[path->leaf].node->page, path->steps[path->leaf].index, key);
 }
 
+static bool items_fit(struct collection *collection, uint64_t count)
+{
+    uint64_t count_max = collection->config.item_count_max;
+    if (count_max == 0 || count <= count_max - collection->item_count)
+        return true;
+    collection_trouble(collection, TORC_TOO_LARGE);
+    return false;
+}
+
 bool collection_tree_get(struct collection_tree tree, uint64_t rank,
                          struct collection_item *ret_item)
 {
     const struct collection_node *leaf = tree.collection->last[tree.index].leaf;
     uint64_t index = rank - tree.collection->last[tree.index].rank;
+    if (rank >= collection_tree_count(tree) || !items_fit(tree.collection, 1))
+        return false;
+    tree.collection->item_count++;
     if (leaf == NULL || index >= leaf->page.count) {
         struct path path;
-        if (rank >= collection_tree_count(tree) || !path_by_rank(tree, rank, &path))
+        if (!path_by_rank(tree, rank, &path))
             return false;
         leaf = path.steps[path.leaf].node;
         index = path.steps[path.leaf].index;
@@ -170,11 +183,17 @@ bool collection_tree_want(struct collection_tree tree, uint64_t rank, uint64_t c
 {
     const struct collection_config *config = &tree.collection->config;
     const struct collection_node *root = root_of(tree);
-    if (config->keeps_pages && root->page.total_size > config->read_size_max &&
-        level_of(root) > 0 && covered_size(&root->page, rank, count) > config->read_size_max)
+    if (rank >= collection_tree_count(tree))
+        return true;
+    if ((config->keeps_pages || config->item_count_max != 0) &&
+        root->page.total_size > config->read_size_max && level_of(root) > 0 &&
+        covered_size(&root->page, rank, count) > config->read_size_max)
         collection_trouble(tree.collection, TORC_TOO_LARGE);
-    return rank >= collection_tree_count(tree) ||
-           node_want(tree.collection, root_of(tree), rank, count);
+    /* After a missing page, a search asks for more items than it may need. */
+    if (tree.collection->trouble == TORC_OK &&
+        !items_fit(tree.collection, base_min(count, collection_tree_count(tree) - rank)))
+        return false;
+    return node_want(tree.collection, root_of(tree), rank, count);
 }
 
 uint64_t collection_tree_rank(struct collection_tree tree, struct base_bytes key)

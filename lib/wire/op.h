@@ -173,6 +173,12 @@ enum wire_op_flags {
     /* STAT, FETCH: the sender knows long strings (lib/collection/long_string.h). Without
      * this flag such a key looks like an ordinary string that is too large to be read. */
     WIRE_OP_LONG = 16,
+    /* CALL, from level 24 on: the command is a RANGE (lib/collection/commands/command.h). Beyond the shard's budget it
+     * gets WIRE_ERROR_TOO_LARGE. */
+    WIRE_OP_RANGE = 16,
+    /* From level 24 on, a collection moves to another key of its vnode by two operations with this flag. The DELETE of
+     * the old key leaves the pages alone, and the STORE of the new key takes those that its head names. */
+    WIRE_OP_MOVES_PAGES = 16,
     /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (lib/base/key.h), not just names. */
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
@@ -251,6 +257,19 @@ struct wire_op {
 static inline bool wire_op_is_small(const struct wire_op *op)
 {
     return op->key.size > 0 && (op->flags & WIRE_OP_SMALL) != 0;
+}
+
+static inline bool wire_op_is_range(const struct wire_op *op)
+{
+    return op->type >= WIRE_OP_CALL_READ && op->type <= WIRE_OP_CALL_ADD &&
+           (op->flags & WIRE_OP_RANGE) != 0;
+}
+
+static inline bool wire_op_moves_pages(const struct wire_op *op)
+{
+    return (op->type == WIRE_OP_DELETE || op->type == WIRE_OP_STORE ||
+            op->type == WIRE_OP_STORE_ADD) &&
+           (op->flags & WIRE_OP_MOVES_PAGES) != 0;
 }
 
 struct wire_request {

@@ -222,9 +222,12 @@ struct router_connection {
     struct router_multi multi;
     struct base_builder queued, watches;
     bool watch_failed;
-    size_t batched_reply_size; /* The running mean for its pipelined commands. */
-    uint64_t progress_us;     /* When one last succeeded, or failed for a group without a leader. */
-    size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
+    bool
+        has_large_ranges; /* A round has refused one of its ranges, so the later ones stay out of rounds. */
+    size_t
+        batched_reply_size; /* The running mean for its pipelined commands, and EXECs with ranges. */
+    uint64_t progress_us;   /* When one last succeeded, or failed for a group without a leader. */
+    size_t transactions_size;          /* Bytes that its transactions hold. 0: none is under way. */
     struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
     enum router_order noted_order;     /* They were noted for this order. */
 

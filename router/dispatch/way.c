@@ -19,9 +19,7 @@ bool router_way_has_plan(const struct router *router, const struct router_connec
 {
     const struct router_resp *resp = &connection->resp;
     return (command->plan != NULL || command->computation != NULL) &&
-           !router_command_is_atomic(command, resp->args) &&
-           !router_command_needs_router(command, resp->args, resp->arg_count,
-                                        router_limits(router));
+           !router_command_needs_router(router, command, resp->args, resp->arg_count);
 }
 
 enum router_way router_way_of(struct router *router, const struct router_connection *connection,
@@ -39,6 +37,9 @@ enum router_way router_way_of(struct router *router, const struct router_connect
     /* The courier would keep it behind earlier commands on its own key only. */
     if (router_order_batches(router, connection, command, plan))
         return ROUTER_WAY_PIPELINED;
+    /* Only a transaction can run again on the router, if the shard finds the range too large. */
+    if (router_command_has(command, COLLECTION_RANGE))
+        return ROUTER_WAY_TRANSACTION;
     /* In the weaker orders, a worker must not pop a job's name before the job is written. */
     if (plan->writes && router_order_joins(connection))
         return ROUTER_WAY_TRANSACTION;

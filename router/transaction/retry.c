@@ -16,11 +16,11 @@ static bool is_shared_and_undone(const struct router_batch *batch)
 
 static bool expects_small_values(const struct router_batch *batch)
 {
+    bool writes = (batch->traits & ROUTER_WRITES) != 0;
     const struct router_transaction *at = batch->first;
-    while (at != NULL && !at->expects_small_values)
+    while (at != NULL && !at->has_ranges && !(writes && at->expects_small_values))
         at = at->next_in_batch;
-    return at != NULL && batch->phase == ROUTER_PHASE_DIRECT && batch->count > 1 &&
-           (batch->traits & ROUTER_WRITES) != 0;
+    return at != NULL && batch->phase == ROUTER_PHASE_DIRECT && batch->count > 1;
 }
 
 /* A round of a long transaction may time out behind the locks of another one. Both may even wait for each
@@ -79,17 +79,26 @@ static void divide(struct router_batch *batch)
     }
 }
 
+static void compute(struct router_transaction *transaction)
+{
+    transaction->traits |= ROUTER_COMPUTES;
+    transaction->takes_turns = true;
+    transaction->writes_to_shards = false;
+}
+
 static void expect_large_values(struct router_batch *batch)
 {
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         if (at->expects_small_values)
             router_transaction_expect_large_values(at);
+        if (at->has_ranges)
+            compute(at);
     }
 }
 
 static void run_on_router(struct router_batch *batch)
 {
-    batch->first->traits |= ROUTER_COMPUTES;
+    compute(batch->first);
 }
 
 static void fetch_on_demand(struct router_batch *batch)
@@ -140,7 +149,8 @@ static const struct reason {
     /* The courier has kept back pops that their clients would not get. Those end, and the others go on. */
     [ROUTER_RETRY_WITHDRAWN] =
         {"withdrawn", FAILURE, router_withdrawal_has_happened, router_withdrawal_mark},
-    /* A shard has refused to answer a request that writes with large values. The router reads them first. */
+    /* A shard has refused a large range, or to answer a request that writes with large values. The router reads them
+     * first. It does not single out the cause, since all transactions may be alike. */
     [ROUTER_RETRY_LARGE_VALUES] =
         {"large_values", OVERFLOW, expects_small_values, expect_large_values},
     /* Nothing was done, and one transaction may be the cause. Smaller batches single it out. So the other

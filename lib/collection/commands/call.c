@@ -36,8 +36,7 @@ enum collection_command_id collection_call_write(enum collection_command_id id,
 {
     TORC_ASSERT(out->size == 0);
     if (!collection_command_is(collection_command(id), COLLECTION_HAS_STAND_IN)) {
-        collection_call_words_write(
-            args, collection_call_has_router_option(id, arg_count) ? 3 : arg_count, out);
+        collection_call_words_write(args, arg_count, out);
         return id == COLLECTION_XADD &&
                        collection_stream_call(id, args, arg_count) == COLLECTION_XADD_IDMP
                    ? COLLECTION_XADD_IDMP

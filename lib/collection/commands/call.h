@@ -22,14 +22,6 @@ struct collection_call {
 void collection_call_words_write(const struct base_bytes *args, size_t arg_count,
                                  struct base_builder *out);
 
-/* Whether a BOUNDED command has an option that only changes its reply, and that older nodes refuse. The router
- * then runs the command, and the shard tries it without the option. */
-static inline bool collection_call_has_router_option(enum collection_command_id id,
-                                                     size_t arg_count)
-{
-    return (id == COLLECTION_ZRANK || id == COLLECTION_ZREVRANK) && arg_count > 3;
-}
-
 /* Whether a command that SETS_EXPIRY may name a time after COLLECTION_EXPIRY_MS_MAX. Shards refuse such a time, so the
  * router runs the command. In hash_expiry.c. */
 bool collection_call_has_far_expiry(enum collection_command_id id, const struct base_bytes *args,

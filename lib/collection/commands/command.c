@@ -7,6 +7,7 @@
 enum {
     ONE_KEY = COLLECTION_ONE_KEY,
     BOUNDED = COLLECTION_BOUNDED,
+    RANGE = COLLECTION_RANGE,
     COUNTED = COLLECTION_COUNTED,
     ELEMENTS = COLLECTION_ELEMENTS,
     BLOCKS = COLLECTION_BLOCKS,
@@ -41,7 +42,7 @@ uint64_t collection_command_weight(const struct collection_command *command,
     if (collection_command_is(command, COLLECTION_COUNTED) && arg_count == 3 &&
         base_number_read(args[2], &count) && count > 0)
         return (uint64_t)count;
-    return arg_count > 2 ? arg_count - 2 : 1;
+    return arg_count > 2 && !collection_command_is(command, COLLECTION_RANGE) ? arg_count - 2 : 1;
 }
 
 void collection_command_run(const struct collection_command *command, struct collection_run *run)

@@ -34,13 +34,16 @@ enum collection_traits {
     /* Its words bound the pages that it needs. So the key's shard may run it for a client. */
     COLLECTION_BOUNDED = 2 | COLLECTION_ONE_KEY,
     COLLECTION_COUNTED = 4,       /* A third word says how many elements it takes. */
-    COLLECTION_ELEMENTS = 8,      /* It is BOUNDED, and its reply may have elements. */
+    COLLECTION_ELEMENTS = 8,      /* A shard may run it, and its reply may have elements. */
     COLLECTION_BLOCKS = 16,       /* It may wait for its keys. */
     COLLECTION_ANNOUNCES = 32,    /* It adds elements that tell a worker to read other keys. */
     COLLECTION_HAS_STAND_IN = 64, /* Shards refuse it, and get another command instead (call.h). */
     COLLECTION_LEVEL_18 =
         128, /* Shards know it from that feature level on. Below it, routers run it. */
     COLLECTION_SETS_EXPIRY = 256, /* It may give a field an expiry, so it needs the time. */
+    /* Only its run shows how many elements it passes. Its shard runs it within a budget, and beyond that a router does.
+     * Its work must be in proportion to the items and pages that it gets. */
+    COLLECTION_RANGE = 512 | COLLECTION_ONE_KEY,
 };
 
 /* The effects of a command with the word FIELDS, in the order of its notifications. */
@@ -73,7 +76,7 @@ static inline bool collection_command_is(const struct collection_command *comman
 
 bool collection_command_takes(const struct collection_command *command, size_t arg_count);
 
-/* For a BOUNDED command: about how many elements it touches at most. */
+/* For a BOUNDED command: about how many elements it touches at most. A RANGE counts as one. */
 uint64_t collection_command_weight(const struct collection_command *command,
                                    const struct base_bytes *args, size_t arg_count);
 
@@ -99,7 +102,7 @@ struct collection_wait {
 struct collection_run {
     const struct base_allocator *allocator;
     /* All words. A ONE_KEY command looks at neither of the first two, except for the text of an error
-     * that no BOUNDED command has. */
+     * that no BOUNDED command or RANGE has. */
     const struct base_bytes *args;
     size_t arg_count;
     /* Returns the value of a key, the same one for the same name. It lives until the run has ended. */

@@ -52,18 +52,16 @@ bool router_command_takes(const struct router_command *command)
     }
 }
 
-bool router_command_needs_router(const struct router_command *command,
-                                 const struct base_bytes *args, size_t arg_count,
-                                 const struct wire_limits *limits)
+/* Whether the words of a command on collections keep it from its shard. False for all other commands. */
+static bool words_need_router(const struct router_command *command, const struct base_bytes *args,
+                              size_t arg_count, const struct wire_limits *limits)
 {
     const struct collection_command *of = collection_command(command->collection);
     size_t size = 0;
-    if (of == NULL || !collection_command_is(of, COLLECTION_BOUNDED))
+    if (of == NULL || command->plan == NULL)
         return of != NULL;
     if ((command->collection == COLLECTION_XADD || command->collection == COLLECTION_XTRIM) &&
         collection_stream_call(command->collection, args, arg_count) == COLLECTION_NO_COMMAND)
-        return true;
-    if (collection_call_has_router_option(command->collection, arg_count))
         return true;
     if (collection_command_is(of, COLLECTION_SETS_EXPIRY) &&
         collection_call_has_far_expiry(command->collection, args, arg_count))
@@ -81,6 +79,18 @@ bool router_command_needs_router(const struct router_command *command,
 bool router_command_is_atomic(const struct router_command *command, const struct base_bytes *args)
 {
     return command->needs_atomic != NULL ? command->needs_atomic(args) : command->atomic != NULL;
+}
+
+bool router_command_needs_router(const struct router *router, const struct router_command *command,
+                                 const struct base_bytes *args, size_t arg_count)
+{
+    if (router_command_has(command, COLLECTION_RANGE)) {
+        const struct router_map *map = router_courier_map(router->courier);
+        if (map == NULL || map->feature_level < CLUSTER_LEVEL_SAFE)
+            return true;
+    }
+    return router_command_is_atomic(command, args) ||
+           words_need_router(command, args, arg_count, router_limits(router));
 }
 
 /* ---- Replies ---- */
@@ -206,8 +216,7 @@ bool router_plan_call(struct router_planning *planning)
                                               [COLLECTION_ADDS] = WIRE_OP_CALL_ADD};
     const struct collection_command *command = collection_command(planning->command->collection);
     struct wire_op *op = &planning->plan->op;
-    if (router_command_needs_router(planning->command, planning->args, planning->arg_count,
-                                    planning->limits))
+    if (words_need_router(planning->command, planning->args, planning->arg_count, planning->limits))
         return router_planning_fail(planning,
                                     "ERR the limits of sizes have just changed, and nothing "
                                     "was done: try again");
@@ -218,6 +227,8 @@ bool router_plan_call(struct router_planning *planning)
     op->value = base_builder_bytes(planning->error);
     op->b = collection_command_weight(command, planning->args, planning->arg_count);
     op->flags = collection_command_is(command, COLLECTION_ELEMENTS) ? WIRE_OP_RETURN_OLD : 0;
+    if (collection_command_is(command, COLLECTION_RANGE))
+        op->flags |= WIRE_OP_RANGE;
     if (op->a == COLLECTION_XADD_IDMP || collection_command_is(command, COLLECTION_LEVEL_18))
         op->flags |=
             WIRE_OP_FIELDS |

@@ -1,6 +1,7 @@
 /*
- * router/command/key/call -- commands on collections (lib/collection/commands/command.h). One that is small goes to its
- * key's shard as one operation, a CALL. All others run on the router (router/transaction/run/collections.h).
+ * router/command/key/call -- commands on collections (lib/collection/commands/command.h). One that is or may be
+ * small goes to its key's shard as one operation, a CALL. All others run on the router
+ * (router/transaction/run/collections.h).
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_CALL_H
 #define TORC_ROUTER_COMMAND_KEY_CALL_H
@@ -20,10 +21,9 @@ bool router_command_blocks(const struct router_command *command, const struct ba
 /* Whether the command is a *take*: it removes data from its place, and hands it to its caller in the reply. */
 bool router_command_takes(const struct router_command *command);
 
-/* Whether a command on collections must run on the router. False for all other commands. */
-bool router_command_needs_router(const struct router_command *command,
-                                 const struct base_bytes *args, size_t arg_count,
-                                 const struct wire_limits *limits);
+/* Whether no shard can run these words, although the row may have a plan. */
+bool router_command_needs_router(const struct router *router, const struct router_command *command,
+                                 const struct base_bytes *args, size_t arg_count);
 
 /* Whether the row's `atomic` function carries the command out. */
 bool router_command_is_atomic(const struct router_command *command, const struct base_bytes *args);

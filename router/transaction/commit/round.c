@@ -202,7 +202,8 @@ bool router_round_admits(const struct router *router, const struct router_transa
 {
     return (transaction->traits & ~(unsigned)ROUTER_WRITES) == 0 && !transaction->takes &&
            !transaction->avoids_company && transaction->waiter == NULL &&
-           transaction->receipt == NULL && router_round_has_time(router, transaction);
+           transaction->receipt == NULL && router_round_has_time(router, transaction) &&
+           !(transaction->has_ranges && transaction->call->connection->has_large_ranges);
 }
 
 /* ---- Outcomes ---- */
@@ -361,8 +362,14 @@ static void commits_send(struct router_round *round)
 /* Chooses how a transaction goes on that was cut for its own operations. */
 static void refusal_note(struct router_round *round, struct router_transaction *transaction)
 {
-    if (transaction->expects_small_values && transaction->round_op_count > 0 &&
-        position_at(round, transaction->round_position)->is_too_large) {
+    bool is_too_large = false;
+    for (size_t i = 0; i < transaction->round_op_count; i++)
+        is_too_large |= position_at(round, transaction->round_position + i)->is_too_large;
+    if (is_too_large && transaction->has_ranges) {
+        transaction->call->connection->has_large_ranges = true;
+        return;
+    }
+    if (is_too_large && transaction->expects_small_values) {
         router_transaction_expect_large_values(transaction);
         round->batch->traits |= transaction->traits;
         return;

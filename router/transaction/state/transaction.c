@@ -16,6 +16,7 @@
 enum {
     LOCAL_REPLIES_SIZE_MAX = 16 << 20, /* An EXEC makes them all in one turn. */
     REPLY_SIZE_WEIGHT = 16,            /* A connection's mean is of about so many replies. */
+    RECORDED_REPLY_SIZE_MAX = 4096,    /* See values_expect. */
 };
 
 /* ---- Statements ---- */
@@ -124,9 +125,8 @@ static unsigned traits_of(struct router *router, const struct router_statement *
     if (router_command_is_local(statement->command))
         return 0;
     if (statement->command->plan == NULL || router_events_wanted(router, statement->command) ||
-        router_command_is_atomic(statement->command, statement->args) ||
-        router_command_needs_router(statement->command, statement->args, statement->arg_count,
-                                    router_limits(router)))
+        router_command_needs_router(router, statement->command, statement->args,
+                                    statement->arg_count))
         return ROUTER_COMPUTES |
                ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
     if (!router_statement_plan(router, statement, router_limits(router), &plan))
@@ -224,6 +224,11 @@ static void values_expect(struct router_transaction *transaction)
         transaction->call->connection->batched_reply_size <= WIRE_SMALL_VALUE_SIZE;
     if (transaction->expects_small_values)
         transaction->traits &= ~(unsigned)ROUTER_RETURNS_VALUES;
+    /* The shard would keep the elements of an EXEC that writes for seconds, and many such replies fill its records. */
+    if (transaction->has_ranges && (transaction->traits & ROUTER_WRITES) != 0 &&
+        (transaction->traits & ROUTER_RETURNS_VALUES) != 0 &&
+        transaction->call->connection->batched_reply_size > RECORDED_REPLY_SIZE_MAX)
+        transaction->traits |= ROUTER_COMPUTES;
 }
 
 void router_transaction_expect_large_values(struct router_transaction *transaction)
@@ -272,6 +277,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
         transaction->code_needs |= code_needs_of(statement->command);
         if (statement->command->code != NULL)
             code_claim(router, transaction);
+        transaction->has_ranges |= router_command_has(statement->command, COLLECTION_RANGE);
         has_collections |= statement->command->collection != COLLECTION_NO_COMMAND;
         for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
             router_transaction_claim(router, transaction,
@@ -551,7 +557,7 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     if (transaction->is_exec && !transaction->is_void)
         exec_complete(router, transaction);
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
-    if (transaction->is_pipelined)
+    if (transaction->is_pipelined || (transaction->is_exec && transaction->has_ranges))
         connection->batched_reply_size += transaction->reply.size / REPLY_SIZE_WEIGHT -
                                           connection->batched_reply_size / REPLY_SIZE_WEIGHT;
     connection->progress_us = router->now_us;

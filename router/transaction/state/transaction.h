@@ -89,6 +89,7 @@ struct router_transaction {
     bool is_exec, is_pipelined;
     bool
         expects_small_values; /* So it lacks ROUTER_RETURNS_VALUES, and shards refuse it if they are large. */
+    bool has_ranges; /* Shards refuse it if one is beyond their budget. */
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
     bool takes;             /* Its words show takes, whatever else it does. */

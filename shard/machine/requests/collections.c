@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/collection/commands/call.h"
 #include "lib/collection/fields.h"
@@ -22,6 +23,12 @@
 
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
 enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };
+
+/* The budget of a RANGE, in the same shares: 4 MiB of pages, 4,096 items, and in the log a reply of 64 KiB, since the
+ * request's record keeps that for seconds. Replicas apply entries by these numbers, so other ones need a new feature
+ * level. Small items take more time than their bytes say, so each item and each change of a tree counts as work too. */
+enum { RANGE_SHARE = 8, RANGE_ITEM_SHARE = 8 << 10, RANGE_REPLY_SHARE = 512 };
+enum { RANGE_ITEM_WORK = 128, RANGE_CHANGE_WORK = 512 };
 
 /* More than a router puts into a FETCH. Further numbers are ignored, and so is a longer trial. */
 enum { NAMED_COUNT_MAX = 4096, TRIAL_WORDS_SIZE_MAX = 64 << 10 };
@@ -146,6 +153,55 @@ static uint64_t call_read_max(const struct shard_machine *machine)
     return SHARD_WORK_MAX + 4 * (uint64_t)machine->settings.limits.value_size_max;
 }
 
+/* ---- Ranges ---- */
+
+static void range_limit(struct opened *opened)
+{
+    struct collection_config *config = &opened->collection.config;
+    config->read_size_max = work_share(opened->machine, RANGE_SHARE);
+    config->item_count_max = base_max(work_share(opened->machine, RANGE_ITEM_SHARE), 1);
+}
+
+static enum torc_status range_run(struct opened *opened, const struct wire_op *op,
+                                  struct collection_call *call, struct base_builder *reply)
+{
+    const struct shard_run *run = opened->run;
+    struct shard_machine *machine = opened->machine;
+    struct collection *collection = &opened->collection;
+    if (run->must_finish) { /* shard_range_fits_round has bounded its work. */
+        collection->config.read_size_max = UINT64_MAX;
+    } else if (machine->work - run->request_work >= shard_work_max(machine->config.work_max)) {
+        return TORC_TOO_LARGE;
+    } else {
+        range_limit(opened);
+        if (wire_op_answers_value(op))
+            call->reply_size_max =
+                base_min(run->values_left,
+                         run->batch != NULL ? work_share(machine, RANGE_REPLY_SHARE) : UINT64_MAX);
+    }
+    enum torc_status status = collection_call_run(call, collection, reply);
+    machine->work +=
+        collection->item_count * RANGE_ITEM_WORK + (collection->shape - 1) * RANGE_CHANGE_WORK;
+    return status;
+}
+
+enum torc_status shard_range_fits_round(struct shard_run *run, const struct wire_op *op)
+{
+    struct store_value held = {0};
+    struct shard_data data;
+    struct collection_head head;
+    enum torc_status status =
+        shard_run_get(run, shard_key_locate(run->machine, op->key).state_key, &held);
+    if (status == TORC_OK)
+        status = shard_data_read(held.bytes, &data);
+    if (status == TORC_OK && data.is_head && collection_head_read(data.value, &head) &&
+        head.size > work_share(run->machine, RANGE_SHARE))
+        status = TORC_TOO_LARGE;
+    if (held.handle != NULL)
+        store_value_release(&held);
+    return status == TORC_NOT_FOUND ? TORC_OK : status;
+}
+
 /* ---- Results ---- */
 
 static void error_answer(struct shard_run *run, enum wire_error error, uint64_t version)
@@ -239,8 +295,8 @@ static bool call_read(struct opened *opened, const struct wire_op *op, uint64_t 
         call->id = op->a & ((1 << WIRE_CALL_AHEAD_SHIFT) - 1);
     }
     const struct collection_command *command = collection_command(call->id);
-    return command != NULL &&
-           (command->traits & (COLLECTION_BOUNDED | refused)) == COLLECTION_BOUNDED &&
+    unsigned needed = wire_op_is_range(op) ? COLLECTION_RANGE : COLLECTION_BOUNDED;
+    return command != NULL && (command->traits & (needed | refused)) == needed &&
            command->effect == effect_of(op) && weight_of(command, op->value) <= op->b;
 }
 
@@ -283,7 +339,8 @@ static enum torc_status call_run(struct opened *opened, const struct wire_op *op
         clock_set(opened, op->key);
     if (call_read(opened, op, row->version, &call)) {
         call.reply_size_max = run->values_left > REPLY_SIZE_MIN ? run->values_left : REPLY_SIZE_MIN;
-        ran = collection_call_run(&call, &opened->collection, &reply);
+        ran = wire_op_is_range(op) ? range_run(opened, op, &call, &reply)
+                                   : collection_call_run(&call, &opened->collection, &reply);
     }
     enum collection_change change =
         ran == TORC_OK ? collection_fields_end(&opened->collection) : COLLECTION_UNCHANGED;
@@ -643,6 +700,8 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
         new_pages_name(&opened, read.next_page);
     } else if (op->type != WIRE_OP_STORE && op->type != WIRE_OP_STORE_ADD &&
                call_read(&opened, op, row->version, &call)) {
+        if (wire_op_is_range(op))
+            range_limit(&opened);
         call.is_trial = true;
         call.reply_size_max = SHARD_WORK_MAX;
         (void)collection_call_run(&call, &opened.collection, &reply);

@@ -75,6 +75,13 @@ enum torc_status shard_key_op_run(struct shard_run *run, const struct wire_op *o
 enum torc_status shard_collection_run(struct shard_run *run, const struct wire_op *op,
                                       uint64_t token) TORC_MUST_CHECK;
 
+/* Whether a part of a round may have this RANGE, which then runs without a budget. A trial cannot bound that run: an
+ * earlier round may remove the element at which an LREM has stopped, or a cut may leave out the DEL before it. So the
+ * whole stored collection must fit the budget. The run then passes at most that, and what is written in the meantime.
+ * TORC_OK, TORC_TOO_LARGE, TORC_DAMAGED. */
+enum torc_status shard_range_fits_round(struct shard_run *run,
+                                        const struct wire_op *op) TORC_MUST_CHECK;
+
 /* A FETCH_RANGES whose key has this row of a large string (ranges.c). Statuses as above. */
 enum torc_status shard_ranges_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
                                   struct shard_row *row) TORC_MUST_CHECK;

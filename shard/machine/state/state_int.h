@@ -298,6 +298,7 @@ struct shard_run {
     bool read_overdue;  /* It has read a key or a field that only a lock keeps from expiring. */
     bool has_written_pages;
     bool is_cut_short; /* A limit of the request has kept one of its operations from running. */
+    bool must_finish;  /* It runs a part of a round, which nothing may refuse any more. */
     struct shard_pages stored_tree; /* The collection of the last STORE. Id 0: none. */
     struct shard_freed freed;
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */

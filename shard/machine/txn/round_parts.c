@@ -206,7 +206,7 @@ bool shard_round_part_needs_trial(const struct wire_request *ops)
 {
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(ops, &cursor, &op);) {
-        if (wire_op_answers_value(&op) ||
+        if (wire_op_answers_value(&op) || wire_op_is_range(&op) ||
             (wire_op_info(op.type)->kind == WIRE_KIND_PAGES && op.b > SAFE_WEIGHT_MAX))
             return true;
     }
@@ -248,7 +248,9 @@ static enum torc_status ops_admit(struct shard_run *run, const struct wire_reque
         if (refuses_all || (position & WIRE_ROUND_REFUSED) != 0 ||
             !may_lock(machine, &op, token, prepare->orderer))
             status = TORC_BUSY;
-        else if (admission->trial.machine != NULL)
+        else if (wire_op_is_range(&op))
+            status = shard_range_fits_round(run, &op);
+        if (status == TORC_OK && admission->trial.machine != NULL)
             status = op_try(admission, &op, token);
         if (status == TORC_DAMAGED)
             return status;
@@ -393,7 +395,9 @@ static enum torc_status part_run(struct shard_run *run, struct shard_round_row *
     shard_changes_origin(machine,
                          &(struct wire_request){.client = record.client, .number = record.number});
     results_resume(run, &part, record.number);
+    run->must_finish = true;
     enum torc_status status = ops_run(run, &part, cuts);
+    run->must_finish = false;
     shard_rows_settle(run); /* Drafts are judged by the locks too. */
     run->has_drafts = false;
     if (status != TORC_OK)

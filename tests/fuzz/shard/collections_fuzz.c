@@ -63,11 +63,13 @@ static struct wire_op op_make(struct client *client)
     uint8_t choice = take(input) % 8, numbers[4 * sizeof(uint64_t)];
     do
         call = line_call(line_random(&client->prng, client->type, SIZE));
-    while (!collection_command_is(collection_command(call.a),
-                                  choice < 3 ? COLLECTION_BOUNDED : COLLECTION_ONE_KEY));
+    while (!collection_command_is(
+        collection_command(call.a),
+        choice < 3 && (call.flags & WIRE_OP_RANGE) == 0 ? COLLECTION_BOUNDED : COLLECTION_ONE_KEY));
     client->value.size = 0;
     if (choice < 3) {
         op = (struct wire_op){.type = call.type,
+                              .flags = call.flags & WIRE_OP_RANGE,
                               .a = take_near(input, call.a),
                               .b = take_near(input, call.b) % (WIRE_CALL_WEIGHT_MAX + 1)};
         base_builder_append(&client->value, call.value);

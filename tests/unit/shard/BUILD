@@ -190,6 +190,7 @@ torc_unit_test(
         "//shard/snapshot",
         "//tests/lib:machine_fixture",
         "//tests/lib:round_steps",
+        "//tests/unit/lib/collection:on_machine",
     ],
 )
 

@@ -90,11 +90,13 @@ struct wire_op line_call(const char *text)
     struct line line = line_read(text);
     const struct collection_command *command = collection_command(line.id);
     uint64_t id = collection_call_write(line.id, line.args, line.count, emptied(&value));
+    uint8_t flags = 0;
+    if (id == COLLECTION_XADD_IDMP || collection_command_is(command, COLLECTION_LEVEL_18))
+        flags = WIRE_OP_FIELDS;
+    if (collection_command_is(command, COLLECTION_RANGE))
+        flags = WIRE_OP_RANGE | (command->effect == COLLECTION_READS ? WIRE_OP_RETURN_OLD : 0);
     return (struct wire_op){.type = types[command->effect],
-                            .flags = id == COLLECTION_XADD_IDMP ||
-                                             collection_command_is(command, COLLECTION_LEVEL_18)
-                                         ? WIRE_OP_FIELDS
-                                         : 0,
+                            .flags = flags,
                             .key = line.args[1],
                             .value = base_builder_bytes(&value),
                             .a = id,

@@ -23,7 +23,7 @@ struct line {
 
 struct line line_read(const char *text);
 
-/* The CALL that a router makes of a BOUNDED command. It calls line_read. */
+/* The CALL that a router makes of a BOUNDED command or a RANGE. It calls line_read. */
 struct wire_op line_call(const char *text);
 
 /* Returns a reply as text: each part is its kind and its number or text, but a BULK is only its text. */

@@ -301,6 +301,7 @@ static unsigned flags_of(enum wire_op_type type)
     case WIRE_OP_PUT:
         return WIRE_OP_RETURN_OLD | WIRE_OP_DRAINS;
     case WIRE_OP_DELETE:
+        return WIRE_OP_RETURN_OLD | WIRE_OP_MOVES_PAGES;
     case WIRE_OP_EXPIRE:
     case WIRE_OP_PERSIST:
         return WIRE_OP_RETURN_OLD;

@@ -51,8 +51,10 @@ Test(command_table, rows_agree_with_the_table_of_collections)
         if (of == NULL)
             continue;
         cr_assert_eq(command->arity, of->arity, "%s", command->name);
-        cr_assert_eq(command->plan != NULL, collection_command_is(of, COLLECTION_BOUNDED), "%s",
-                     command->name);
+        cr_assert_eq(command->plan != NULL,
+                     collection_command_is(of, COLLECTION_BOUNDED) ||
+                         collection_command_is(of, COLLECTION_RANGE),
+                     "%s", command->name);
         cr_assert_eq((command->flags & ROUTER_FLAG_WRITE) != 0, of->effect != COLLECTION_READS,
                      "%s", command->name);
         cr_assert_eq((command->flags & ROUTER_FLAG_BLOCKING) != 0,

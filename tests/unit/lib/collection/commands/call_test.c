@@ -75,13 +75,6 @@ TEST_BODY(call, a_fetch_is_read_as_it_was_written, set_up, tear_down)
         cr_assert(!collection_fetch_read(base_bytes_of(stored.reply.data, size), &read));
 }
 
-/* Older nodes refuse a fourth word. */
-TEST_BODY(call, a_shard_gets_zrank_without_its_option, set_up, tear_down)
-{
-    size_t size = line_call("ZRANK a m").value.size;
-    cr_assert_eq(line_call("ZRANK a m WITHSCORE").value.size, size);
-}
-
 /* The replies are those of Redis 8.8, and for NOSCORES of Valkey 9.1. */
 TEST_BODY(call, later_options_change_the_replies, set_up, tear_down)
 {

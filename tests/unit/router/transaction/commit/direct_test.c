@@ -61,3 +61,50 @@ TEST(reads_behind_one_that_is_too_large_get_their_replies)
     with_shard_wait(0);
     cr_assert_eq(with_shard.reads, 3);
 }
+
+/* ---- Ranges. This shard lets one pass 256 items. ---- */
+
+TEST(small_ranges_take_one_request)
+{
+    with_shard_expect(0, "ZADD z 1 a 2 b 3 c 4 d|", ":4|");
+    with_shard_expect(0, "MULTI|ZREMRANGEBYSCORE z 0 1|ZRANGE z 0 0|EXEC|",
+                      "+OK|+QUEUED|+QUEUED|*2|:1|*1|$1|b|");
+    cr_assert(with_shard.reads == 0 && with_shard.writes == 1);
+    with_shard_expect(0, "ZADD z 5 e|ZREMRANGEBYRANK z 0 -3|ZRANGE z 0 0|", ":1|:2|*1|$1|d|");
+    cr_assert(with_shard.reads == 0 && with_shard.writes == 1);
+    with_shard_expect(0, "HKEYS files|", "*1|$2|f1|");
+    cr_assert(with_shard.reads == 1 && with_shard.moved_size < 500);
+}
+
+TEST(a_large_range_runs_on_the_router_and_its_transaction_writes_once)
+{
+    on_machine_call(&with_shard.fixture, "RPUSH l 1..300:a x y z");
+    with_shard_expect(0, "LPOS l y|", ":301|");
+    with_shard_expect(0, "LREM l 1 x|", ":1|");
+    with_shard_expect(0, "MULTI|INCR n|LREM l 1 y|EXEC|", "+OK|+QUEUED|+QUEUED|*2|:1|:1|");
+    cr_assert_eq(with_shard.writes, 2);
+}
+
+TEST(a_pipeline_of_large_ranges_is_not_divided)
+{
+    on_machine_call(&with_shard.fixture, "RPUSH l 1..300:a 1..4:x");
+    with_shard_expect(0, repeated("", "LREM l 1 x|INCR n|", 2, ""), ":1|:1|:1|:2|");
+    cr_assert_eq(with_shard.writes, 2);
+}
+
+TEST(an_exec_that_writes_keeps_its_ranges_from_the_shard_after_large_replies)
+{
+    on_machine_call(&with_shard.fixture, "RPUSH l x*4000");
+    for (unsigned i = 0; i < 8; i++) {
+        with_shard_expect(0, repeated("MULTI|INCR n|", "LRANGE l 0 -1|", 3, "EXEC|"), "+OK|...");
+        cr_assert(with_shard.writes == 1 && (with_shard.reads > 0) == (i == 7));
+    }
+}
+
+TEST_BODY(direct, the_previous_release_gets_no_range, with_shard_begin_previous_release,
+          with_shard_end)
+{
+    with_shard_expect(0, "RPUSH l a b|", ":2|");
+    with_shard_expect(0, "LREM l 1 a|", ":1|");
+    cr_assert(with_shard.reads == 1 && with_shard.writes == 1);
+}

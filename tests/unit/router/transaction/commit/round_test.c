@@ -284,6 +284,20 @@ Test(round, a_pipeline_leaves_the_rounds_at_its_first_large_value)
     cr_assert_eq(routed.router->stats.rounds, 1);
 }
 
+Test(round, a_connection_keeps_its_ranges_out_of_rounds_after_a_large_one)
+{
+    routed_send(2, "EVAL \"for i = 1, 5000 do redis.call('rpush', KEYS[1], i) end\" 1 {$2}l");
+    EXPECT_REPLY(2, "$-1\r\n");
+    routed_send(0, "INCR $1" THEN "LREM {$2}l 1 1" THEN "INCR $1");
+    EXPECT_WITHIN(0, 60, ":1\r\n:1\r\n:2\r\n");
+    cr_assert(routed.router->stats.rounds == 1 && routed.router->stats.round_cuts == 0);
+    for (size_t i = 0; i < 2; i++) {
+        routed_send(0, "SET $1 0" THEN "LREM {$2}l 0 none" THEN "INCR $1");
+        EXPECT_WITHIN(0, 100, "+OK\r\n:0\r\n:1\r\n");
+        cr_assert(routed.router->stats.rounds == 2 && routed.router->stats.round_cuts == 1);
+    }
+}
+
 Test(round, without_a_round_a_large_value_makes_the_batch_go_again_and_write_once)
 {
     static char replies[LARGE_SIZE + 64];

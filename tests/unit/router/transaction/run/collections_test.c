@@ -21,17 +21,17 @@ static void set_up(void)
 /* The shard tries the command, so its first answer has the pages of all levels. */
 TEST(a_command_on_one_key_reads_once)
 {
-    with_shard_expect(0, "LRANGE l 499 500|", "*2|$3|500|$3|501|");
+    with_shard_expect(0, "ZSCAN z 0|", "*2|...");
     cr_assert(with_shard.reads == 1 && with_shard.writes == 0);
     with_shard_expect(0, "ZREMRANGEBYSCORE z 100 399|", ":300|");
-    cr_assert(with_shard.reads == 1 && with_shard.writes == 1);
+    cr_assert(with_shard.reads == 1 && with_shard.writes == 2, "the shard refuses the first write");
     with_shard_expect(0, "ZRANGE z 98 99|", "*2|$2|99|$3|400|");
 }
 
 TEST(later_commands_see_the_pages_of_earlier_ones)
 {
     with_shard_expect(
-        0, "MULTI|LSET l 500 x|LTRIM l 400 600|LPOS l x|LTRIM l 0 1|LRANGE l 0 -1|EXEC|",
+        0, "MULTI|LSET l 500 x|LTRIM l 400 600|LPOS l x|LTRIM l 0 1|SORT l|EXEC|",
         "+OK|+QUEUED|+QUEUED|+QUEUED|+QUEUED|+QUEUED|*5|+OK|+OK|:100|+OK|*2|$3|401|$3|402|");
     cr_assert_eq(with_shard.writes, 1);
     with_shard_expect(0, "LRANGE l 0 -1|", "*2|$3|401|$3|402|");

@@ -254,6 +254,71 @@ Test(collections, a_tried_request_within_the_limits_gives_the_same_as_a_plain_ru
                      random_requests_hash(CLUSTER_LEVEL_STEADY - 1, seed), "seed %d", (int)seed);
 }
 
+/* ---- Ranges ---- */
+
+static void expect(const char *line, const char *reply)
+{
+    const char *got = on_machine_call(&fixture, line);
+    cr_assert_str_eq(got, reply, "%s: %s", line, got);
+}
+
+/* These numbers are part of the format of level 24. */
+Test(collections, a_range_may_pass_4096_items_and_4_mib_of_pages)
+{
+    begin(CLUSTER_LEVEL_SAFE);
+    fill("RPUSH l 1..1024:a", 4, "");
+    expect("RPUSH l edge beyond", "i4098");
+    expect("LREM l 1 edge", "too large");
+    expect("LPOP l", "a0");
+    expect("LREM l 1 edge", "i1");
+    fill("ZADD z 1..500:#,m#.", 9, "");
+    expect("ZREMRANGEBYRANK z 0 4096", "too large");
+    expect("ZREMRANGEBYRANK z 0 4095", "i4096");
+    fill("HSET h f", 4, " x*1000000");
+    cr_assert_str_neq(on_machine_call(&fixture, "HKEYS h"), "too large");
+    fill("HSET h g", 1, " x*1000000");
+    expect("HKEYS h", "too large");
+    end();
+}
+
+Test(collections, a_range_that_is_too_large_is_refused_before_its_pages_are_read)
+{
+    begin(CLUSTER_LEVEL_SAFE);
+    fill("RPUSH l 1..1000:a", 5, "");
+    fill("HSET h f", 5, " x*1000000");
+    (void)shard_machine_take_work(fixture.machine);
+    expect("LRANGE l 0 -1", "too large");
+    expect("HGETALL h", "too large");
+    cr_assert_lt(shard_machine_take_work(fixture.machine), 4 * COLLECTION_PAGE_SIZE);
+    end();
+}
+
+Test(collections, a_request_that_writes_gets_only_short_replies_of_ranges)
+{
+    struct wire_answer answer;
+    begin(CLUSTER_LEVEL_SAFE);
+    fill("RPUSH l x*70000", 1, "");
+    ops_clear();
+    add("LRANGE l 0 -1");
+    cr_assert_eq(fixture_read(&fixture, ops, 1, &answer), TORC_OK);
+    cr_assert_gt(fixture_result(&answer, 0).bytes.size, 70000);
+    add("HSET marks first 1");
+    assert_refused_whole();
+    end();
+}
+
+/* These ranges have few bytes, but would take the node a second. */
+Test(collections, the_items_of_ranges_count_as_work_of_their_request)
+{
+    begin(CLUSTER_LEVEL_SAFE);
+    fill("RPUSH l 1..1000:a", 4, "");
+    ops_clear();
+    add("HSET marks first 1");
+    add_each("LREM l 0 none", 100, "");
+    assert_refused_whole();
+    end();
+}
+
 /* ---- Cold pages ---- */
 
 /* Reads `ops` while no row is in memory. Returns how often the read has run. */

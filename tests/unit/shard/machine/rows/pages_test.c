@@ -217,10 +217,13 @@ TEST_BODY(pages, errors_change_nothing, set_up, tear_down)
         cr_assert_eq(on_machine_call(&fixture, "RPUSH k x*60000")[0], 'i');
     expect_error(line_call("RPUSH k a x*100000"), WIRE_ERROR_TOO_LARGE);
     expect_error(line_call("LPOP k 20"), WIRE_ERROR_TOO_LARGE);
-    expect_error(line_call("LREM k 0 x"), WIRE_ERROR_DAMAGED);
+    expect_error(line_call("LREM k 0 x"), WIRE_ERROR_TOO_LARGE);
     expect_error(op_get("k"), WIRE_ERROR_WRONG_TYPE);
     struct wire_op op = line_call("LPOP k 5");
     op.b = 4; /* The weight that it claims. */
+    expect_error(op, WIRE_ERROR_DAMAGED);
+    op = line_call("LREM k 0 x");
+    op.flags = 0; /* As in the entries of lower levels. */
     expect_error(op, WIRE_ERROR_DAMAGED);
     op = line_call("LPOP k");
     op.type = WIRE_OP_CALL_READ;

@@ -10,6 +10,7 @@
 #include "shard/snapshot/rows.h"
 #include "tests/lib/machine_fixture.h"
 #include "tests/lib/round_steps.h"
+#include "tests/unit/lib/collection/on_machine.h"
 
 enum { OWN = FIXTURE_GROUP, OTHER = 9, DEADLINE_MS = 1000, LARGE_SIZE = 6000 };
 
@@ -368,6 +369,37 @@ Test(machine_rounds, a_write_beside_a_large_value_that_should_be_small_does_noth
     cr_assert_eq(fixture_result(&answer, 0).bytes.size, LARGE_SIZE);
     ops[1].flags = 0;
     cr_assert_eq(fixture_do(&fixture, ops, 2).status, WIRE_DONE);
+}
+
+/* ---- Ranges ---- */
+
+/* A range may then pass 16 items, in a collection of 16 KiB. */
+static void list_make(const char *line)
+{
+    fixture.config.work_max = 128 << 10;
+    fixture_reopen(&fixture);
+    fixture_do_op(&fixture, line_call(line));
+}
+
+Test(machine_rounds, a_range_that_has_outgrown_its_budget_since_the_prepare_still_runs)
+{
+    list_make("RPUSH l x 1..100:a x");
+    PREPARE(own(1), "L", line_call("LREM l 0 x"));
+    PREPARE(own(2), "p", line_call("LREM l 1 x"));
+    PREPARE(own(3), "p", line_call("LREM l 1 x"));
+    decide(own(2));
+    decide(own(3));
+    const struct wire_answer answer = commit(own(3));
+    cr_assert_str_eq(line_of_reply(fixture_result(&answer, 0).bytes), "i1");
+    cr_assert_str_eq(on_machine_call(&fixture, "LLEN l"), "i100");
+    cr_assert_str_eq(on_machine_call(&fixture, "LREM l 1 x"), "too large");
+}
+
+/* The DEL may be cut, and an earlier round may take the first element. */
+Test(machine_rounds, a_part_takes_no_range_on_a_large_collection)
+{
+    list_make("RPUSH l x 1..100:a*200");
+    PREPARE(own(1), "LpL", line_call("LREM l 1 x"), op_delete("l"), line_call("LREM l 1 x"));
 }
 
 /* ---- Runs that fill an entry ---- */

@@ -3,8 +3,8 @@
  *
  * Keys 0 and 2 are in shard 0, and key 1 is in shard 1. Each round has an operation on key 0 and one on key 1.
  * Round 0 is a pipeline, which may only read key 0. The other rounds are MSETs. Each round names one of two ordering
- * shards. Beside them, any EVENTS of these happen: a request on one key, a request on keys 0 and 2, a two-phase commit
- * on keys 0 and 1, a flush, and a move of key 0 to shard 1. With ONE_KEY, all events are requests on key 0.
+ * shards. Beside them, any EVENTS of these happen: a request on one key, a script on key 0, a request on keys 0 and 2,
+ * a two-phase commit on keys 0 and 1, a flush, and a move of key 0 to shard 1. With ONE_KEY, all events are on key 0 alone.
  *
  * The check knows no rule of the rounds. It collects which command must come before which, and finds a circle.
  * rounds_ends.pml has the messages, and shows that the lists are right.
@@ -217,7 +217,7 @@ inline lock(its_key, it_writes) { locked = locked | BIT(its_key); use(EVENT(e), 
 inline unlock(its_key) { locked = locked & ~BIT(its_key); use(EVENT(e), its_key, true) }
 
 proctype Event(byte e) {
-    byte key;
+    byte key, version;
     bool writes;
 end:
     if
@@ -239,6 +239,22 @@ end:
            break
           }
        od
+    /* A script reads as a request does. Its commit waits for no part, and fails if the key has changed. */
+#ifdef BUG_WATCH_PASSES
+    :: d_step { STARTS && IS_FREE(0) -> events++; version = writers[0] }
+       d_step { begin(EVENT(e)) }
+#else
+    :: d_step { STARTS -> arrive(0, false) }
+       d_step { !awaited[e] && !IS_LOCKED(0) -> version = writers[0] }
+#endif
+       d_step {
+        !IS_LOCKED(0) ->
+        if
+        :: version == writers[0] -> use(EVENT(e), 0, true); answer(EVENT(e))
+        :: else
+        fi;
+        version = 0
+       }
 #ifndef ONE_KEY
     :: d_step { STARTS && !IS_LOCKED(2) -> events++; begin(EVENT(e)); use(EVENT(e), 2, true); answer(EVENT(e)) }
     :: d_step { STARTS && !has_moved -> events++; begin(EVENT(e)); awaited[e] = parts[0] }

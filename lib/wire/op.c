@@ -274,8 +274,9 @@ static inline struct wire_request request_fields(struct base_bytes bytes, uint32
         .client = {base_get_le64(bytes.data + 8), base_get_le64(bytes.data + 16)},
         .number = base_get_le64(bytes.data + 24),
         .last_time = base_get_le64(bytes.data + 32),
-        .flags = bytes.data[1] & (uint8_t)~WIRE_REQUEST_PASSES_PARTS,
+        .flags = bytes.data[1] & (uint8_t) ~(WIRE_REQUEST_PASSES_PARTS | WIRE_REQUEST_AVOIDS_PARTS),
         .passes_parts = (bytes.data[1] & WIRE_REQUEST_PASSES_PARTS) != 0,
+        .avoids_parts = (bytes.data[1] & WIRE_REQUEST_AVOIDS_PARTS) != 0,
         .op_count = base_get_le16(bytes.data + 2),
         .ops =
             base_bytes_of(bytes.data + WIRE_REQUEST_HEADER_SIZE, size - WIRE_REQUEST_HEADER_SIZE),

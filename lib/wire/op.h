@@ -205,9 +205,13 @@ enum wire_request_flags {
     /* As without a flag, but once the request has looked at 64 MiB of values, its further operations
      * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. */
     WIRE_REQUEST_BOUNDED = 8,
-    /* Only in a log, and only for a write on a single key: the leader has let it wait for the parts of rounds that had
-     * the key when it came. So it passes all parts. A decoded request has `passes_parts` instead of this flag. */
+    /* Only for a write on a single key (level 24): it has waited for the parts of rounds that had the key when its command
+     * began, so it passes all parts. The leader sets this, or a router that has read the key since then and checks its
+     * version. A decoded request has `passes_parts` instead of this flag. */
     WIRE_REQUEST_PASSES_PARTS = 16,
+    /* Beside any flag of a client (level 24): the router could send these operations in a round. So if the part of a
+     * round has one of the keys, the request gets WIRE_BUSY_PART and does not wait. Decoded, it is `avoids_parts`. */
+    WIRE_REQUEST_AVOIDS_PARTS = 32,
 };
 
 /* A shard keeps the answer to a request that writes for seconds. Small values add little to that. */
@@ -277,7 +281,7 @@ struct wire_request {
     uint64_t number;
     uint64_t last_time;
     uint8_t flags;
-    bool passes_parts;
+    bool passes_parts, avoids_parts;
     uint16_t op_count;
     struct base_bytes ops;     /* The encoded operations. */
     struct base_bytes encoded; /* The whole request. */
@@ -317,6 +321,7 @@ enum {
 enum wire_busy_detail {
     WIRE_BUSY_KEY = 1 << 16, /* The key is locked or moves, and the request cannot wait for it. */
     WIRE_BUSY_STUCK,         /* The same, and the key has been locked for a second or more. */
+    WIRE_BUSY_PART,          /* See WIRE_REQUEST_AVOIDS_PARTS. */
 };
 
 /* Details of WIRE_TOO_LATE which say what has become of the other copies. Without one, a further copy may get one. */

@@ -98,6 +98,8 @@ struct router_outcome {
 
 /* REFUSED, for a write that sink.is_unwanted has kept back. No other outcome has this `reason`. */
 struct router_outcome router_outcome_withdrawn(void);
+/* The `reason` of NOTHING_DONE for a request with WIRE_REQUEST_AVOIDS_PARTS that has met a part. */
+extern const char router_keys_are_in_rounds[];
 /* Whether its `reason` is one of router_overload_reasons. A copy of such a text is not. */
 bool router_outcome_is_overload(const struct router_outcome *outcome);
 

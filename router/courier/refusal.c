@@ -39,6 +39,8 @@ enum step {
     AWAIT_DISK, /* The same, until the disk has room. The answer then says whether an earlier copy ran. */
     SLOW_LANE,   /* As PAUSE_LANE, and the window shrinks. */
     AWAIT_KEY,   /* Only this request waits: locked_keys.c. */
+    GIVE_BACK,   /* The caller sends the operations in a round. */
+    AWAIT_PARTS, /* The request goes again, and then waits in the leader. */
     AWAIT_TIME,  /* Only this request waits, and may then be refused: no_time.c. */
     ASK_AGAIN,   /* Only this request waits, until the leader can tell its outcome. */
     FOLLOW_KEY,  /* The request goes to the key's new owner, once the courier knows one. */
@@ -79,6 +81,8 @@ static const struct refusal refusals[] = {
      "a key is locked by transactions, or is moving to another group"},
     {WIRE_BUSY,       WIRE_BUSY_STUCK,     ALWAYS,                  AWAIT_KEY,     AS_BEFORE, WIRE_CAUSE_LOCK,
      "a transaction keeps a key locked; `torc-admin txn list` shows it"},
+    {WIRE_BUSY,       WIRE_BUSY_PART,      NO_DOUBT,                GIVE_BACK,     AS_BEFORE, WIRE_CAUSE_LOCK, NULL},
+    {WIRE_BUSY,       WIRE_BUSY_PART,      ALWAYS,                  AWAIT_PARTS,   AS_BEFORE, WIRE_CAUSE_LOCK, NULL},
     {WIRE_BUSY,       WIRE_BUSY_PACED,     ALWAYS,                  SLOW_LANE,     AS_BEFORE, WIRE_CAUSE_PACED,
      router_overload_reasons[ROUTER_OVERLOAD_PACED]},
     {WIRE_BUSY,       ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
@@ -190,10 +194,27 @@ static void end_refused(struct router_courier *courier, struct router_request *r
     router_request_finish(courier, request, &outcome, NULL);
 }
 
+const char router_keys_are_in_rounds[] = "the pipelines of other clients kept its keys locked";
+
+static void give_back(struct router_courier *courier, struct router_request *request)
+{
+    const struct router_outcome outcome = {.type = ROUTER_NOTHING_DONE,
+                                           .reason = router_keys_are_in_rounds,
+                                           .group = request->group->id};
+    router_request_finish(courier, request, &outcome, NULL);
+}
+
 static void step_take(struct router_courier *courier, struct router_request *request,
                       enum step step, uint64_t detail)
 {
     switch (step) {
+    case GIVE_BACK:
+        give_back(courier, request);
+        break;
+    case AWAIT_PARTS:
+        request->bytes.data[1] &= (uint8_t)~WIRE_REQUEST_AVOIDS_PARTS;
+        router_request_locked(courier, request, WIRE_BUSY_KEY);
+        break;
     case RESEND:
         router_request_enter(courier, request, ROUTER_REQUEST_WAITING, request->group);
         break;

@@ -122,7 +122,8 @@ struct router_courier_request router_split_read_part(struct router_split_read *r
     return (struct router_courier_request){
         .ops = base_builder_bytes(&read->parts[i].ops),
         .op_count = read->parts[i].op_count,
-        .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
+        .flags = read->request.flags &
+                 (read->round == ROUND_LOCK ? WIRE_REQUEST_AVOIDS_PARTS : UINT8_MAX),
         .deadline_us = read->request.deadline_us,
         .instant = read->round == ROUND_READ ? read->instant : 0,
         .call = read,

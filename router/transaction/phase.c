@@ -43,6 +43,7 @@ void router_phase_begin(struct router_batch *batch)
     }
     if (router_direct_runs(batch->traits, batch->count)) {
         enter(batch, ROUTER_PHASE_DIRECT);
+        batch->parts_flag = router_round_could_take(batch) ? WIRE_REQUEST_AVOIDS_PARTS : 0;
         router_direct_send(batch);
         return;
     }

@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "router/transaction/commit/optimistic.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/commit/withdrawal.h"
 #include "router/transaction/run/pool.h"
@@ -12,6 +13,11 @@
 static bool is_shared_and_undone(const struct router_batch *batch)
 {
     return batch->count > 1 && batch->failure.type != ROUTER_UNKNOWN;
+}
+
+static bool has_met_round(const struct router_batch *batch)
+{
+    return batch->failure.reason == router_keys_are_in_rounds;
 }
 
 static bool expects_small_values(const struct router_batch *batch)
@@ -149,6 +155,9 @@ static const struct reason {
     /* The courier has kept back pops that their clients would not get. Those end, and the others go on. */
     [ROUTER_RETRY_WITHDRAWN] =
         {"withdrawn", FAILURE, router_withdrawal_has_happened, router_withdrawal_mark},
+    /* Rounds use the keys. A wait for a moment without them would hold up all their clients. */
+    [ROUTER_RETRY_MET_ROUND] =
+        {"met_round", FAILURE, has_met_round, router_round_take_over},
     /* A shard has refused a large range, or to answer a request that writes with large values. The router reads them
      * first. It does not single out the cause, since all transactions may be alike. */
     [ROUTER_RETRY_LARGE_VALUES] =

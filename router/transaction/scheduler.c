@@ -26,6 +26,10 @@ enum {
      * under way, those share batches. A few connections are quicker alone: a round takes three syncs in a row, not two. */
     CROWD_COUNT = 4,
     SHARED_BATCHES_MAX = 2,
+    /* Each step of a round waits for its slowest shard, so two rounds leave the other shards idle for a third of the time.
+     * Further ones fill those gaps. They begin only if each shard gets so many commands that its request costs little. */
+    LARGE_ROUNDS_MAX = 4,
+    LARGE_PART_COUNT = 128,
     /* A small round costs the shards nearly as much as a large one. So it waits while one runs that is so much larger. */
     LARGER_ROUND_TIMES = 3,
     GATHERED_SIZE_MAX = 16 << 10, /* Bytes of a connection's commands. */
@@ -408,9 +412,11 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
                        struct router_claimed *own)
 {
     struct router_batch *round = pass->rounds.forming;
+    size_t large_count = LARGE_PART_COUNT * router_courier_map(pass->router->courier)->group_count;
+    size_t running_max = pass->waiting_count >= large_count ? LARGE_ROUNDS_MAX : SHARED_BATCHES_MAX;
     bool is_closed =
         round == NULL
-            ? pass->rounds.running_count >= SHARED_BATCHES_MAX ||
+            ? pass->rounds.running_count >= running_max ||
                   pass->rounds.member_count > LARGER_ROUND_TIMES * pass->waiting_count
             : round->count >= HALVED_FROM_COUNT && round->count >= pass->count / SHARED_BATCHES_MAX;
     bool fits = round == NULL ||
@@ -420,8 +426,8 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
         own->round_count >= transaction->batch_count_max || goes_alone(pass->router, transaction) ||
         !router_round_admits(pass->router, transaction)) {
         own->blocked = true;
-        pass->all->changed |= round != NULL && own->batch == NULL &&
-                              pass->rounds.running_count + 1 < SHARED_BATCHES_MAX;
+        pass->all->changed |=
+            round != NULL && own->batch == NULL && pass->rounds.running_count + 1 < running_max;
         return false;
     }
     if (round == NULL) {
@@ -523,7 +529,7 @@ static bool is_too_late(const struct router *router, const struct router_transac
 /* Chooses the kind of batch for a waiting transaction, and puts it into one or fails it. False: it goes on waiting.
  *
  * The first transaction of a connection decides. It joins a round if it writes plainly to several shards, or its
- * pipeline does, and several other connections do so too. Later ones of the connection follow it, or wait. */
+ * pipeline does, and several other connections do so too. It also does if it has met a round. Later ones of the connection follow it, or wait. */
 static bool join(struct pass *pass, struct router_transaction *transaction)
 {
     static const struct router_outcome too_late = {.type = ROUTER_NOTHING_DONE,

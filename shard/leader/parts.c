@@ -12,8 +12,9 @@
 static size_t write_part(const struct wire_request *request, const uint32_t *groups, uint32_t group,
                          uint8_t *at, size_t capacity)
 {
-    size_t size = wire_request_begin(at, capacity, request->client, request->number,
-                                     request->last_time, 0 /* flags */);
+    size_t size =
+        wire_request_begin(at, capacity, request->client, request->number, request->last_time,
+                           request->avoids_parts ? WIRE_REQUEST_AVOIDS_PARTS : 0);
     uint16_t count = 0;
     struct wire_op op;
     size_t cursor = 0;

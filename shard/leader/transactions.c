@@ -335,6 +335,11 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PACED);
         return true;
     }
+    const struct wire_request stored = shard_request_stored(txns->machine, &request);
+    if (shard_request_belongs_in_round(txns->machine, &stored)) {
+        refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PART);
+        return true;
+    }
     shard_gap_note(&txns->gap, txns->machine, &request, txns->leadership->stamp);
     /* The transaction would keep a place of its coordinator until its deadline. */
     if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {

@@ -15,6 +15,7 @@ struct txn_lock {
     uint64_t hash;
     enum txn_lock_mode mode;
     bool is_pattern;
+    bool writes; /* The lock of a part is exclusive even without this. */
     size_t key_size;
     uint8_t key[];
 };
@@ -187,6 +188,16 @@ bool txn_locks_conflict_by(const struct txn_locks *locks, struct base_bytes key,
     return false;
 }
 
+bool txn_locks_conflict_with_part(const struct txn_locks *locks, struct base_bytes key,
+                                  enum txn_lock_mode mode)
+{
+    for (const struct txn_lock *at = NULL; (at = next_on(locks, key, at)) != NULL;) {
+        if (at->hold->orderer != 0 && (at->writes || mode == TXN_LOCK_EXCLUSIVE))
+            return true;
+    }
+    return false;
+}
+
 bool txn_locks_admit_part(const struct txn_locks *locks, struct base_bytes key, uint32_t orderer)
 {
     for (const struct txn_lock *at = NULL; (at = next_on(locks, key, at)) != NULL;) {
@@ -272,17 +283,20 @@ static void take_lock(struct txn_locks *locks, struct txn_hold *hold,
                       const struct txn_lock_want *want)
 {
     struct txn_lock *lock = own_lock(locks, hold, want->key);
+    bool writes = want->mode == TXN_LOCK_EXCLUSIVE;
     if (lock != NULL) {
-        if (want->mode == TXN_LOCK_EXCLUSIVE)
+        if (writes)
             lock->mode = TXN_LOCK_EXCLUSIVE;
+        lock->writes |= writes;
         return;
     }
     lock = base_alloc(locks->allocator, sizeof(*lock) + want->key.size);
     *lock = (struct txn_lock){.hold = hold,
                               .next_of_hold = hold->first,
                               .hash = base_hash(want->key),
-                              .mode = want->mode,
+                              .mode = hold->orderer != 0 ? TXN_LOCK_EXCLUSIVE : want->mode,
                               .is_pattern = hold->vnodes != NULL,
+                              .writes = writes,
                               .key_size = want->key.size};
     memcpy(lock->key, want->key.data, want->key.size);
     table_add(locks, lock);

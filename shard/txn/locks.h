@@ -79,6 +79,9 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
 /* The same, but the parts of rounds count only if they have had the key since `clock` or earlier. */
 bool txn_locks_conflict_by(const struct txn_locks *locks, struct base_bytes key,
                            enum txn_lock_mode mode, uint64_t clock);
+/* True if the part of a round has the key, and that part or `mode` writes it. */
+bool txn_locks_conflict_with_part(const struct txn_locks *locks, struct base_bytes key,
+                                  enum txn_lock_mode mode);
 /* True if the part of a round with this ordering group may lock the key. */
 bool txn_locks_admit_part(const struct txn_locks *locks, struct base_bytes key, uint32_t orderer);
 /* The earliest `since` of all locks on the key itself. The key has not changed after that time, whatever

@@ -92,8 +92,10 @@ static void check_map(struct sim *sim, const struct wire_envelope *envelope,
 
 static size_t write_request(const struct wire_request *request, uint8_t *at)
 {
-    size_t size = wire_request_begin(at, request->encoded.size, request->client, request->number,
-                                     request->last_time, request->flags);
+    size_t size = wire_request_begin(
+        at, request->encoded.size, request->client, request->number, request->last_time,
+        request->flags | (request->passes_parts ? WIRE_REQUEST_PASSES_PARTS : 0) |
+            (request->avoids_parts ? WIRE_REQUEST_AVOIDS_PARTS : 0));
     struct wire_op op;
     uint16_t count = 0;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op); count++)

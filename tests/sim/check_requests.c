@@ -76,6 +76,8 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
 {
     sim->coverage->not_leader += answer->status == WIRE_NOT_LEADER;
     sim->coverage->busy_answers += answer->status == WIRE_BUSY;
+    sim->coverage->requests_sent_to_rounds +=
+        answer->status == WIRE_BUSY && answer->detail == WIRE_BUSY_PART;
     sim->coverage->moved_answers += answer->status == WIRE_MOVED;
     if (answer->status == WIRE_WAKE || (answer->status == WIRE_DONE && answer->number == 0))
         return; /* It answers no request. */

@@ -334,6 +334,7 @@ enum sim_need {
     X(parts_run_by_other_rounds, SIM_ROUNDS) /* By the list of a later round. */                   \
     X(parts_run_late, false)                 /* Too late for a record of the results. */           \
     X(writes_passing_parts, SIM_ROUNDS)                                                            \
+    X(requests_sent_to_rounds, SIM_ROUNDS)                                                         \
     X(routers_died_in_rounds, SIM_ROUNDS)                                                          \
     X(routers_paused_in_rounds, SIM_ROUNDS)                                                        \
     X(leaders_died_in_rounds, SIM_ROUNDS)                                                          \

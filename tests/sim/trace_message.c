@@ -94,6 +94,8 @@ static void print_requests(struct base_bytes rest, uint32_t count, bool full)
             print_op(&request, &op);
         if (request.passes_parts)
             printf(", passes parts");
+        if (request.avoids_parts)
+            printf(", avoids parts");
         putchar(')');
     }
 }

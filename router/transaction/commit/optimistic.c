@@ -7,6 +7,7 @@
 #include "router/command/local/time.h"
 #include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/receipts/steps.h"
 #include "router/transaction/run/execute.h"
@@ -468,6 +469,10 @@ void router_optimistic_commit(struct router_batch *batch)
         struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
         router_commit_add(&commit, &op);
     }
+    /* The read has waited for all earlier rounds, so the batch may take effect before the later ones. */
+    if (batch->space.count == 1 && batch->space.rows[0]->observed && commit.op_count > checks &&
+        router_rounds_exist(batch->router))
+        batch->parts_flag = WIRE_REQUEST_PASSES_PARTS;
     if (!router_batch_lacks_time(batch, commit.ops) &&
         (commit.op_count > checks ||
          (checks > 0 && checks_reads(batch) && !TORC_MUTANT(READ_ONLY_UNCHECKED))))

@@ -20,13 +20,15 @@
 
 enum {
     /* Shards keep a part for at least this long before they ask about it, and the router waits half as long for a late
-     * shard. Both wait longer while rounds take longer, or overload and distance would fail every round. */
+     * shard. Both wait longer while rounds take longer, or overload and distance would fail every round. A shard is
+     * also not late before silence_timeout_ms. */
     PATIENCE_US_MIN = 500000,
     PATIENCE_FACTOR = 4,
     ASKING_US = 1000, /* So often a round looks whether its ordering group has answered. */
     /* A refused transaction on several keys tries further rounds for this share of the patience. Its two-phase commit
      * would make the shards refuse others, whose commits would do the same, and the rounds would never come back. */
     REFUSED_SHARE = 4,
+    USED_SHARE_PART = 3, /* See router_rounds_are_possible. */
     CUT_COUNT_MIN =
         16, /* Each cut halves the commands that a pipeline sends in vain, down to so many. */
 };
@@ -163,9 +165,7 @@ void router_round_leave(struct router_batch *batch)
 static uint32_t orderer_choose(const struct router *router)
 {
     const struct router_map *map = router_courier_map(router->courier);
-    if (map == NULL || !map->has_rounds)
-        return 0;
-    for (size_t i = 0; i < map->group_count; i++) {
+    for (size_t i = 0; router_rounds_exist(router) && i < map->group_count; i++) {
         if (!map->groups[i].is_closing &&
             !router_courier_misses_leader(router->courier, map->groups[i].id))
             return map->groups[i].id;
@@ -173,15 +173,25 @@ static uint32_t orderer_choose(const struct router *router)
     return 0;
 }
 
+bool router_rounds_exist(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->has_rounds;
+}
+
+/* Where scripts have a third of the keys, they and the rounds would keep undoing each other's work. Without rounds they share batches. */
 bool router_rounds_are_possible(const struct router *router)
 {
-    return orderer_choose(router) != 0;
+    return router_transactions_of(router)->used_share < ROUTER_USED_SHARE_ALL / USED_SHARE_PART &&
+           orderer_choose(router) != 0;
 }
 
 uint64_t router_rounds_patience_us(const struct router *router)
 {
     uint64_t patience_us = PATIENCE_FACTOR * rounds_of(router)->slowest_us;
-    return patience_us > PATIENCE_US_MIN ? patience_us : PATIENCE_US_MIN;
+    uint64_t silent_us = 2 * (uint64_t)router->config.courier.silence_ms * 1000;
+    uint64_t least_us = silent_us > PATIENCE_US_MIN ? silent_us : PATIENCE_US_MIN;
+    return patience_us > least_us ? patience_us : least_us;
 }
 
 /* A round ends at the earliest deadline of its transactions, so one with little time left would fail the others. */
@@ -200,10 +210,34 @@ bool router_round_has_time(const struct router *router,
 /* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction)
 {
-    return (transaction->traits & ~(unsigned)ROUTER_WRITES) == 0 && !transaction->takes &&
+    /* In a pipeline, the second trait says that the values are known to be large. */
+    unsigned allowed = ROUTER_WRITES | (transaction->is_pipelined ? 0 : ROUTER_RETURNS_VALUES);
+    return (transaction->traits & ~allowed) == 0 && !transaction->takes &&
            !transaction->avoids_company && transaction->waiter == NULL &&
            transaction->receipt == NULL && router_round_has_time(router, transaction) &&
            !(transaction->has_ranges && transaction->call->connection->has_large_ranges);
+}
+
+/* A transaction that is cut has had its chance of a round. Otherwise it could be sent back until its deadline. */
+bool router_round_could_take(const struct router_batch *batch)
+{
+    bool has_several_keys = false;
+    for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->is_cut || !router_round_admits(batch->router, at))
+            return false;
+        has_several_keys |=
+            at->claim_count > 1 || at->claims[0].hash != batch->first->claims[0].hash;
+    }
+    return has_several_keys && router_rounds_are_possible(batch->router);
+}
+
+void router_round_take_over(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    router_transactions_of(router)->crowded_until_us =
+        router->now_us + router_rounds_patience_us(router);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        at->is_cut = true;
 }
 
 /* ---- Outcomes ---- */
@@ -359,29 +393,35 @@ static void commits_send(struct router_round *round)
 
 /* ---- The prepare ---- */
 
+/* A command on one key then waits in its shard, where it passes later parts. It must not wait in the router too. */
+static void leave_rounds(struct router_transaction *transaction)
+{
+    transaction->avoids_company = true;
+    if (transaction->round_op_count <= 1)
+        transaction->batch_count_max = 1;
+    if (transaction->round_op_count == 1)
+        transaction->takes_turns = false;
+}
+
 /* Chooses how a transaction goes on that was cut for its own operations. */
 static void refusal_note(struct router_round *round, struct router_transaction *transaction)
 {
-    bool is_too_large = false;
+    const struct router *router = round->router;
+    bool is_too_large = false, is_first = transaction->refused_us == 0;
     for (size_t i = 0; i < transaction->round_op_count; i++)
         is_too_large |= position_at(round, transaction->round_position + i)->is_too_large;
+    if (is_first)
+        transaction->refused_us = router->now_us;
     if (is_too_large && transaction->has_ranges) {
         transaction->call->connection->has_large_ranges = true;
-        return;
-    }
-    if (is_too_large && transaction->expects_small_values) {
+    } else if (is_too_large && transaction->expects_small_values) {
         router_transaction_expect_large_values(transaction);
         round->batch->traits |= transaction->traits;
-        return;
+    } else if (is_too_large || transaction->round_op_count == 0 ||
+               (!is_first && transaction->round_op_count == 1) ||
+               router->now_us - transaction->refused_us >= round->patience_us / REFUSED_SHARE) {
+        leave_rounds(transaction);
     }
-    const struct router *router = round->router;
-    if (transaction->refused_us == 0)
-        transaction->refused_us = router->now_us;
-    if (transaction->round_op_count <= 1)
-        transaction->batch_count_max = 1;
-    else if (router->now_us - transaction->refused_us < round->patience_us / REFUSED_SHARE)
-        return;
-    transaction->avoids_company = true;
 }
 
 /* Returns the index of the group's part, which it may add. There must be room for one more. */

@@ -14,7 +14,9 @@ enum { ROUTER_ROUND_SIZE_MAX = 2 << 20, ROUTER_ROUND_COUNT_MAX = 16384 };
 
 struct router_rounds *router_rounds_new(const struct base_allocator *allocator);
 void router_rounds_free(const struct base_allocator *allocator, struct router_rounds *rounds);
-/* Whether the cluster can order a round now. */
+/* Whether the cluster's feature level has them. */
+bool router_rounds_exist(const struct router *router);
+/* Whether the cluster can order a round now, and this router's scripts leave most keys of its pipelines alone. */
 bool router_rounds_are_possible(const struct router *router);
 /* A few times as long as recent rounds have taken, and at least half a second. */
 uint64_t router_rounds_patience_us(const struct router *router);
@@ -23,6 +25,10 @@ bool router_round_has_time(const struct router *router,
                            const struct router_transaction *transaction);
 /* Whether the transaction may be in a round, if the batch is direct. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction);
+/* Whether a direct batch has several keys, and could go as a round if it meets one. */
+bool router_round_could_take(const struct router_batch *batch);
+/* Has the transactions of such a batch join rounds, and for a while all writes to several shards. */
+void router_round_take_over(struct router_batch *batch);
 /* Takes the steps that are due, and makes the batches ready from which transactions can leave. */
 void router_rounds_turn(struct router *router);
 uint64_t router_rounds_wake_at_us(const struct router *router);

@@ -187,7 +187,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
     const struct router_courier_request request = {
         .ops = base_builder_bytes(ops),
         .op_count = (uint16_t)op_count,
-        .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
+        .flags = (bounded ? WIRE_REQUEST_BOUNDED : 0) | batch->parts_flag,
         .has_reservations = batch->reserved_group != 0,
         .is_divisible = batch->has_company && batch->phase == ROUTER_PHASE_DIRECT,
         .deadline_us = batch->deadline_us,

@@ -95,7 +95,8 @@ struct router_batch {
     struct router_batch *merged_into; /* While it is FORMING. */
     bool has_company;                 /* Transactions have joined it only to share its commit, */
     bool has_strangers;               /* and it has pipelines. */
-    bool is_round; /* It is formed to be a round, and may be too large for anything else. */
+    bool is_round;      /* It is formed to be a round, and may be too large for anything else. */
+    uint8_t parts_flag; /* For its last request: WIRE_REQUEST_AVOIDS_PARTS, PASSES_PARTS or 0. */
     struct router_round *round;
     uint64_t lapses_us;   /* A round: from then on, the next one no longer waits for it. */
     size_t waiting_count; /* Transactions that wait for its keys or its connections. */

@@ -16,6 +16,7 @@
 enum {
     LOCAL_REPLIES_SIZE_MAX = 16 << 20, /* An EXEC makes them all in one turn. */
     REPLY_SIZE_WEIGHT = 16,            /* A connection's mean is of about so many replies. */
+    USED_SHARE_WEIGHT = 128,           /* Likewise for used_share. */
     RECORDED_REPLY_SIZE_MAX = 4096,    /* See values_expect. */
 };
 
@@ -243,6 +244,16 @@ void router_transaction_expect_large_values(struct router_transaction *transacti
     }
 }
 
+static void used_share_note(struct router_transactions *all,
+                            const struct router_transaction *transaction)
+{
+    if ((transaction->traits & ROUTER_COMPUTES) != 0 || transaction->claim_count == 0)
+        return;
+    all->used_share -= all->used_share / USED_SHARE_WEIGHT;
+    if (router_key_is_used(all, transaction->claims[0].hash))
+        all->used_share += ROUTER_USED_SHARE_ALL / USED_SHARE_WEIGHT;
+}
+
 static void analyse(struct router *router, struct router_transaction *transaction)
 {
     static const struct router_command too_late = {
@@ -286,6 +297,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
     }
     takes_note(transaction);
     values_expect(transaction);
+    used_share_note(router_transactions_of(router), transaction);
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
     transaction->writes_to_shards = takes_locks && transaction->traits == ROUTER_WRITES;

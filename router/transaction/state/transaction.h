@@ -21,6 +21,7 @@ enum {
     ROUTER_CROWDED_COUNT = 8,
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_USED_BITS = 8192,
+    ROUTER_USED_SHARE_ALL = 1 << 16,
     ROUTER_CONTENDED_COUNT = 256,
     ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
     ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
@@ -50,6 +51,7 @@ enum router_code_needs {
 enum router_retry {
     ROUTER_RETRY_NONE,
     ROUTER_RETRY_WITHDRAWN,
+    ROUTER_RETRY_MET_ROUND,
     ROUTER_RETRY_LARGE_VALUES,
     ROUTER_RETRY_SHARED_FAILURE,
     ROUTER_RETRY_LOCK_WAIT,
@@ -110,7 +112,7 @@ struct router_transaction {
         writes_to_shards; /* It only writes plainly, and to several shards. Or the batch of its pipeline does. */
     /* In a round: the position of its first operation, their number, and whether they do not run. */
     uint16_t round_position, round_op_count;
-    bool is_cut;
+    bool is_cut; /* Or it was sent back for meeting a round. Either way it wants the next one. */
     uint64_t refused_us; /* When a round first left it out for its own keys. 0: none has. */
     size_t batch_count_max;
     size_t first_window_count; /* The largest batch that the window allowed at first. */
@@ -193,6 +195,8 @@ struct router_transactions {
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
      * joins those batches, whose commits it would make fail. */
     uint8_t used[ROUTER_USED_BITS / 8];
+    uint32_t
+        used_share; /* So many of ROUTER_USED_SHARE_ALL recent other transactions had such a key. */
     /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
     uint64_t contended_us[ROUTER_CONTENDED_COUNT];
     struct router_predictor *predictor;

@@ -102,6 +102,20 @@ bool shard_request_may_pass_parts(const struct shard_machine *machine,
     return true;
 }
 
+bool shard_request_belongs_in_round(const struct shard_machine *machine,
+                                    const struct wire_request *request)
+{
+    const struct txn_locks *locks = txn_participant_locks(machine->participant);
+    struct wire_op op;
+    if (!request->avoids_parts || machine->rounds.part_count == 0)
+        return false;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (txn_locks_conflict_with_part(locks, op.key, shard_lock_mode(&op)))
+            return true;
+    }
+    return false;
+}
+
 bool shard_request_has_one_key(const struct wire_request *request)
 {
     struct wire_op first, op;

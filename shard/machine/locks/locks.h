@@ -30,6 +30,10 @@ bool shard_swap_holds_back(const struct shard_machine *machine, const struct wir
  * would be LOCKED; a read would return TORC_BUSY. */
 bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request);
 size_t shard_round_part_count(const struct shard_machine *machine);
+/* Whether the stored request has `avoids_parts`, and a part has one of its keys. A part that only reads the key does not
+ * count for a read. Otherwise the readers of a hot key would keep each other in rounds for ever. */
+bool shard_request_belongs_in_round(const struct shard_machine *machine,
+                                    const struct wire_request *request);
 /* Whether all operations are on the same key of a client. */
 bool shard_request_has_one_key(const struct wire_request *request);
 /* Whether the stored request may have `passes_parts`, if the group had this clock when the request came: it has a single

@@ -92,8 +92,6 @@ static void part_lock(struct shard_machine *machine, const struct shard_round_ro
     struct txn_lock_want *wants = (struct txn_lock_want *)(void *)base_builder_resize(
         &machine->locks, part.op_count * sizeof(*wants));
     size_t count = shard_txn_wants(&ops, wants);
-    for (size_t i = 0; i < count; i++)
-        wants[i].mode = TXN_LOCK_EXCLUSIVE;
     txn_participant_prepare(machine->participant, &row->attempt, &part.age, part.since, wants,
                             count);
     rounds->parts = base_array_reserve(machine->allocator, rounds->parts, &rounds->part_capacity,

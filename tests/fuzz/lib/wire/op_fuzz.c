@@ -59,7 +59,8 @@ static size_t request_verify(struct base_bytes bytes)
     TORC_ASSERT(again != NULL);
     size_t size =
         wire_request_begin(again, capacity, request.client, request.number, request.last_time,
-                           request.passes_parts ? WIRE_REQUEST_PASSES_PARTS : request.flags);
+                           request.flags | (request.passes_parts ? WIRE_REQUEST_PASSES_PARTS : 0) |
+                               (request.avoids_parts ? WIRE_REQUEST_AVOIDS_PARTS : 0));
     struct wire_op op;
     uint16_t count = 0;
     for (size_t cursor = 0; wire_op_next(&request, &cursor, &op); count++) {

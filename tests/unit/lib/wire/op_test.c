@@ -758,9 +758,8 @@ Test(op, fields_out_of_range_are_refused)
     cr_assert_eq(build_read(&built, &request), TORC_OK);
     for (unsigned bit = 0; bit < 8; bit++) {
         built.bytes[1] = (uint8_t)(1u << bit);
-        cr_assert_eq(build_read(&built, &request),
-                     built.bytes[1] == WIRE_REQUEST_PASSES_PARTS ? TORC_OK : TORC_MALFORMED,
-                     "flag %u", bit);
+        bool fits = (built.bytes[1] & (WIRE_REQUEST_PASSES_PARTS | WIRE_REQUEST_AVOIDS_PARTS)) != 0;
+        cr_assert_eq(build_read(&built, &request), fits ? TORC_OK : TORC_MALFORMED, "flag %u", bit);
     }
     built.bytes[1] = 0;
     for (size_t at = 6; at < 8; at++) {

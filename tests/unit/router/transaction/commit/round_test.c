@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/transaction/state/transaction.h"
+#include "router/transaction/state/batch.h"
 #include "tests/unit/router/routed.h"
 #include "tests/unit/router/small_router.h"
 
@@ -137,7 +137,26 @@ Test(round, a_cut_takes_the_later_commands_of_its_connection_along)
     cr_assert_str_eq(routed_ask(1, "GET $1"), "$2\r\n11\r\n");
     trio_disk_hold(routed.trio, 3, false);
     EXPECT_WITHIN(0, 50, ":101\r\n:12\r\n");
-    cr_assert_eq(routed.router->stats.round_cuts, 1);
+    cr_assert_eq(routed.router->stats.round_cuts, 2, "after two refusals a command goes alone");
+}
+
+/* If they took turns in the router, each would wait for the parts of further rounds. */
+Test(round, commands_that_have_left_the_rounds_wait_side_by_side)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(2, "MSET $3 100 $2 100");
+    routed_run(10);
+    all->crowded_until_us = BASE_NEVER;
+    routed_send(0, "INCR $2" THEN "INCR $1");
+    routed_send(1, "INCR $2" THEN "INCR $1");
+    routed_run(30);
+    size_t sent_count = 0;
+    for (const struct router_transaction *at = all->first; at != NULL; at = at->next)
+        sent_count += at->is_pipelined && at->batch != NULL && !at->batch->is_round;
+    trio_disk_hold(routed.trio, 3, false);
+    cr_assert_eq(sent_count, 2);
 }
 
 Test(round, a_shard_that_prepares_late_is_cut)
@@ -259,6 +278,104 @@ Test(round, the_next_shard_orders_while_the_first_is_silent)
     cr_assert(routed.router->stats.rounds == 1 && trio_txn_rows(routed.trio, 2, 2, 'g') == 1);
 }
 
+/* ---- Other work on the keys of rounds ---- */
+
+#define SCRIPT "EVAL \"return redis.call('incr', KEYS[1])\" 1 "
+
+/* The line's round is prepared in shards 2 and 3, and gets no place until the disk of shard 1 is released. */
+static void round_hold(const char *line)
+{
+    trio_disk_hold(routed.trio, 1, true);
+    routed_send(0, line);
+    routed_run(10);
+    cr_assert_eq(trio_txn_rows(routed.trio, 2, 2, 'e'), 1);
+}
+
+/* Had the line waited in the shards, they would have refused its keys to all further rounds. */
+static void expect_round_for(const char *line, const char *reply)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    routed_send(1, line);
+    all->crowded_until_us = 0;
+    routed_run(20);
+    cr_assert_eq(all->retries[ROUTER_RETRY_MET_ROUND], 1);
+    cr_assert_eq(trio_txn_rows(routed.trio, 2, 2, 'e'), 2);
+    trio_disk_hold(routed.trio, 1, false);
+    EXPECT_WITHIN(1, 20, reply);
+    cr_assert(routed.router->stats.rounds == 2 && routed.router->stats.round_cuts == 0);
+}
+
+Test(round, a_read_of_several_shards_that_meets_a_round_goes_in_a_round)
+{
+    round_hold("MSET $2 1 $3 1");
+    expect_round_for("MGET $2 $3", "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+Test(round, a_pipeline_of_reads_that_meets_a_round_goes_in_a_round)
+{
+    round_hold("MSET $2 1 $3 1");
+    expect_round_for("GET $2" THEN "GET $3", "$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+Test(round, a_write_of_several_keys_in_one_shard_that_meets_a_round_goes_in_a_round)
+{
+    round_hold("MSET $2 1 $3 1");
+    expect_round_for("DEL $2 {$2}other", ":1\r\n");
+}
+
+/* It reads too, so no crowd would have put it into a round. Shard 3 coordinates, and shard 2 has the part. */
+Test(round, a_two_phase_commit_that_meets_a_round_goes_in_a_round)
+{
+    round_hold("MSET $2 1 $3 1");
+    expect_round_for("MULTI" THEN "INCR {$3}other" THEN "GET $2" THEN "EXEC",
+                     "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$1\r\n1\r\n");
+}
+
+Test(round, a_read_does_not_join_the_rounds_for_a_part_that_only_reads_its_keys)
+{
+    round_hold("INCR {$2}other" THEN "GET $2" THEN "GET $3");
+    routed_send(1, "MGET $2 $3");
+    routed_run(20);
+    trio_disk_hold(routed.trio, 1, false);
+    EXPECT_WITHIN(1, 20, "*2\r\n$1\r\n0\r\n$1\r\n0\r\n");
+    cr_assert_eq(routed.router->stats.rounds, 1);
+}
+
+Test(round, the_commit_of_a_script_on_one_key_passes_the_parts_that_came_after_its_read)
+{
+    expect_ask(SCRIPT "$2", ":1\r\n");
+    routed.holds_replies = true;
+    routed_send(1, SCRIPT "$2");
+    routed_run(5);
+    round_hold("MSET $2 7 $3 7");
+    routed.holds_replies = false;
+    EXPECT_WITHIN(1, 20, ":2\r\n");
+    routed_send(1, SCRIPT "$2");
+    routed_run(20);
+    trio_disk_hold(routed.trio, 1, false);
+    EXPECT_WITHIN(1, 20, ":8\r\n");
+    cr_assert_eq(routed.router->stats.conflicts, 0);
+}
+
+Test(round, pipelines_stay_out_of_rounds_while_scripts_have_most_of_their_keys)
+{
+    uint64_t rounds[2];
+    for (int has_scripts = 1; has_scripts >= 0; has_scripts--) {
+        for (int i = 0; i < 40; i++) {
+            if (has_scripts)
+                routed_send(1, SCRIPT "$2" THEN SCRIPT "$3");
+            routed_run(1);
+            rounds[0] = routed.router->stats.rounds;
+            routed_send(0, "INCR $2" THEN "INCR $3" THEN "INCR $2" THEN "INCR $3");
+            (void)replies_within(0, 40);
+            rounds[1] = routed.router->stats.rounds;
+            if (has_scripts)
+                (void)routed_await(1);
+        }
+        cr_assert_eq(rounds[1] - rounds[0], has_scripts ? 0 : 1);
+    }
+}
+
 /* ---- Large values ---- */
 
 enum { LARGE_SIZE = 6000 };
@@ -310,9 +427,19 @@ Test(round, without_a_round_a_large_value_makes_the_batch_go_again_and_write_onc
     cr_assert(all->retries[ROUTER_RETRY_LARGE_VALUES] == 1 && routed.router->stats.rounds == 0);
 }
 
-/* ---- A dead shard ---- */
+Test(round, a_read_of_large_values_that_meets_a_round_waits_in_the_end)
+{
+    static char reply[LARGE_SIZE + 64];
+    snprintf(reply, sizeof(reply), "*2\r\n%s$1\r\n1\r\n", make_key_2_large());
+    round_hold("MSET {$2}other 1 $3 1");
+    routed_send(1, "MGET $2 $3");
+    routed_run(30);
+    trio_disk_hold(routed.trio, 1, false);
+    EXPECT_WITHIN(1, 30, reply);
+    cr_assert_eq(router_transactions_of(routed.router)->retries[ROUTER_RETRY_MET_ROUND], 1);
+}
 
-#define SCRIPT "EVAL \"return redis.call('incr', KEYS[1])\" 1 "
+/* ---- A dead shard ---- */
 
 Test(round, a_dead_shard_fails_only_its_own_commands)
 {

@@ -325,6 +325,13 @@
     X(ROUND_PASSED_BY_MANY, "a request on several keys passes the parts that came after it")       \
     X(ROUND_REFUSAL_UNLOGGED, "a part is dropped although its round can still get a place")        \
     X(ROUND_FORGOTTEN_EARLY, "a round leaves the list although a shard has not run it")            \
+    X(HOME_IGNORES_RECALL, "a home commits transactions that their router has recalled")           \
+    X(HOME_DROPS_REPLIES, "a reply row keeps only the replies of the last handover")               \
+    X(HOME_HIDES_DOUBT, "a home gives transactions back although their commit may have run")       \
+    X(HOME_SKIPS_GUEST, "a home runs the transactions behind one that it gives back")              \
+    X(HOME_TAKES_ANY_USER, "a home runs a transaction without knowing its user's present rules")   \
+    X(HOME_TAKES_OLD_HANDOVER, "a home runs a handover that has waited through a stall")           \
+    X(RECALL_IGNORES_REPLIES, "a router runs recalled transactions that have taken effect")        \
     X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
     X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
     X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \

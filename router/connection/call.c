@@ -203,7 +203,7 @@ void router_call_finish(struct router *router, struct router_call *call)
 void router_call_discard(struct router *router, struct router_call *call)
 {
     struct router_connection *connection = call->connection;
-    TORC_ASSERT(router_is_closed(connection) && connection->call_count == 1);
+    TORC_ASSERT(router_is_closed(connection) && !call->finished);
     call->pending = 0;
     call->finished = true;
     calls_flush(router, connection);

@@ -103,7 +103,7 @@ struct base_builder *router_call_out(struct router_call *call);
 void router_call_finish(struct router *router, struct router_call *call);
 /* Call it for a connection's oldest call when the client's input ends. */
 void router_call_note_departure(const struct router *router, struct router_call *call);
-/* Ends the call of a connection without a client. No statistic of commands counts it. */
+/* Ends a call of a connection without a client. No statistic of commands counts it. */
 void router_call_discard(struct router *router, struct router_call *call);
 /* Updates connection->held_size after call->out or call->pushes has changed. */
 void router_call_held(struct router_call *call);

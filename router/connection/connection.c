@@ -434,8 +434,8 @@ static void check_connection(const struct router *router,
     TORC_ASSERT(connection->call_count == count);
     TORC_ASSERT(connection->held_size == held_size);
     TORC_ASSERT(connection->commands_size == commands_size);
-    /* One more for the reply to a protocol error. */
-    TORC_ASSERT(count <= router->inflight_highest + 1);
+    /* One more for the reply to a protocol error. A connection without a client may have a whole handover. */
+    TORC_ASSERT(count <= router->inflight_highest + 1 || router_is_closed(connection));
     TORC_ASSERT(connection->first_call == NULL || !connection->first_call->finished);
     TORC_ASSERT(router_is_closed(connection) != (connection->slot < router->slot_count &&
                                                  router->slots[connection->slot] == connection));

@@ -28,6 +28,7 @@ struct acl_user;
 struct router_call;
 struct router_command;
 struct router_command_state;
+struct router_remote;
 
 /* From opening to freeing. */
 enum router_connection_state {
@@ -296,6 +297,8 @@ struct router_dispatcher {
     void (*look)(struct router *router, struct router_connection *connection);
     /* Called when the answer of a shard has come only after the call's client gave up. */
     void (*late)(struct router *router, const struct router_call *call, uint32_t group);
+    /* Takes another router's message about transactions (remote.h). */
+    void (*take)(struct router *router, const struct router_remote *message);
 };
 
 struct router {
@@ -433,7 +436,7 @@ void router_connections_resume(struct router *router, enum router_wait wait);
 void router_connections_settle(struct router *router);
 /* Looks at the open connections when router_departure_watch has asked for it, or replies are held back. */
 void router_departures_look(struct router *router);
-/* Makes a CLOSED connection for a call of the router's own. It is freed once that call has ended. */
+/* Makes a CLOSED connection for calls of the router's own. It is freed once it is touched and has no call. */
 struct router_connection *router_connection_without_client(struct router *router);
 /* Frees a connection and its calls. */
 void router_connection_free(struct router *router, struct router_connection *connection);

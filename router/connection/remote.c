@@ -17,6 +17,9 @@ void router_remote_claim_ids(struct router *router)
 {
     const uint64_t block_size = UINT64_C(1) << BLOCK_BITS;
     uint8_t name[BLOCK_NAME_SIZE];
+    if (router->subscriptions.shared != NULL && router->unclaimed_id == router->first_id)
+        wire_topics_set(router->subscriptions.shared, WIRE_TOPIC_CLIENTS,
+                        block_name(ROUTER_REMOTE_ALL, name), 1);
     while (router->subscriptions.shared != NULL &&
            router->unclaimed_id <= router->connection_last_id + block_size / 2) {
         wire_topics_set(router->subscriptions.shared, WIRE_TOPIC_CLIENTS,

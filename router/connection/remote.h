@@ -1,9 +1,10 @@
 /*
- * router/connection/remote -- messages about clients of other routers (ADR 124).
+ * router/connection/remote -- messages to other routers: to the one that has a client, or to all (ADR 124).
  *
  * A router counts its client ids from a random number on. It has a topic for each block of ids that it uses, so the
  * relays bring it the messages for those ids, and other routers know that the block has an owner. Like published
- * messages, these keep their order, never arrive twice, and may get lost. Two routers may share a block.
+ * messages, these keep their order, never arrive twice, and may get lost. Two routers may share a block. A router's first
+ * id names the router itself, and each message has that of its sender. All routers have the block of ROUTER_REMOTE_ALL.
  *
  * The text of such a message is: u8 type, the u64 fields of struct router_remote in their order, and words. A word
  * is: u32 size, bytes. Little-endian.
@@ -23,8 +24,18 @@ enum router_remote_type {
     ROUTER_REMOTE_FORGET,     /* All keys are invalid. */
     ROUTER_REMOTE_END,        /* No client of the sender redirects there any more. */
     ROUTER_REMOTE_GONE,       /* An answer to INVALIDATE: the client `value` has closed. */
+    /* router/transaction/home, from level 24 on. */
+    ROUTER_REMOTE_HOME, /* The sender is the home of keys. `value` is the rank, and each word a key's u64 hash. */
+    ROUTER_REMOTE_HOME_STOPS, /* It is the home of no key any more. */
+    /* Transactions for their home. `from` is the number of the oldest handover with the same reply row that has no
+     * outcome, and `value` the nodes' time. */
+    ROUTER_REMOTE_HANDOVER,
+    ROUTER_REMOTE_REPLIES, /* The answer, with the same `number`. */
     ROUTER_REMOTE_TYPES,
 };
+
+/* In the place of a client's id: all other routers. router_remote_owners tells how many answers to await. */
+#define ROUTER_REMOTE_ALL UINT64_MAX
 
 struct router_remote {
     enum router_remote_type type;

@@ -221,7 +221,8 @@ static bool run(struct router *router, struct router_connection *connection)
 }
 
 const struct router_dispatcher router_command_dispatcher = {
-    run, router_call_ended, router_transactions_look, router_command_note_late};
+    run, router_call_ended, router_transactions_look, router_command_note_late,
+    router_transactions_take};
 
 /* ---- State ---- */
 

@@ -1,10 +1,10 @@
 #include "router/transaction/attempt.h"
 
 #include "lib/base/assert.h"
-#include "lib/base/mutant.h"
 #include "router/command/local/time.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
+#include "router/transaction/home/guests.h"
 #include "router/transaction/phase.h"
 #include "router/transaction/pipeline.h"
 #include "router/transaction/receipts/keeper.h"
@@ -60,6 +60,10 @@ void router_attempt_waited(struct router *router, struct router_call *call, uint
 static void conclude(struct router *router, struct router_transaction *transaction,
                      const struct router_outcome *failure)
 {
+    if (transaction->guests != NULL) {
+        router_guest_end(router, transaction, failure);
+        return;
+    }
     if (transaction->receipt != NULL && transaction->waiter == NULL) {
         router_keeper_end_step(router, transaction, failure);
         return;
@@ -236,11 +240,7 @@ static void begin(struct router_batch *batch)
         deadline_renew(batch->router, at);
         TORC_ASSERT(at->batch == NULL && !at->is_withdrawn);
         at->batch = batch;
-        at->is_void = at->has_taken = at->has_written = at->script_has_removed = false;
-        if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
-            at->reply.size = 0;
-        at->deferred.size = at->monitored.size = at->called.size = 0;
-        at->lookups = (struct router_lookups){0};
+        router_transaction_forget_run(at);
         batch->is_light |= at->call->booking.is_light;
         batch->deadline_us =
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;

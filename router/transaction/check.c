@@ -164,6 +164,7 @@ static size_t transaction_check(const struct router *router,
     TORC_ASSERT(transaction->is_exec || transaction->watches.size == 0);
     TORC_ASSERT(!transaction->is_withdrawn || batch == NULL);
     TORC_ASSERT(!is_parked || batch == NULL);
+    TORC_ASSERT(transaction->handover == NULL || (batch == NULL && transaction->guests == NULL));
     TORC_ASSERT(batch != NULL || transaction->call->pending == 1);
     census->unparked_count += !is_parked;
     census->waiting_count += !is_parked && batch == NULL;
@@ -195,6 +196,8 @@ static void connection_check(const struct router *router,
         /* This keeps the order of a pipeline: only its first transactions run, and in one batch. */
         TORC_ASSERT(before == NULL || transaction->batch == NULL ||
                     transaction->batch == before->batch || TORC_MUTANT(CONNECTION_UNCLAIMED));
+        TORC_ASSERT(before == NULL || transaction->handover == NULL ||
+                    transaction->handover == before->handover || TORC_MUTANT(CONNECTION_UNCLAIMED));
         size += transaction_check(router, transaction, census);
         before = transaction;
     }

@@ -5,6 +5,8 @@
 #include "router/transaction/commit/optimistic.h"
 #include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
+#include "router/transaction/home/guests.h"
+#include "router/transaction/home/homes.h"
 
 #define TO(phase) (1U << ROUTER_PHASE_##phase)
 
@@ -62,6 +64,8 @@ void router_phase_begin(struct router_batch *batch)
 static enum router_progress running_advance(struct router_batch *batch)
 {
     router_staging_note_reads(batch, false /* are_under_way */);
+    if (batch->first->guests != NULL && batch->first->is_slow) /* It goes back to its router. */
+        return router_batch_leave(batch, ROUTER_RETRY_SLOW);
     if (router_patterns_are_wanted(batch->patterns)) {
         enter(batch, ROUTER_PHASE_LOCKING);
         router_staging_begin_pattern(batch);
@@ -70,10 +74,11 @@ static enum router_progress running_advance(struct router_batch *batch)
     if (router_optimistic_makes_room(batch))
         return router_batch_leave(batch, ROUTER_RETRY_OTHERS_WAIT);
     enum router_progress progress = router_optimistic_run(batch);
-    if (progress != ROUTER_DONE)
+    if (progress != ROUTER_DONE || (progress = router_guests_store(batch)) != ROUTER_DONE)
         return progress;
     TORC_ASSERT(batch->current == NULL);
     TORC_ASSERT(batch->prediction.guess_count == 0);
+    router_homes_announce(batch);
     if (router_optimistic_commits_in_parts(batch)) {
         enter(batch, ROUTER_PHASE_STAGING);
         router_staging_begin(batch);

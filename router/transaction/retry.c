@@ -209,7 +209,7 @@ static const struct reason {
     [ROUTER_RETRY_SLOW_GUESS] =
         {"slow_guess", IN_THE_RUN, NULL, guess_only_alone},
     /* A transaction needs a batch of its own: it computes for long, lists keys, needs a shard
-     * without a leader, or must take back its writes. */
+     * without a leader, or must take back its writes. Such a transaction of another router goes back. */
     [ROUTER_RETRY_SLOW] =
         {"slow", IN_THE_RUN, NULL, run_alone},
 };

@@ -7,6 +7,10 @@
 #include "router/connection/throttle.h"
 #include "router/transaction/attempt.h"
 #include "router/transaction/code/catalog.h"
+#include "router/transaction/home/guests.h"
+#include "router/transaction/home/homes.h"
+#include "router/transaction/home/origin.h"
+#include "router/transaction/home/returns.h"
 #include "router/transaction/pipeline.h"
 #include "router/transaction/receipts/keeper.h"
 #include "router/transaction/retry.h"
@@ -46,6 +50,7 @@ struct router_claimed {
     /* Only for a connection: */
     bool is_in_crowd;
     uint32_t round_count; /* Its transactions in the round that is forming. */
+    struct router_handover *handover;
 };
 
 /* The batches that connections share only to save work. */
@@ -91,6 +96,10 @@ void router_transactions_free(const struct base_allocator *allocator,
     router_keeper_free(allocator, all->keeper);
     router_predictor_free(allocator, all->predictor);
     router_rounds_free(allocator, all->rounds);
+    router_homes_free(allocator, all->homes);
+    router_origin_free_all(allocator, all);
+    router_guests_free_all(allocator, all);
+    router_returns_free_all(allocator, all);
     router_slices_free(all->spare_slices);
     base_builder_fini(&all->ops);
     base_hash_table_fini(&all->claimed_by_hash);
@@ -179,8 +188,21 @@ enum router_begun router_transaction_of_command(struct router *router,
 bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name)
 {
     const struct router_transactions *all = router_transactions_of(router);
-    return all->first != NULL &&
-           router_key_is_used(all, base_hash(router_key_in(router, database, name)));
+    if (all->first == NULL && all->homes == NULL)
+        return false;
+    uint64_t hash = base_hash(router_key_in(router, database, name));
+    return (all->first != NULL && router_key_is_used(all, hash)) ||
+           router_home_of_key(router, hash) != NULL;
+}
+
+void router_transactions_take(struct router *router, const struct router_remote *message)
+{
+    if (message->type == ROUTER_REMOTE_HANDOVER)
+        router_guests_take(router, message, &call_type);
+    if (message->type == ROUTER_REMOTE_HOME || message->type == ROUTER_REMOTE_HOME_STOPS)
+        router_homes_take(router, message);
+    if (message->type == ROUTER_REMOTE_REPLIES || message->type == ROUTER_REMOTE_HOME_STOPS)
+        router_origin_take(router, message);
 }
 
 bool router_transactions_notify(const struct router *router, const struct router_command *command)
@@ -536,6 +558,14 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
                                                    .reason = ROUTER_OVERLOADED};
     struct router *router = pass->router;
     struct router_claimed *own = connection_place_of(pass->all, transaction);
+    if (router_guest_goes_back(router, transaction))
+        return true;
+    if (router_origin_hands_over(router, transaction, !own->blocked && own->batch == NULL,
+                                 &own->handover) ||
+        (own->batch == NULL && router_returns_hold(router, transaction))) {
+        own->blocked = true;
+        return false;
+    }
     if (own->blocked && transaction->is_pipelined)
         return false;
     if (own->batch != NULL && own->batch->is_round)
@@ -695,9 +725,12 @@ uint64_t router_transactions_start(struct router *router)
         receipt_steps_begin(router);
     router_rounds_turn(router);
     advance_ready(all); /* The next round can then take the place of one that has ended. */
+    uint64_t returns_at_us = router_returns_turn(router);
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
+    router_homes_turn(router);
+    uint64_t homes_at_us = base_earlier(router_origin_turn(router), returns_at_us);
     uint64_t catalog_at_us = router_catalog_turn(router);
     router_waiters_turn(router);
     uint64_t stagings_at_us = router_stagings_turn(router);
@@ -710,5 +743,5 @@ uint64_t router_transactions_start(struct router *router)
                : base_earlier(
                      base_earlier(base_earlier(all->lapse_at_us, catalog_at_us), keeper_at_us),
                      base_earlier(base_earlier(router_waiters_wake_at_us(router), stagings_at_us),
-                                  router_rounds_wake_at_us(router)));
+                                  base_earlier(router_rounds_wake_at_us(router), homes_at_us)));
 }

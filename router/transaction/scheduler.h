@@ -25,7 +25,7 @@ router_begin_function router_transaction_of_command;
 /* The same for a single operation that must keep its place in a pipeline. */
 router_begin_function router_transaction_of_pipeline;
 
-/* Whether a batch may be reading the key. A plain write of a collection should then go as a transaction. */
+/* Whether a batch may be reading the key, here or at its home. A plain write of a collection should then go as a transaction. */
 bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name);
 
 /* Whether the command must go as a transaction, because it may have keyspace notifications. */
@@ -41,6 +41,8 @@ const char *router_transactions_retries(const struct router *router, size_t inde
 
 /* For the dispatcher's `look`. */
 void router_transactions_look(struct router *router, struct router_connection *connection);
+/* For the dispatcher's `take`. */
+void router_transactions_take(struct router *router, const struct router_remote *message);
 /* Whether the router holds no receipt, and has no step of one to begin. */
 bool router_transactions_are_drained(const struct router *router);
 

@@ -321,6 +321,10 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     struct wire_envelope envelope;
     TORC_ASSERT(wire_envelope_read(base_bytes_of(message->bytes, message->size), &envelope) ==
                 TORC_OK);
+    if (message->to >= TRIO_FIRST_ROUTER_ROUTE && trio->take_for_router != NULL) {
+        trio->take_for_router(message->to - TRIO_FIRST_ROUTER_ROUTE, &envelope);
+        return;
+    }
     if (message->from != 0 && message->to != 0) {
         trio->sent[envelope.type]++;
         trio->largest = message->size > trio->largest ? message->size : trio->largest;
@@ -524,6 +528,21 @@ void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct ba
 {
     trio->take = take;
     trio->take_context = context;
+}
+
+void trio_receive_from_router(struct trio *trio, uint32_t index,
+                              const struct wire_envelope *envelope)
+{
+    enum torc_status status = shard_node_receive(trio->hosts[envelope->to_node - 1].node,
+                                                 NULL /* caller */, TRIO_FIRST_ROUTER_ROUTE + index,
+                                                 false /* on_dealer */, envelope, trio->now_ms);
+    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_DENIED);
+}
+
+void trio_pass_to_routers(struct trio *trio,
+                          void (*take)(uint32_t index, const struct wire_envelope *envelope))
+{
+    trio->take_for_router = take;
 }
 
 uint64_t trio_wall_ms(const struct trio *trio)

@@ -14,6 +14,7 @@
 #include "lib/wire/body.h"
 #include "lib/wire/op.h"
 
+enum { TRIO_FIRST_ROUTER_ROUTE = 2000000 };
 enum { TRIO_NODES = 3, TRIO_CLIENT_ROUTE = 1000000, TRIO_HELD_MAX = 256 };
 
 struct trio_answer { /* Newest answer to the client. */
@@ -153,6 +154,11 @@ const struct wire_envelope *trio_take_message(struct trio *trio);
 /* From now on `take` gets the messages to the client, which a test can hand to a router. */
 void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct base_bytes message),
                         void *context);
+/* The same two for several routers, each of which has a route of its own. The node is envelope->to_node. */
+void trio_receive_from_router(struct trio *trio, uint32_t index,
+                              const struct wire_envelope *envelope);
+void trio_pass_to_routers(struct trio *trio,
+                          void (*take)(uint32_t index, const struct wire_envelope *envelope));
 uint64_t trio_now_ms(const struct trio *trio);
 uint64_t trio_wall_ms(const struct trio *trio); /* The Unix time on all nodes. */
 /* Returns how many audits the nodes have had so far, and the newest one. */

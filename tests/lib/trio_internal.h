@@ -76,6 +76,7 @@ struct trio {
     struct wire_envelope last;
     void (*take)(void *context, struct base_bytes message);
     void *take_context;
+    void (*take_for_router)(uint32_t index, const struct wire_envelope *envelope);
     struct shard_audit audit;
     uint64_t audit_count;
     uint64_t now_ms;

@@ -82,6 +82,7 @@ cc_library(
         "fault_kinds.c",
         "fault_leaders.c",
         "fault_links.c",
+        "fault_homes.c",
         "fault_moves.c",
         "fault_nodes.c",
         "fault_recover.c",
@@ -240,6 +241,7 @@ cc_library(
         "//ring/plan/nodes",
         "//router",
         "//router/cache",
+        "//router/connection",
         "//router/courier",
         "//router/libtorc:client",
         "//shard/group",
@@ -467,6 +469,22 @@ sh_test(
         ("rounds_long_test", "--seeds 1..600", ["long"]),
         ("rounds_collections_long_test", "--collections --long --seeds 1..100", ["long"]),
         ("rounds_recover_long_test", "--recover --seeds 1..40", ["long"]),
+    ]
+]
+
+# Routers that hand the transactions of hot keys to each other.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--hot-keys --consensus mixed " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("hot_keys_test", "--seeds 1..40", ["quick"]),
+        ("hot_keys_long_test", "--seeds 1..600", ["long"]),
+        ("hot_keys_collections_long_test", "--collections --long --seeds 1..100", ["long"]),
     ]
 ]
 

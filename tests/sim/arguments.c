@@ -35,6 +35,8 @@ static const char help[] =
     "  --bitmaps             with --collections: and strings that grow beyond value_size_max\n"
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
+    "  --hot-keys            routers hand the transactions of hot keys to each other, and die "
+    "meanwhile\n"
     "  --rounds              many pipelines write the same keys in rounds; goes with each of "
     "these\n"
     "  --confirm             routers confirm all reads that they can; goes with each scenario\n"
@@ -112,6 +114,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--bitmaps", AT(narrowing.bitmaps), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
                                       {"--rounds", AT(narrowing.rounds), 0, 0},
+                                      {"--hot-keys", AT(narrowing.hot_keys), 0, 0},
                                       {"--confirm", AT(narrowing.confirm), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},

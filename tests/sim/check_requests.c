@@ -7,6 +7,7 @@
  */
 #include "lib/base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "lib/wire/bundle.h"
@@ -44,6 +45,7 @@ void check_request_sent(struct sim *sim, struct sim_router *router,
             kept->commits_round = request.ops.data[0] == WIRE_OP_ROUND_COMMIT;
             stages_note_sent(sim, &request, kept);
             rounds_meet_request(sim, router, &request);
+            fault_homes_meet_request(sim, router, &request);
         }
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }

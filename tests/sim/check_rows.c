@@ -8,6 +8,8 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
+enum { ROW_KEY_SIZE_MAX = 2 * SIM_KEY_SIZE_MAX }; /* The keys of reply rows are the longest. */
+
 static const char spaces[] = SHARD_KEY_SPACES;
 enum { ROWS_OVERDUE_MS = 3000 };
 
@@ -65,7 +67,7 @@ static bool is_indexed(const struct sim_host *host, uint32_t group, struct base_
 {
     uint64_t token;
     struct base_bytes key;
-    uint8_t at[SHARD_KEY_INDEX_SIZE + sizeof(((struct sim_key *)NULL)->name)];
+    uint8_t at[SHARD_KEY_INDEX_SIZE + ROW_KEY_SIZE_MAX];
     struct store_value found;
     if (shard_key_data_read(row, &token, &key) != TORC_OK ||
         key.size > sizeof(at) - SHARD_KEY_INDEX_SIZE)
@@ -116,7 +118,7 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
 {
     uint64_t expiry_ms, token, version;
     struct base_bytes key;
-    uint8_t at[SHARD_KEY_DATA_SIZE + sizeof(((struct sim_key *)NULL)->name)];
+    uint8_t at[SHARD_KEY_DATA_SIZE + ROW_KEY_SIZE_MAX];
     if (shard_key_index_read(row, &expiry_ms, &token, &key) != TORC_OK ||
         shard_index_read(value, &version) != TORC_OK || key.size > sizeof(at) - SHARD_KEY_DATA_SIZE)
         sim_fail(sim, "agreement", "group %u: node %u has an index row that does not decode", group,

@@ -1,5 +1,6 @@
 /* When a life of a node or router ends, adds what its cores counted of rare paths to the coverage
  * table. */
+#include "router/connection/connection.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
@@ -50,4 +51,9 @@ void counters_router(struct sim *sim, const struct sim_router *router)
     sim->coverage->reads_unconfirmed += counters->reads_unconfirmed;
     sim->coverage->probes += counters->probes;
     sim->coverage->leaders_lost += counters->leader_changes;
+    if (!router->is_whole)
+        return;
+    sim->coverage->transactions_handed_over += router->whole->stats.handed_over;
+    sim->coverage->transactions_taken_over += router->whole->stats.guests;
+    sim->coverage->handovers_recalled += router->whole->stats.recalls;
 }

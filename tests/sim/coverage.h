@@ -33,6 +33,7 @@ enum sim_need {
     SIM_OF_OLD_LOGS = 1024, /* The same for batches with --old-logs, from 40 seeds on. */
     SIM_ROUNDS =
         4096, /* The same for batches with --rounds and no other scenario, from 40 seeds on. */
+    SIM_HOT_KEYS = 8192, /* The same for batches with --hot-keys, from 40 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -339,6 +340,13 @@ enum sim_need {
     X(routers_paused_in_rounds, SIM_ROUNDS)                                                        \
     X(leaders_died_in_rounds, SIM_ROUNDS)                                                          \
     X(orderers_removed, false)                                                                     \
+    /* Hot keys. */                                                                                \
+    X(hot_key_runs, SIM_HOT_KEYS) /* Runs with --hot-keys. */                                      \
+    X(transactions_handed_over, SIM_HOT_KEYS)                                                      \
+    X(transactions_taken_over, SIM_HOT_KEYS)                                                       \
+    X(handovers_recalled, SIM_HOT_KEYS)                                                            \
+    X(routers_died_in_handovers, SIM_HOT_KEYS)                                                     \
+    X(routers_paused_in_handovers, SIM_HOT_KEYS)                                                   \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

@@ -168,4 +168,9 @@ void fault_late_copies(struct sim *sim);
 /* fault_backlog.c: returns what the node's store reports now. */
 struct store_intake_facts fault_backlog(struct sim *sim, struct sim_host *host);
 
+struct sim_router;
+/* fault_homes.c: the router sends the first copy of a request. */
+void fault_homes_meet_request(struct sim *sim, struct sim_router *router,
+                              const struct wire_request *request);
+
 #endif /* TORC_TESTS_SIM_FAULTS_H */

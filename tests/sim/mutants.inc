@@ -372,6 +372,15 @@
 {"ROUND_REFUSAL_UNLOGGED", "rounds", 1},
 {"ROUND_FORGOTTEN_EARLY", "rounds", 10},
 
+/* Hot keys. Scenarios find these bugs. */
+{"HOME_IGNORES_RECALL", NULL, 0},
+{"HOME_DROPS_REPLIES", NULL, 0},
+{"HOME_HIDES_DOUBT", NULL, 0},
+{"HOME_SKIPS_GUEST", NULL, 0},
+{"HOME_TAKES_ANY_USER", NULL, 0},
+{"HOME_TAKES_OLD_HANDOVER", NULL, 0},
+{"RECALL_IGNORES_REPLIES", NULL, 0},
+
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
 {"STANDBY_REMOVES_EXPIRED", NULL, 0},

@@ -27,8 +27,8 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
-           n->rounds || n->caches || n->bandwidth || n->confirm || n->history || n->overload ||
-           n->partial || n->orders || n->old_logs;
+           n->rounds || n->hot_keys || n->caches || n->bandwidth || n->confirm || n->history ||
+           n->overload || n->partial || n->orders || n->old_logs;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -66,6 +66,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_old_logs(options);
     if (narrowing->rounds)
         sim_options_draw_rounds(options);
+    if (narrowing->hot_keys)
+        sim_options_draw_hot_keys(options);
     if (narrowing->confirm)
         sim_options_draw_confirm(options);
     set(&options->nodes, narrowing->nodes);
@@ -112,6 +114,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --long");
     if (narrowing->rounds)
         fprintf(out, " --rounds");
+    if (narrowing->hot_keys)
+        fprintf(out, " --hot-keys");
     if (narrowing->caches)
         fprintf(out, " --caches");
     if (narrowing->bandwidth)

@@ -19,6 +19,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool collections;       /* See jobs/types.c and jobs/queues.c. */
     bool bitmaps;           /* See jobs/bitmaps.c. */
     bool long_transactions; /* See stages.h. */
+    bool hot_keys;          /* See fault_homes.c. */
     bool rounds;            /* See rounds/rounds.h. */
     bool caches;            /* See caches.h. */
     bool bandwidth;         /* See bandwidth.h. */

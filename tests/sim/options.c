@@ -474,6 +474,15 @@ void sim_options_draw_rounds(struct sim_options *options)
         options->faults &= ~(quiet_faults | UINT64_C(1) << SIM_FAULT_candidates);
 }
 
+/* Handovers need what rounds need: two busy routers, quick messages, and few faults beside those that aim at them. */
+void sim_options_draw_hot_keys(struct sim_options *options)
+{
+    uint32_t crowd_count = options->crowd_count;
+    sim_options_draw_rounds(options);
+    options->crowd_count = crowd_count;
+    options->faults |= UINT64_C(1) << SIM_FAULT_routers;
+}
+
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
  * are right, so checkers can compare the clocks of groups with the true time. */
 static void draw_wrong_clock(struct sim_options *options)

@@ -127,6 +127,8 @@ void sim_options_draw_caches(struct sim_options *options);
 void sim_options_draw_bandwidth(struct sim_options *options);
 /* The same for --long, after those of the other scenarios. */
 void sim_options_draw_long(struct sim_options *options);
+/* The same for --hot-keys. */
+void sim_options_draw_hot_keys(struct sim_options *options);
 /* The same for --rounds, after those of the other scenarios. */
 void sim_options_draw_rounds(struct sim_options *options);
 /* The same for --history. */

@@ -108,6 +108,7 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         config.clients_max += CANARIES_MAX;
         config.tracked_keys_max = 0;
     }
+    config.client_id_before = (uint64_t)(router->life * SIM_ROUTERS_MAX + router->index) << 32;
     config.version = "0";
     config.run_id = "0000000000000000000000000000000000000000";
     config.resp_address = "127.0.0.1:7379";
@@ -124,8 +125,8 @@ static bool is_whole(const struct sim *sim, uint32_t index)
     if (sim->options.narrowing.overload)
         return index == 0 || !sim->options.overload.has_library;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
-    return index == 0 || sim->options.narrowing.rounds || sim->options.narrowing.caches ||
-           sim->options.narrowing.partial ||
+    return index == 0 || sim->options.narrowing.rounds || sim->options.narrowing.hot_keys ||
+           sim->options.narrowing.caches || sim->options.narrowing.partial ||
            (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }
 

@@ -240,7 +240,9 @@ static void remote_take(struct router *router, const struct wire_published *publ
     struct router_remote message;
     if (!router_remote_read(router, published, &message))
         return;
-    if (message.type == ROUTER_REMOTE_ANSWER)
+    if (message.type >= ROUTER_REMOTE_HOME)
+        router->dispatcher->take(router, &message);
+    else if (message.type == ROUTER_REMOTE_ANSWER)
         router_client_ids_take(router, &message);
     else if (message.type != ROUTER_REMOTE_COMMAND)
         router_forwarding_take(router, &message);

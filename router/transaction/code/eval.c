@@ -174,6 +174,10 @@ static const char *denial_of(const struct router_batch *batch, const struct rout
     const struct router_words words = {command, batch->eval.step.args, batch->eval.step.arg_count};
     if (!router_users_are_known(batch->router) && router_guard_needs_users(&words))
         return ROUTER_USERS_UNKNOWN;
+    if (batch->current->guests != NULL) /* Its own router will record a denial. */
+        return texts[router_guard_judge(batch->router, batch->current->user, &words,
+                                        batch->eval.database)
+                         .denial];
     return texts[router_guard_check(batch->router, batch->current->call->connection,
                                     batch->current->user, &words, batch->eval.database,
                                     ROUTER_IN_SCRIPT)];
@@ -246,6 +250,9 @@ static enum router_progress call(struct router_batch *batch)
     };
     /* A command that has paused goes on, whatever has become of the user. */
     const char *refusal = batch->slices != NULL ? NULL : refusal_of(batch, statement.command);
+    /* A script of another router goes back for what ACL LOG or the audit may record with its client. */
+    if (batch->current->guests != NULL && (refusal != NULL || statement.command->walk != NULL))
+        return router_batch_leave(batch, ROUTER_RETRY_SLOW);
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
         if (statement.command != NULL)
@@ -370,6 +377,8 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->script == NULL && !begin(execution)) {
         if (eval->script == NULL && batch->space.wanted != NULL)
             return ROUTER_WAITS;
+        if (batch->current->guests != NULL) /* Its own router may have the script. */
+            return router_batch_leave(batch, ROUTER_RETRY_SLOW);
         router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
         router_eval_end(batch);
         return ROUTER_DONE;

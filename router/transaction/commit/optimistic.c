@@ -1,7 +1,6 @@
 #include "router/transaction/commit/optimistic.h"
 
 #include "lib/base/assert.h"
-#include "lib/base/hash.h"
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
 #include "router/command/local/time.h"
@@ -9,6 +8,7 @@
 #include "router/transaction/commit/commit.h"
 #include "router/transaction/commit/round.h"
 #include "router/transaction/code/eval.h"
+#include "router/transaction/home/guests.h"
 #include "router/transaction/receipts/steps.h"
 #include "router/transaction/run/execute.h"
 #include "router/transaction/run/pool.h"
@@ -25,7 +25,6 @@ enum {
     LOCK_FROM_CONFLICTS = 3, /* The same. */
     LONG_FROM_CONFLICTS = 6, /* See shares_locks. */
     WAITING_MIN = 8,         /* See router_optimistic_makes_room. */
-    CONTENDED_US = 1000000,  /* How long the router remembers that a collection had a conflict. */
 };
 
 /* Only a value from before the limits were lowered can be so large. */
@@ -39,19 +38,6 @@ static const struct router_outcome value_too_large = {
 static struct base_builder *ops_of(const struct router_batch *batch)
 {
     return &router_transactions_of(batch->router)->ops;
-}
-
-static uint64_t *contended_us_of(const struct router_batch *batch, const struct router_row *row)
-{
-    return &router_transactions_of(batch->router)
-                ->contended_us[base_hash(row->key) % ROUTER_CONTENDED_COUNT];
-}
-
-/* Several routers work on one queue all the time. Each batch would fail twice before it reserves. */
-static void conflict_note(const struct router_batch *batch, const struct router_row *row)
-{
-    if (row->pages != NULL || router_row_is_partial(row))
-        *contended_us_of(batch, row) = batch->router->now_us + CONTENDED_US;
 }
 
 /* ---- Before the run ---- */
@@ -82,18 +68,14 @@ void router_optimistic_begin(struct router_batch *batch)
             router_execute_want(batch, &at->statements.list[i]);
         if (at->receipt != NULL)
             router_receipt_want(batch, at->receipt);
+        if (at->guests != NULL)
+            router_guest_want(batch, at);
         if (at->locks_since_unix_us != 0 && (batch->locks_since_unix_us == 0 ||
                                              at->locks_since_unix_us < batch->locks_since_unix_us))
             batch->locks_since_unix_us = at->locks_since_unix_us;
         uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
         if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
             batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
-    }
-    for (const struct router_row *row = batch->space.wanted;
-         row != NULL && batch->reserve_ms == 0 && (batch->traits & ROUTER_WRITES) != 0;
-         row = row->next_wanted) {
-        if (*contended_us_of(batch, row) > batch->router->now_us)
-            batch->reserve_ms = RESERVE_MS_MIN;
     }
 }
 
@@ -387,8 +369,6 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
     if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
         return true;
-    if (router_row_is_partial(row))
-        conflict_note(batch, row);
     if (router_batch_is_long(batch)) /* Its next run locks the key. */
         router_transaction_claim(batch->router, batch->first, row->key);
     return false;
@@ -485,7 +465,6 @@ void router_optimistic_commit(struct router_batch *batch)
 void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row)
 {
     struct base_bytes watch;
-    conflict_note(batch, row);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         router_transaction_claim(batch->router, at, row->key);
         for (size_t cursor = 0; watch_next(at, &cursor, &watch);)

@@ -43,22 +43,12 @@ bool router_withdrawal_is_due(const struct router *router, const struct router_c
     return may_have_run ? count == batch->count : count > 0;
 }
 
-/* Whether its reply may have the only copy of some data. Queues also pop by a read and a removal, as with LRANGE and
- * LTRIM. A script that returns no string has nothing to lose by that. A receipt is a second copy. */
-static bool hands_out(const struct router_transaction *transaction)
-{
-    const struct base_builder *reply = &transaction->reply;
-    return transaction->receipt == NULL &&
-           (transaction->takes || transaction->has_taken || transaction->reads_and_removes ||
-            (transaction->script_has_removed && reply->size > 0 &&
-             memchr(reply->data, '$', reply->size) != NULL));
-}
-
 bool router_withdrawal_needs_outcome(const struct router *router, const struct router_call *call)
 {
     const struct router_batch *batch = ((const struct router_transaction *)call->work)->batch;
     const struct router_transaction *at = sends_commit(batch) ? batch->first : NULL;
-    while (at != NULL && !(hands_out(at) && router_call_is_awaited(router, at->call)))
+    while (at != NULL && !(router_transaction_hands_out(at) &&
+                           (at->guests != NULL || router_call_is_awaited(router, at->call))))
         at = at->next_in_batch;
     return at != NULL;
 }
@@ -108,7 +98,7 @@ void router_withdrawals_end(struct router *router)
     for (struct router_transaction *at = router_transactions_of(router)->first, *next; at != NULL;
          at = next) {
         next = at->next;
-        if (at->batch == NULL &&
+        if (at->batch == NULL && at->handover == NULL &&
             (at->is_withdrawn || (at->only_takes && router_call_is_abandoned(router, at->call))))
             transaction_end(router, at);
     }

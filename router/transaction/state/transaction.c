@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/base/mutant.h"
 #include "lib/base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
@@ -457,6 +458,27 @@ void router_transaction_new(struct router *router, struct router_connection *con
         exec_show(router, transaction);
 }
 
+void router_transaction_forget_run(struct router_transaction *transaction)
+{
+    transaction->is_void = transaction->has_taken = transaction->has_written = false;
+    transaction->script_has_removed = false;
+    if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
+        transaction->reply.size = 0;
+    transaction->deferred.size = transaction->monitored.size = transaction->called.size = 0;
+    transaction->lookups = (struct router_lookups){0};
+}
+
+/* Queues also pop by a read and a removal, as with LRANGE and LTRIM. A script that returns no string has nothing to
+ * lose by that. A receipt is a second copy. */
+bool router_transaction_hands_out(const struct router_transaction *transaction)
+{
+    const struct base_builder *reply = &transaction->reply;
+    return transaction->receipt == NULL &&
+           (transaction->takes || transaction->has_taken || transaction->reads_and_removes ||
+            (transaction->script_has_removed && reply->size > 0 &&
+             memchr(reply->data, '$', reply->size) != NULL));
+}
+
 void router_transaction_decline(struct router_transaction *transaction)
 {
     TORC_ASSERT((transaction->traits & ROUTER_IS_CONDITIONAL) != 0);
@@ -561,6 +583,17 @@ void router_transaction_run_deferred(struct router *router, struct router_transa
     router_statements_fini(&deferred);
 }
 
+void router_transaction_count_run(struct router *router,
+                                  const struct router_transaction *transaction)
+{
+    router->stats.hits += transaction->lookups.hits;
+    router->stats.misses += transaction->lookups.misses;
+    if (transaction->called.size > 0)
+        router_activity_count_notes(&router->command_state->activity,
+                                    &router->command_state->latency,
+                                    base_builder_bytes(&transaction->called));
+}
+
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
 {
     struct router_connection *connection = transaction->call->connection;
@@ -574,12 +607,7 @@ void router_transaction_succeed(struct router *router, struct router_transaction
                                           connection->batched_reply_size / REPLY_SIZE_WEIGHT;
     connection->progress_us = router->now_us;
     transaction->call->has_failed = router_error_count_at(router, &transaction->reply, 0 /* at */);
-    router->stats.hits += transaction->lookups.hits;
-    router->stats.misses += transaction->lookups.misses;
-    if (transaction->called.size > 0)
-        router_activity_count_notes(&router->command_state->activity,
-                                    &router->command_state->latency,
-                                    base_builder_bytes(&transaction->called));
+    router_transaction_count_run(router, transaction);
     if (transaction->monitored.size > 0)
         router_monitor_send(router, base_builder_bytes(&transaction->monitored));
     reply_give(&transaction->reply, router_call_out(transaction->call));

@@ -22,7 +22,6 @@ enum {
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_USED_BITS = 8192,
     ROUTER_USED_SHARE_ALL = 1 << 16,
-    ROUTER_CONTENDED_COUNT = 256,
     ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
     ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
 };
@@ -161,7 +160,10 @@ struct router_transaction {
     struct router_waiter *waiter; /* Not NULL: it is a blocking command (waiters.h). */
     /* Not NULL: a pop stores this receipt. Without a waiter: the transaction is a later step of the receipt. */
     struct router_receipt *receipt;
-    struct router_batch *batch; /* NULL: it waits. */
+    struct router_handover *handover; /* Not NULL: another router runs it (home/origin.h). */
+    struct router_guests *guests;     /* Not NULL: it is of another router (home/guests.h). */
+    bool stays;                       /* It has come back, and is not handed over again. */
+    struct router_batch *batch;       /* NULL: it waits. */
     struct router_transaction *previous, *next, *next_in_batch;
 };
 
@@ -197,8 +199,12 @@ struct router_transactions {
     uint8_t used[ROUTER_USED_BITS / 8];
     uint32_t
         used_share; /* So many of ROUTER_USED_SHARE_ALL recent other transactions had such a key. */
-    /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
-    uint64_t contended_us[ROUTER_CONTENDED_COUNT];
+    /* For home/: the hot keys, or NULL. Then the router's state as an origin, and as a home. */
+    struct router_homes *homes;
+    struct router_list reply_rows;
+    uint64_t last_handover;
+    struct router_list guests, returns;
+    size_t guest_count, guests_size;
     struct router_predictor *predictor;
     uint64_t retries[ROUTER_RETRY_COUNT]; /* For the metric transaction_retries_total. */
     struct base_builder ops;              /* For the request that is being made. */
@@ -254,6 +260,13 @@ bool router_transaction_lacks_leader(const struct router *router,
 void router_transaction_expect_large_values(struct router_transaction *transaction);
 /* Returns how many transactions a batch may have that this one joins now. */
 size_t router_transaction_batch_max(const struct router_transaction *transaction);
+/* Drops the results of its last run. */
+void router_transaction_forget_run(struct router_transaction *transaction);
+/* Whether its reply may have the only copy of some data. */
+bool router_transaction_hands_out(const struct router_transaction *transaction);
+/* Adds the run of a transaction that has taken effect to the statistics. */
+void router_transaction_count_run(struct router *router,
+                                  const struct router_transaction *transaction);
 /* Publishes the messages and notifications of a transaction that has taken effect. */
 void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction);
 /* Both end a transaction that is in no batch, and free it. */

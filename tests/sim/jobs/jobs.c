@@ -44,6 +44,7 @@ static const struct workload long_workloads[] = {{"walks", walks_begin, FROM(STA
                                                  {"cursors", cursors_begin, FROM(STAGES)}};
 #undef FROM
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
+enum { HOT_WORKLOAD_COUNT = 5 }; /* The first ones write a few common keys. */
 
 void jobs_init(struct sim *sim)
 {
@@ -52,6 +53,11 @@ void jobs_init(struct sim *sim)
     if (sim->options.narrowing.rounds)
         sim->jobs->share = 1000 - sim->options.other_jobs_share / 2;
     sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
+    sim->coverage->hot_key_runs += sim->options.narrowing.hot_keys;
+    if (sim->options.narrowing.hot_keys) {
+        sim->jobs->share = 950;
+        sim->jobs->favourite %= HOT_WORKLOAD_COUNT;
+    }
     sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
     sim->coverage->long_runs += sim->options.narrowing.long_transactions;
@@ -205,6 +211,9 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->rush;
         else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
             workload = &journal;
+        else if (sim->options.narrowing.hot_keys && sim_chance(sim, 600))
+            workload = sim->options.narrowing.collections ? collections_workload_draw(sim)
+                                                          : &workloads[sim->jobs->favourite];
         else if (sim->old_logs.level < CLUSTER_LEVEL_STEADY && sim_chance(sim, 150))
             workload = &overwrite;
         else if (sim->options.whole_size_max != 0 && sim_chance(sim, 300))

@@ -52,6 +52,19 @@ SCENARIOS = {
         "JOINT_FORGOTTEN_AT_BOOT": "a_restarted_replica_knows_both_sets",
         "SNAPSHOT_PROVES_LOG": "a_learner_reports_only_what_its_log_has_synced",
     }),
+    "router:transaction/home/guests_test": [
+        ("HOME_SKIPS_GUEST", "the_guests_behind_one_that_goes_back_go_back_too", "the pipeline has lost its order"),
+    ],
+    "router:transaction/home/handover_test": [
+        ("HOME_TAKES_ANY_USER", "a_home_runs_nothing_for_a_user_that_it_lacks", "the script has read a forbidden key"),
+    ],
+    "router:transaction/home/origin_test": [
+        ("HOME_IGNORES_RECALL", "a_home_that_reads_after_the_recall_commits_nothing", "the key has another count"),
+        ("HOME_DROPS_REPLIES", "the_recall_brings_the_replies_that_were_lost", "the script has run twice"),
+        ("HOME_HIDES_DOUBT", "the_recall_tells_an_outcome_that_the_home_does_not_know", "the script has run twice"),
+        ("HOME_TAKES_OLD_HANDOVER", "a_handover_does_not_run_after_its_client_got_unknown", "the key has another count"),
+        ("RECALL_IGNORES_REPLIES", "the_recall_brings_the_replies_that_were_lost", "the script has run twice"),
+    ],
     "shard/store/log:log_test": [
         ("HASH_UNCHECKED", "read_notices_corruption", "== (TORC_DAMAGED)"),
         ("ROT_IS_TORN", "lost_and_misdirected_writes_are_damage", "== (TORC_DAMAGED)"),

@@ -229,6 +229,39 @@ cc_library(
     ]
 ]
 
+cc_library(
+    name = "two_routers",
+    testonly = True,
+    srcs = ["two_routers.c"],
+    hdrs = ["two_routers.h"],
+    deps = [
+        ":small_router",
+        "//lib/base:criterion",
+        "//router",
+        "//router/connection",
+        "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            ":two_routers",
+            "//router/command",
+            "//router/transaction",
+        ],
+    )
+    for name in [
+        "transaction/home/guests_test",
+        "transaction/home/handover_test",
+        "transaction/home/homes_test",
+        "transaction/home/origin_test",
+        "transaction/home/returns_test",
+    ]
+]
+
 torc_unit_test(
     name = "transaction/commit/round_test",
     deps = [

@@ -278,12 +278,12 @@ static void rival_write(const struct wire_request *request)
 }
 
 /* The rival's bit shares a byte with one of the script's. */
-TEST(after_a_conflict_a_script_reserves_and_reads_its_bits_at_once)
+TEST(after_a_conflict_a_script_reads_its_bits_at_once)
 {
     with_shard.before_write = rival_write;
     with_shard_expect(
         0, "EVAL \"for i = 1, 7 do redis.call('SETBIT', KEYS[1], i * 40001, 1) end\" 1 k|", "$-1|");
-    cr_assert(with_shard.reads == 3 && reservation_count == 1 && commit_count == 2);
+    cr_assert(with_shard.reads == 3 && reservation_count == 0 && commit_count == 2);
     with_shard_expect(0, "BITCOUNT k|", ":12|");
 }
 

@@ -1,0 +1,42 @@
+/*
+ * router/transaction/home/homes -- which router is the *home* of a hot key, and runs its transactions
+ * (docs/understand/hot-keys.md).
+ *
+ * A router whose transaction has had repeated conflicts announces itself to all routers as the home of the keys that
+ * the transaction writes. It repeats that while its batches join the transactions of several routers. An announcement
+ * has a random rank, and the lowest rank wins, both for a key and among the keys of a transaction. So transactions
+ * that are linked by common keys end at one router.
+ *
+ * Routers may disagree. That only brings conflicts back, since each commit checks what it has read.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_HOME_HOMES_H
+#define TORC_ROUTER_TRANSACTION_HOME_HOMES_H
+
+#include "router/connection/remote.h"
+#include "router/transaction/state/batch.h"
+
+enum { ROUTER_HOME_US = 1000000 }; /* An announcement holds for so long. */
+
+struct router_home {
+    uint64_t key_hash;
+    uint64_t router; /* Its first client id. */
+    uint64_t rank;
+    uint64_t until_us;
+};
+
+void router_homes_free(const struct base_allocator *allocator, struct router_homes *homes);
+
+/* NULL: the key has no home. Valid until the next announcement. */
+const struct router_home *router_home_of_key(const struct router *router, uint64_t key_hash);
+/* The same for the keys that a transaction has claimed. */
+const struct router_home *router_home_of(const struct router *router,
+                                         const struct router_transaction *transaction);
+
+/* Call it when a batch has run, and is about to commit. */
+void router_homes_announce(const struct router_batch *batch);
+/* Tells the other routers once that this router stops, if it may be a home. */
+void router_homes_turn(struct router *router);
+/* Takes a ROUTER_REMOTE_HOME or a ROUTER_REMOTE_HOME_STOPS. */
+void router_homes_take(struct router *router, const struct router_remote *message);
+
+#endif /* TORC_ROUTER_TRANSACTION_HOME_HOMES_H */

@@ -1,0 +1,52 @@
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "router/transaction/home/homes.h"
+#include "tests/unit/router/two_routers.h"
+
+TestSuite(router_homes, .init = two_begin, .fini = two_end);
+
+#define SUM(counter) (two_routers[0].router->stats.counter + two_routers[1].router->stats.counter)
+
+Test(router_homes, the_scripts_of_two_routers_meet_no_conflict)
+{
+    two_make_hot();
+    uint64_t conflicts = SUM(conflicts);
+    uint64_t count = two_load(TWO_CLIENTS, TWO_INCR, 3 * ROUTER_HOME_US / 1000);
+    cr_assert_eq(SUM(conflicts), conflicts);
+    cr_assert_eq(SUM(recalls), 0);
+    cr_assert_eq(strtoull(two_ask(two_origin, 0, "INCRBY hot 0") + 1, NULL, 10), count);
+}
+
+Test(router_homes, a_key_that_one_router_uses_loses_its_home)
+{
+    two_make_hot();
+    for (uint64_t from_ms = trio_now_ms(two_trio); trio_now_ms(two_trio) < from_ms + 1000;)
+        (void)two_ask(two_origin, 0, TWO_INCR);
+    uint64_t count = SUM(handed_over);
+    cr_assert_gt(count, 0);
+    (void)two_ask(two_origin, 0, TWO_INCR);
+    cr_assert_eq(SUM(handed_over), count);
+}
+
+Test(router_homes, a_key_that_is_only_read_gets_no_home)
+{
+    (void)two_load(2, "EVAL \"return redis.call('incr', KEYS[2])\" 2 settings hot", 200);
+    uint64_t count = SUM(handed_over);
+    cr_assert_gt(count, 0);
+    for (int i = 0; i < 2; i++)
+        (void)two_ask(&two_routers[i], 0,
+                      "EVAL \"return redis.call('incr', KEYS[2])\" 2 settings b");
+    cr_assert_eq(SUM(handed_over), count);
+}
+
+Test(router_homes, a_home_that_stops_says_so)
+{
+    two_make_hot();
+    router_drain(two_home->router, TWO_TIMEOUT_MS);
+    uint64_t from_ms = trio_now_ms(two_trio);
+    cr_assert_str_eq(two_ask(two_origin, 0, TWO_INCR), ":1\r\n");
+    cr_assert_str_eq(two_ask(two_origin, 0, TWO_INCR), ":2\r\n");
+    cr_assert_lt(trio_now_ms(two_trio), from_ms + 50);
+    cr_assert(router_drained(two_home->router));
+}

@@ -24,6 +24,7 @@ struct router_computing {
     size_t value_size_max;
     const struct wire_result *source; /* During `take`: what the GET of the source has found. */
     bool any_dense;                   /* For HyperLogLogs: a source had the dense form. */
+    size_t longest;                   /* For BITOP: the size of the longest source so far. */
     size_t work;                /* Bytes that the effort adds to the size of the transaction. */
     bool any_taken;             /* A source was taken before. */
     struct base_builder value;  /* The value to write, if the command writes. */

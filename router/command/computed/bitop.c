@@ -80,18 +80,19 @@ void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_by
                           struct base_builder *result)
 {
     TORC_ASSERT(bitop != ROUTER_BITOP_ONE);
+    if (is_first && bitop == ROUTER_BITOP_AND)
+        bitop = ROUTER_BITOP_OR; /* With an empty result, that copies the value. */
+    if (combine(bitop, 1, 0) == 0 && result->size > value.size)
+        result->size = value.size;
+    if (combine(bitop, 0, 1) == 0 && value.size > result->size)
+        value.size = result->size;
     pad(result, value.size);
-    /* AND with ones leaves the first value as it is; OR and XOR with zeros do too. */
-    if (is_first && bitop == ROUTER_BITOP_AND && result->size > 0)
-        memset(result->data, 0xff, result->size);
     uint8_t *to = result->data;
     size_t i = 0;
     for (; i + 8 <= value.size; i += 8)
         base_put_le64(to + i, combine(bitop, base_get_le64(to + i), base_get_le64(value.data + i)));
     for (; i < value.size; i++)
         to[i] = (uint8_t)combine(bitop, to[i], value.data[i]);
-    if (combine(bitop, 1, 0) == 0 && result->size > value.size)
-        memset(result->data + value.size, 0, result->size - value.size);
 }
 
 /* ---- The command ---- */
@@ -120,6 +121,8 @@ static void common_add(struct base_bytes a, struct base_bytes b, struct base_bui
 static void take(struct router_computing *computing, size_t source, struct base_bytes value)
 {
     enum router_bitop bitop = router_bitop_of(computing->args);
+    if (value.size > computing->longest)
+        computing->longest = value.size;
     if (bitop == ROUTER_BITOP_ONE)
         common_add(base_builder_bytes(&computing->value), value, &computing->second);
     if (source == 0 && sets_first_apart(bitop))
@@ -136,6 +139,7 @@ static enum router_computed compute(struct router_computing *computing)
         router_bitop_combine(bitop == ROUTER_BITOP_ONE ? ROUTER_BITOP_DIFF1 : bitop,
                              false /* is_first */, base_builder_bytes(&computing->second),
                              &computing->value);
+    pad(&computing->value, computing->longest);
     router_reply_integer(&computing->reply, (int64_t)computing->value.size);
     return ROUTER_COMPUTED_WRITE;
 }

@@ -27,8 +27,8 @@ bool router_bitop_check(const struct base_bytes *args, size_t arg_count,
                         struct base_builder *error);
 /* The operation in the words, which must be right. */
 enum router_bitop router_bitop_of(const struct base_bytes *args);
-/* Combines one more value with the result. Shorter values count as if zeros followed. For DIFF, DIFF1 and
- * ANDOR the value is the first source, and the result is the OR of the others. Not for ONE. */
+/* Combines one more value with the result. Both count as if zeros followed, and the result may lack its last zeros, so
+ * that a short value costs only its own size. For DIFF, DIFF1 and ANDOR the value is the first source, and the result is the OR of the others. Not for ONE. */
 void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_bytes value,
                           struct base_builder *result);
 

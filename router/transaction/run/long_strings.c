@@ -317,10 +317,15 @@ void router_long_strings_scout(struct router_batch *batch)
 
 /* ---- BITOP ---- */
 
+struct source {
+    struct collection *string;
+    uint64_t zeros_end; /* From the present piece up to this offset, it has only zeros. */
+};
+
 struct combination {
     const struct router_statement *statement;
     struct router_batch *batch;
-    struct collection **sources;
+    struct source *sources;
     size_t source_count;
     uint64_t length; /* That of the longest source. */
     struct collection result;
@@ -331,8 +336,9 @@ static bool sources_open(struct combination *all, struct router_opening *opening
 {
     const struct router_statement *statement = all->statement;
     for (size_t i = 0; i < all->source_count; i++) {
-        struct collection *source = all->sources[i] = router_opening_open(
-            opening, statement->database, statement->args[BITOP_FIRST_SOURCE + i]);
+        struct collection *source = router_opening_open(opening, statement->database,
+                                                        statement->args[BITOP_FIRST_SOURCE + i]);
+        all->sources[i] = (struct source){.string = source};
         enum base_type type = base_type_shown(source->head.type);
         if (type != BASE_TYPE_STRING && type != BASE_TYPE_NONE)
             return false;
@@ -346,24 +352,32 @@ static bool sources_open(struct combination *all, struct router_opening *opening
 static bool sources_are_at_hand(const struct combination *all)
 {
     bool are_there = true;
-    for (size_t i = 0; i < all->source_count; i++)
-        are_there &= collection_tree_want(collection_first_tree(all->sources[i]), 0, UINT64_MAX) &&
-                     all->sources[i]->trouble == TORC_OK;
+    for (size_t i = 0; i < all->source_count; i++) {
+        struct collection *source = all->sources[i].string;
+        are_there &= collection_tree_want(collection_first_tree(source), 0, UINT64_MAX) &&
+                     source->trouble == TORC_OK;
+    }
     return are_there;
 }
 
-/* Only NOT makes ones of zeros. So the other operations skip the pieces that no source has. */
+/* Only NOT makes ones of zeros. So the other operations skip the pieces that no source has. A source searches its tree
+ * again only after its own piece, so that many sparse sources cost no more than their stored pieces. */
 static uint64_t next_piece(const struct combination *all, uint64_t offset)
 {
     uint64_t next = UINT64_MAX;
     if (router_bitop_of(all->statement->args) == ROUTER_BITOP_NOT)
         return offset;
-    for (size_t i = 0; i < all->source_count && next > offset; i++)
-        next = base_earlier(next, collection_string_skip_zeros(all->sources[i], offset));
+    for (struct source *source = all->sources; source < all->sources + all->source_count;
+         source++) {
+        if (source->zeros_end <= offset)
+            source->zeros_end = collection_string_skip_zeros(source->string, offset);
+        next = base_earlier(next, source->zeros_end);
+    }
     return next;
 }
 
-/* Runs the BITOP of ordinary strings on one piece after the other. */
+/* Runs the BITOP of ordinary strings on one piece after the other. It leaves out the sources that lack the piece: their
+ * zeros change only an AND, whose result is then zeros too. */
 static void pieces_combine(struct combination *all)
 {
     struct collection *result = &all->result;
@@ -371,20 +385,27 @@ static void pieces_combine(struct combination *all)
     struct router_computing computing = {
         .args = all->statement->args, .value = empty, .second = empty, .reply = empty};
     uint64_t piece_size = collection_string_piece_size(result), combined = 0;
+    bool needs_all = router_bitop_of(computing.args) == ROUTER_BITOP_AND;
     for (uint64_t at = next_piece(all, 0); at < all->length && result->trouble == TORC_OK;) {
-        size_t size = (size_t)base_earlier(all->length - at, piece_size - at % piece_size);
-        computing.value.size = computing.second.size = computing.reply.size = 0;
+        size_t size = (size_t)base_earlier(all->length - at, piece_size - at % piece_size),
+               taken = 0;
+        computing.value.size = computing.second.size = computing.reply.size = computing.longest = 0;
         for (size_t i = 0; i < all->source_count; i++) {
-            collection_string_read(all->sources[i], at, size, base_builder_resize(&piece, size));
-            computing.any_taken = i > 0;
+            if (all->sources[i].zeros_end >= at + size)
+                continue;
+            collection_string_read(all->sources[i].string, at, size,
+                                   base_builder_resize(&piece, size));
+            computing.any_taken = taken++ > 0;
             router_bitop.take(&computing, i, base_builder_bytes(&piece));
             collection_spend(result, 2 * size);
         }
+        collection_spend(result, all->source_count);
         (void)router_bitop.compute(&computing);
-        collection_string_write(result, at, base_builder_bytes(&computing.value));
+        if (!needs_all || taken == all->source_count)
+            collection_string_write(result, at, base_builder_bytes(&computing.value));
         if (collection_size(result) > result->config.read_size_max)
             collection_trouble(result, TORC_TOO_LARGE);
-        if ((combined += size * all->source_count) >= BITOP_LONG_FROM)
+        if ((combined += size * taken) >= BITOP_LONG_FROM)
             (void)router_batch_go_long(all->batch);
         at = next_piece(all, at + size);
     }
@@ -401,7 +422,7 @@ static void bitop_run(const struct router_execution *execution)
     struct router_opening opening = router_opening_begin(execution->batch);
     struct combination all = {statement, execution->batch,
                               .source_count = statement->arg_count - BITOP_FIRST_SOURCE};
-    all.sources = base_alloc(opening.allocator, all.source_count * sizeof(struct collection *));
+    all.sources = base_alloc(opening.allocator, all.source_count * sizeof(*all.sources));
     struct collection *target =
         router_opening_open(&opening, statement->database, statement->args[2]);
     bool are_strings = sources_open(&all, &opening);
@@ -411,7 +432,7 @@ static void bitop_run(const struct router_execution *execution)
         pieces_combine(&all);
         collection_take(target, &all.result);
     }
-    base_free(opening.allocator, all.sources, all.source_count * sizeof(struct collection *));
+    base_free(opening.allocator, all.sources, all.source_count * sizeof(*all.sources));
     if (!router_opening_end(&opening, ROUTER_KEEPS_ADDITIONS, execution->out))
         return;
     if (are_strings)

@@ -1,6 +1,7 @@
 #include "router/command/computed/bitop.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 static void expect(enum router_bitop bitop, const char *const *sources, size_t count,
                    const char *result)
@@ -12,22 +13,22 @@ static void expect(enum router_bitop bitop, const char *const *sources, size_t c
         router_bitop_combine(bitop, i == 0, base_bytes_text(sources[count - 1 - i]), &backward);
     }
     size_t size = forward.size;
-    cr_assert_eq(backward.size, size);
+    cr_assert(size == strlen(result) && backward.size == size);
     cr_assert(size == 0 || memcmp(forward.data, result, size) == 0);
     cr_assert(base_bytes_equal(base_builder_bytes(&forward), base_builder_bytes(&backward)));
     base_builder_fini(&forward);
     base_builder_fini(&backward);
 }
 
-/* `expect` combines the sources in both directions. Their sizes differ. */
+/* `expect` combines the sources in both directions. Their sizes differ, and an AND is as short as the shortest. */
 Test(router_bitop, the_order_of_sources_does_not_matter)
 {
     const char *const sources[] = {"abc", "a", "ffffff"};
     const char *const empty[] = {"", "abc"};
-    expect(ROUTER_BITOP_AND, sources, 3, "\x60\0\0\0\0\0");
+    expect(ROUTER_BITOP_AND, sources, 3, "\x60");
     expect(ROUTER_BITOP_OR, sources, 3, "\x67\x66\x67\x66\x66\x66");
     expect(ROUTER_BITOP_XOR, sources, 3, "\x66\x04\x05\x66\x66\x66");
-    expect(ROUTER_BITOP_AND, empty, 2, "\0\0\0");
+    expect(ROUTER_BITOP_AND, empty, 2, "");
     expect(ROUTER_BITOP_OR, empty, 2, "abc");
     expect(ROUTER_BITOP_NOT, sources, 1, "\x9e\x9d\x9c");
     expect(ROUTER_BITOP_AND, empty, 1, "");

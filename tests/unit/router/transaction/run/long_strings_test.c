@@ -67,3 +67,32 @@ TEST(bitop_stops_at_transaction_size_max)
     with_shard_expect(0, "BITOP XOR copy k k|", "-ERR refused: the transaction is too large...");
     with_shard_expect(0, "BITCOUNT copy|", ":2000|");
 }
+
+/* A command pauses after a fixed amount of work, so its turns measure that work. */
+static unsigned turns_of_sparse_bitop(const char *operation, unsigned count, const char *ones)
+{
+    char line[8192];
+    int size = snprintf(line, sizeof(line), "BITOP %s all", operation);
+    for (unsigned i = 0; i < count; i++) {
+        const char *name = line + size + 1;
+        size += snprintf(line + size, sizeof(line) - (size_t)size, " day%u", i);
+        (void)fixture_do_op(&with_shard.fixture, op_set_bit(name, 4000000000 - i * STRIDE, true));
+    }
+    snprintf(line + size, sizeof(line) - (size_t)size, "|");
+    with_shard_expect(0, line, ":500000001|");
+    unsigned turns = with_shard.turns;
+    with_shard_expect(0, "BITCOUNT all|", ones);
+    return turns;
+}
+
+TEST(bitop_of_sparse_sources_costs_their_pieces)
+{
+    with_shard.router->config.long_key_count = with_shard.router->config.part_size = 0;
+    unsigned few = turns_of_sparse_bitop("OR", 60, ":60|");
+    cr_assert_leq(turns_of_sparse_bitop("OR", 600, ":600|"), 10 * few, "%u turns for few", few);
+    (void)turns_of_sparse_bitop("AND", 3, ":0|");
+    (void)turns_of_sparse_bitop("ONE", 3, ":3|");
+    (void)turns_of_sparse_bitop("DIFF", 3, ":1|");
+    (void)turns_of_sparse_bitop("DIFF1", 3, ":2|");
+    (void)turns_of_sparse_bitop("ANDOR", 3, ":0|");
+}

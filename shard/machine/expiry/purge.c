@@ -104,7 +104,7 @@ static enum torc_status row_take(struct step *step, uint64_t token, struct base_
         return status;
     if (shard_removal_is_blocked(step->machine, token, key, &blocker)) {
         step->has_met_lock = true;
-        step->position.has_passed_lock = true;
+        step->position.keeps_marks = true;
         return TORC_OK;
     }
     step->bytes += shard_pieces_deletion_work(&data, SHARD_KEY_DATA_SIZE + key.size);
@@ -116,7 +116,7 @@ static enum torc_status row_take(struct step *step, uint64_t token, struct base_
 static bool vnode_end(struct step *step)
 {
     uint32_t vnode = step->position.vnode;
-    if (!step->position.has_passed_lock || TORC_MUTANT(PURGE_FORGETS_LOCKED))
+    if (!step->position.keeps_marks || TORC_MUTANT(PURGE_FORGETS_LOCKED))
         deletion_add(step, shard_vnode_first_token(step->machine, vnode), base_bytes_of(NULL, 0));
     bool has_next = marked_find(step->machine, vnode + 1, &vnode);
     step->position = (struct shard_purge_position){.vnode = has_next ? vnode : 0};

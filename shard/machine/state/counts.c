@@ -114,7 +114,7 @@ static struct base_bytes head_write(uint8_t at[HEAD_SIZE], const struct shard_co
 {
     base_put_le32(at, 0);
     at[1] = head->is_filled;
-    at[2] = head->purge.has_passed_lock;
+    at[2] = head->purge.keeps_marks;
     base_put_le32(at + 4, head->purge.vnode);
     base_put_le64(at + 8, head->purge.token);
     base_put_le64(at + 16, head->fill_token);
@@ -150,7 +150,7 @@ static enum torc_status head_load(struct shard_machine *machine, struct base_byt
         .fill_token = base_get_le64(value.data + 16),
         .purge = {.vnode = base_get_le32(value.data + 4),
                   .token = base_get_le64(value.data + 8),
-                  .has_passed_lock = value.data[2] != 0},
+                  .keeps_marks = value.data[2] != 0},
     };
     return TORC_OK;
 }
@@ -324,6 +324,19 @@ static void keys_forget(struct shard_machine *machine, uint32_t vnode, uint16_t 
     }
 }
 
+/* A new mark in the purge's vnode needs another pass over it. The present pass goes on, or frequent flushes would keep
+ * the purge from ever reaching the other vnodes. Entries of older levels begin the vnode again, as their replicas do. */
+static void purge_repeat(struct shard_run *run)
+{
+    const struct shard_counts_head before = run->machine->counts.head;
+    struct shard_purge_position *purge = &run->machine->counts.head.purge;
+    if (purge->token != 0 && run->machine->state.level >= CLUSTER_LEVEL_SAFE)
+        purge->keeps_marks = true;
+    else
+        *purge = (struct shard_purge_position){.vnode = purge->vnode};
+    shard_counts_head_store(run, &before);
+}
+
 /* A mark in an owned vnode is later than all its rows. A move may bring the mark after later rows, and then
  * only a walk can tell how many rows are flushed. */
 static void mark_change(struct shard_run *run, uint32_t vnode, uint16_t database, uint64_t version)
@@ -347,11 +360,8 @@ static void mark_change(struct shard_run *run, uint32_t vnode, uint16_t database
         return;
     if (is_owned)
         shard_note_unversioned(machine);
-    const struct shard_counts_head before = machine->counts.head;
-    if (before.purge.vnode == vnode && !TORC_MUTANT(PURGE_NOT_REPEATED)) {
-        machine->counts.head.purge = (struct shard_purge_position){.vnode = vnode};
-        shard_counts_head_store(run, &before);
-    }
+    if (machine->counts.head.purge.vnode == vnode && !TORC_MUTANT(PURGE_NOT_REPEATED))
+        purge_repeat(run);
 }
 
 void shard_counts_add(struct shard_run *run, uint32_t vnode, uint16_t kind, uint64_t rows)

@@ -5,8 +5,8 @@
  * The sums count all rows of a vnode. The rows here count those that are no keys of database 0, so a write to that
  * database needs no further row. They also repeat the marks (flush_marks.h), which a machine so finds when it opens.
  *
- *     'g' group32 'd'                  the head: u8 format, u8 1 if all rows are counted, u8 1 if the purge has passed
- *                                      a locked key, u8 zero, u32 vnode and u64 token of the purge, u64 token of the fill
+ *     'g' group32 'd'                  the head: u8 format, u8 1 if all rows are counted, u8 1 if the purge must keep
+ *                                      the marks, u8 zero, u32 vnode and u64 token of the purge, u64 token of the fill
  *     'g' group32 'd' vnode32 kind16   u8 format, 7 zero, u64 rows, u64 version of the mark or 0, u64 its source version
  *
  * A row without rows and without a mark is deleted. Until all rows are counted, the numbers cover the tokens below

@@ -43,10 +43,11 @@ struct shard_vnode_counts {   /* See counts.h. */
     bool lacks_keys; /* This replica does not know how many rows the marks have flushed. */
 };
 
-struct shard_purge_position { /* The vnode has no flushed row before `token`, except locked ones. */
+struct shard_purge_position {
     uint32_t vnode;
     uint64_t token;
-    bool has_passed_lock;
+    /* Flushed rows may lie before `token`, because they were locked or were flushed later. */
+    bool keeps_marks;
 };
 
 struct shard_counts {

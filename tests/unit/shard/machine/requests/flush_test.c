@@ -255,13 +255,34 @@ TEST_BODY(flush, no_entry_waits_for_the_disk, set_up_old, tear_down)
 
 TEST_BODY(flush, a_second_flush_begins_the_purge_again, set_up, tear_down)
 {
-    put_many("{a}old%u", 2000, 0);
-    flush(0);
-    purge_step();
-    put_many("{a}new%u", 200, 0);
-    flush(0);
+    for (; fixture.level <= CLUSTER_LEVEL_SAFE; fixture.level++) {
+        put_many("{a}old%u", 2000, 0);
+        flush(0);
+        purge_step();
+        put_many("{a}new%u", 200, 0);
+        flush(0);
+        (void)purge();
+        cr_assert_eq(count_keys(0, 100), 0, "flushed keys have come back");
+    }
+}
+
+/* The purge needs two entries for the vnode of the tag, and a flush comes after each entry. */
+TEST_BODY(flush, frequent_flushes_do_not_stop_the_purge, set_up, tear_down)
+{
+    enum { KEPT = 9000, FLUSHED = 1000 };
+    fixture.level = CLUSTER_LEVEL_SAFE;
+    put_many("{a}kept%u", KEPT / 2, 0);
+    put_many("{a}more%u", KEPT / 2, 0);
+    put_many("k%u", FLUSHED, 1);
+    flush(1);
+    for (int i = 0; i < 20; i++) {
+        put_many("{a}cache%u", 10, 2);
+        flush(2);
+        purge_step();
+    }
+    cr_assert_lt(fixture_space_count(&fixture, 'd'), KEPT + FLUSHED / 10);
     (void)purge();
-    cr_assert_eq(count_keys(0, 100), 0, "flushed keys have come back");
+    cr_assert_eq(fixture_space_count(&fixture, 'd'), KEPT);
 }
 
 TEST_BODY(flush, a_locked_row_keeps_its_mark, set_up, tear_down)

@@ -199,20 +199,25 @@ static void check_range(struct kv_trace *trace, struct store_kv *kv,
     store_iterator_free(iterator);
 }
 
-/* Selects every second or third key of the range, and takes the others out of `state`. */
+/* Selects every second or third key of the range, and takes the others out of `state`. Every other selected key begins
+ * a range that also has the next key. */
 static void keys_select(struct store_iterator *iterator, struct state *state, uint32_t first,
                         uint32_t end)
 {
-    uint8_t keys[KEYS * (STORE_ROW_HEAD_SIZE + KEY_SIZE_MAX)];
+    uint8_t keys[KEYS * (STORE_ROW_HEAD_SIZE + 2 * KEY_SIZE_MAX)];
     size_t size = 0;
-    for (uint32_t index = first; index < end; index++) {
-        if ((index - first) % (2 + first % 2) != 0) {
+    for (uint32_t index = first, step = 2 + first % 2; index < end; index++) {
+        if ((index - first) % step != 0) {
             state->values[index] = 0;
             continue;
         }
-        size_t key_size = key_of(index, keys + size + STORE_ROW_HEAD_SIZE).size;
-        base_put_le64(keys + size, key_size);
-        size += STORE_ROW_HEAD_SIZE + key_size;
+        uint8_t *at = keys + size + STORE_ROW_HEAD_SIZE;
+        size_t key_size = key_of(index, at).size, end_size = 0;
+        if ((index - first) / step % 2 == 1 && index + 2 <= end)
+            end_size = key_of(++index + 1, at + key_size).size;
+        base_put_le32(keys + size, (uint32_t)key_size);
+        base_put_le32(keys + size + 4, (uint32_t)end_size);
+        size += STORE_ROW_HEAD_SIZE + key_size + end_size;
     }
     store_iterator_select(iterator, base_bytes_of(keys, size));
 }

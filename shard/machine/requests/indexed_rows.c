@@ -6,16 +6,20 @@
 #include "shard/machine/state/names_int.h"
 
 /*
- * An index has the names of each slice in their own order, and a cursor is a token. So for each slice, this file reads
- * all matching names, sorts them by token, and then looks up as many of their rows as the caller takes.
+ * An index has the names of each slice in their own order, and a cursor is a token. So for each *run* of slices, this file
+ * reads all matching names, sorts them by token, and then looks up as many of their rows as the caller takes.
+ *
+ * A run takes two rounds through a reading thread, which cost several times as much as a seek. So the first run has one
+ * slice, and runs grow while they have few matches.
  *
  * A slice with very many matches is *crowded*. Each page of a scan would read all its names again, while a walk over
  * its keys finds a page of matches soon. The caller walks there.
  */
 enum {
     SLICES_MAX = 1 << SHARD_SLICE_BITS_MAX,
-    /* A seek takes a round through a reading thread. After slices with few matches, several are under way. */
-    SEEKS_MAX = 8,
+    SEEKS_MAX = 4,       /* After the first runs, so many are under way, for a slow disk. */
+    RUN_SLICES_MAX = 32, /* A longer job would delay other walks. */
+    RUN_NAMES_FEW = 256,
     /* No slice is crowded with so few names, and each is with more than the next two limits. */
     NAMES_MIN = 4,
     NAMES_MAX = 16384,
@@ -26,7 +30,8 @@ enum {
 };
 
 struct seek {
-    uint32_t slice;
+    uint32_t slice, slice_count; /* The first slice of the run, and how many with keys it has. */
+    uint64_t key_count;
     struct store_iterator *names;
 };
 
@@ -38,18 +43,18 @@ struct shard_indexed_rows {
     uint32_t key_counts[SLICES_MAX]; /* The keys of each slice's owned vnodes. */
     struct store_snapshot *view;     /* NULL: the first slice is known to be crowded. */
 
-    struct seek seeks[SEEKS_MAX]; /* The first one is for the present slice. */
-    uint32_t seek_count, seeks_wanted;
+    struct seek seeks[SEEKS_MAX]; /* The first one is for the present run. */
+    uint32_t seek_count, seeks_wanted, run_slices;
     uint32_t next_slice; /* No seek has begun from this slice on. */
     uint32_t slices_done;
 
-    /* The present slice. */
+    /* The present run. */
     uint64_t name_count, names_size;
     struct store_batch *keys; /* The keys in the store of its matches. */
     bool has_all_keys;
     size_t keys_cursor;
     struct store_iterator *lookups; /* NULL: none are under way. */
-    struct base_builder buffer, end;
+    struct base_builder buffer, ranges;
 };
 
 /* ---- Slices ---- */
@@ -84,7 +89,7 @@ static bool next_slice_find(struct shard_indexed_rows *rows)
 /* With m matches among n keys, a walk reads wanted * n / m rows for a page, and the index reads m. */
 static bool is_crowded(const struct shard_indexed_rows *rows)
 {
-    uint64_t names = rows->name_count, keys = rows->key_counts[rows->seeks[0].slice];
+    uint64_t names = rows->name_count, keys = rows->seeks[0].key_count;
     return names > NAMES_MIN &&
            (names * names > rows->query.wanted * keys || names * ROWS_PER_LOOKUP > keys ||
             names > NAMES_MAX || rows->names_size > NAMES_BYTES_MAX);
@@ -104,7 +109,7 @@ static void crowded_remember(const struct shard_indexed_rows *rows)
 {
     uint64_t scan;
     struct shard_crowded_slice *place = crowded_place(rows, &scan);
-    if (place != NULL)
+    if (place != NULL && rows->seeks[0].slice_count == 1) /* The next page tries shorter runs. */
         *place = (struct shard_crowded_slice){scan, rows->seeks[0].slice, CROWDED_USES};
 }
 
@@ -120,23 +125,50 @@ static bool was_crowded(const struct shard_indexed_rows *rows, uint32_t slice)
 
 /* ---- Names ---- */
 
-static void seek_begin(struct shard_indexed_rows *rows)
+/* Selects the names with the prefix in the next slice. */
+static void range_add(struct shard_indexed_rows *rows)
 {
     const struct shard_name prefix = {.group = rows->machine->config.group,
                                       .number = rows->number,
                                       .slice = (uint8_t)rows->next_slice,
                                       .database = rows->query.database,
                                       .name = rows->query.prefix};
-    struct base_builder *end = &rows->end;
-    (void)shard_name_key_write(end, &prefix);
-    while (end->data[end->size - 1] == UINT8_MAX)
-        end->size--;
-    end->data[end->size - 1]++;
-    struct store_iterator *names =
-        store_kv_iterate(rows->machine->kv, rows->view,
-                         shard_name_key_write(&rows->buffer, &prefix), base_builder_bytes(end));
-    (void)store_iterator_is_ready(names); /* A thread begins to read. */
-    rows->seeks[rows->seek_count++] = (struct seek){rows->next_slice++, names};
+    struct base_bytes first = shard_name_key_write(&rows->buffer, &prefix), end = first;
+    while (end.data[end.size - 1] == UINT8_MAX)
+        end.size--;
+    uint8_t *head = base_builder_grow(&rows->ranges, STORE_ROW_HEAD_SIZE);
+    base_put_le32(head, (uint32_t)first.size);
+    base_put_le32(head + 4, (uint32_t)end.size);
+    base_builder_append(&rows->ranges, first);
+    base_builder_append(&rows->ranges, end);
+    rows->ranges.data[rows->ranges.size - 1]++;
+}
+
+/* Returns an iterator over the selected rows of one of the group's spaces. */
+static struct store_iterator *selection_open(const struct shard_indexed_rows *rows, char space,
+                                             const struct base_builder *selection)
+{
+    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
+    shard_key_space_write(first, space, rows->machine->config.group);
+    shard_key_space_end_write(end, space, rows->machine->config.group);
+    struct store_iterator *iterator =
+        store_kv_iterate(rows->machine->kv, rows->view, base_bytes_of(first, sizeof(first)),
+                         base_bytes_of(end, sizeof(end)));
+    store_iterator_select(iterator, base_builder_bytes(selection));
+    return iterator;
+}
+
+static void seek_begin(struct shard_indexed_rows *rows)
+{
+    struct seek *seek = &rows->seeks[rows->seek_count++];
+    *seek = (struct seek){.slice = rows->next_slice};
+    rows->ranges.size = 0;
+    for (; seek->slice_count < rows->run_slices && next_slice_find(rows); seek->slice_count++) {
+        range_add(rows);
+        seek->key_count += rows->key_counts[rows->next_slice++];
+    }
+    seek->names = selection_open(rows, 'f', &rows->ranges);
+    (void)store_iterator_is_ready(seek->names); /* A thread begins to read. */
 }
 
 static enum torc_status name_take(struct shard_indexed_rows *rows, struct base_bytes row_key)
@@ -161,7 +193,7 @@ static enum torc_status name_take(struct shard_indexed_rows *rows, struct base_b
     return TORC_OK;
 }
 
-/* Reads the names of the present slice. TORC_OK: it has all. TORC_FULL, TORC_IO, TORC_DAMAGED. */
+/* Reads the names of the present run. TORC_OK: it has all. TORC_FULL, TORC_IO, TORC_DAMAGED. */
 static enum torc_status names_read(struct shard_indexed_rows *rows)
 {
     struct base_bytes key, value;
@@ -183,23 +215,27 @@ static enum torc_status names_read(struct shard_indexed_rows *rows)
     return TORC_FULL;
 }
 
-static void slice_end(struct shard_indexed_rows *rows)
+static void run_end(struct shard_indexed_rows *rows)
 {
+    rows->slices_done += rows->seeks[0].slice_count;
+    if (rows->name_count > RUN_NAMES_FEW)
+        rows->run_slices -= rows->run_slices / 2;
+    else if (rows->run_slices < RUN_SLICES_MAX && rows->run_slices * SEEKS_MAX <= rows->slices_done)
+        rows->run_slices *=
+            2; /* The caller may stop, so read ahead only about as far as it has come. */
     store_iterator_free(rows->seeks[0].names);
     memmove(rows->seeks, rows->seeks + 1, --rows->seek_count * sizeof(rows->seeks[0]));
     store_batch_clear(rows->keys);
     rows->name_count = rows->names_size = rows->keys_cursor = 0;
     rows->has_all_keys = false;
-    rows->slices_done++;
     rows->seeks_wanted += rows->seeks_wanted < SEEKS_MAX;
 }
 
 /* ---- Rows ---- */
 
-/* Returns false if all keys of the slice were looked up. A caller sees one row more than it takes. */
+/* Returns false if all keys of the run were looked up. A caller sees one row more than it takes. */
 static bool lookups_begin(struct shard_indexed_rows *rows)
 {
-    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     struct base_bytes key, none;
     rows->buffer.size = 0;
     for (uint64_t count = 0; count <= rows->query.wanted && count < LOOKUPS_MAX &&
@@ -210,16 +246,11 @@ static bool lookups_begin(struct shard_indexed_rows *rows)
     }
     if (rows->buffer.size == 0)
         return false;
-    shard_key_space_write(first, 'd', rows->machine->config.group);
-    shard_key_space_end_write(end, 'd', rows->machine->config.group);
-    rows->lookups =
-        store_kv_iterate(rows->machine->kv, rows->view, base_bytes_of(first, sizeof(first)),
-                         base_bytes_of(end, sizeof(end)));
-    store_iterator_select(rows->lookups, base_builder_bytes(&rows->buffer));
+    rows->lookups = selection_open(rows, 'd', &rows->buffer);
     return true;
 }
 
-/* Gets the next row of the present slice. TORC_NOT_FOUND: it has no more. */
+/* Gets the next row of the present run. TORC_NOT_FOUND: it has no more. */
 static enum torc_status row_next(struct shard_indexed_rows *rows, struct base_bytes *ret_key,
                                  struct base_bytes *ret_value)
 {
@@ -240,7 +271,7 @@ enum torc_status shard_indexed_rows_next(struct shard_indexed_rows *rows, bool h
 {
     if (rows->view == NULL)
         return TORC_FULL;
-    for (;; slice_end(rows)) {
+    for (;; run_end(rows)) {
         while (rows->seek_count < rows->seeks_wanted && next_slice_find(rows))
             seek_begin(rows);
         if (rows->seek_count == 0)
@@ -298,9 +329,10 @@ struct shard_indexed_rows *shard_indexed_rows_new(struct shard_machine *machine,
                                         .number = number,
                                         .slice_bits = shard_slice_bits(machine->config.vnode_bits),
                                         .seeks_wanted = 1,
+                                        .run_slices = 1,
                                         .keys = store_batch_new(machine->allocator),
                                         .buffer = base_builder_empty(machine->allocator),
-                                        .end = base_builder_empty(machine->allocator)};
+                                        .ranges = base_builder_empty(machine->allocator)};
     rows->query.wanted = query->wanted < NAMES_MAX ? query->wanted : NAMES_MAX;
     rows->next_slice = slice_of(rows, query->first);
     keys_count(rows);
@@ -319,6 +351,6 @@ void shard_indexed_rows_free(struct shard_indexed_rows *rows)
     store_snapshot_release(rows->machine->kv, rows->view);
     store_batch_free(rows->keys);
     base_builder_fini(&rows->buffer);
-    base_builder_fini(&rows->end);
+    base_builder_fini(&rows->ranges);
     base_free(rows->machine->allocator, rows, sizeof(*rows));
 }

@@ -38,7 +38,9 @@ enum {
 struct selection {
     rocksdb_t *db;
     struct store_snapshot *snapshot;
-    struct base_bytes keys;       /* The keys that were not looked up yet. */
+    rocksdb_readoptions_t *options; /* Those of the cursor's `position`, which reads the ranges. */
+    bool is_in_range;
+    struct base_bytes keys;       /* The keys and ranges that were not begun yet. */
     struct base_bytes key;        /* The last key that was looked up, */
     rocksdb_pinnableslice_t *row; /* and its row, or NULL. */
     char *error;
@@ -47,7 +49,7 @@ struct selection {
 
 /* RocksDB's iterator, and what it points to. */
 struct cursor {
-    struct selection *selection; /* Not NULL: it takes the place of `position`. */
+    struct selection *selection; /* NULL: `position` reads all rows. */
     rocksdb_iterator_t *position;
     rocksdb_iterator_t *replaced; /* Not NULL: `position` has yet to seek this iterator's key. */
     struct base_bytes first;
@@ -93,26 +95,67 @@ static void selection_drop_row(struct selection *selection)
     selection->row = NULL;
 }
 
+static void position_read(const struct cursor *cursor, struct base_bytes *ret_key,
+                          struct base_bytes *ret_value)
+{
+    size_t size;
+    const char *key = rocksdb_iter_key(cursor->position, &size);
+    *ret_key = base_bytes_of(key, size);
+    const char *value = rocksdb_iter_value(cursor->position, &size);
+    *ret_value = base_bytes_of(value, size);
+}
+
+/* Call it when `position` has moved. */
+static void range_check(struct cursor *cursor)
+{
+    cursor->selection->is_in_range = rocksdb_iter_valid(cursor->position);
+    if (!cursor->selection->is_in_range)
+        rocksdb_iter_get_error(cursor->position, &cursor->selection->error);
+}
+
+/* Begins the next key or range. False: there is none. An iterator points to the upper bound in its options, and takes a
+ * new one at a seek. Without that bound, it would step over all deleted rows between two ranges. */
+static bool selection_next(struct cursor *cursor)
+{
+    struct selection *selection = cursor->selection;
+    struct base_bytes end;
+    if (selection->error != NULL || !store_rows_next(&selection->keys, &selection->key, &end))
+        return false;
+    const char *key = (const char *)selection->key.data;
+    if (end.size == 0) {
+        selection->row = rocksdb_get_pinned(selection->db, selection->snapshot->options, key,
+                                            selection->key.size, &selection->error);
+        return true;
+    }
+    rocksdb_readoptions_set_iterate_upper_bound(selection->options, (const char *)end.data,
+                                                end.size);
+    rocksdb_iter_seek(cursor->position, key, selection->key.size);
+    range_check(cursor);
+    return true;
+}
+
 static bool selection_peek(struct cursor *cursor, struct base_bytes *ret_key,
                            struct base_bytes *ret_value)
 {
     struct selection *selection = cursor->selection;
-    struct base_bytes none;
     size_t size;
     if (!cursor->is_on_unread_row)
         selection_drop_row(selection);
-    while (selection->row == NULL && selection->error == NULL &&
-           store_rows_next(&selection->keys, &selection->key, &none))
-        selection->row = rocksdb_get_pinned(selection->db, selection->snapshot->options,
-                                            (const char *)selection->key.data, selection->key.size,
-                                            &selection->error);
-    cursor->is_on_unread_row = selection->row != NULL;
-    if (!cursor->is_on_unread_row)
-        return false;
-    const char *value = rocksdb_pinnableslice_value(selection->row, &size);
-    *ret_key = selection->key;
-    *ret_value = base_bytes_of(value, size);
-    return true;
+    if (!cursor->is_on_unread_row && selection->is_in_range) {
+        rocksdb_iter_next(cursor->position);
+        range_check(cursor);
+    }
+    do
+        cursor->is_on_unread_row = selection->row != NULL || selection->is_in_range;
+    while (!cursor->is_on_unread_row && selection_next(cursor));
+    if (selection->is_in_range) {
+        position_read(cursor, ret_key, ret_value);
+    } else if (selection->row != NULL) {
+        const char *value = rocksdb_pinnableslice_value(selection->row, &size);
+        *ret_key = selection->key;
+        *ret_value = base_bytes_of(value, size);
+    }
+    return cursor->is_on_unread_row;
 }
 
 /* Gets the first row that was not taken yet, and may wait for the disk. False: there is none. */
@@ -134,13 +177,9 @@ static bool cursor_peek(struct cursor *cursor, struct base_bytes *ret_key,
         rocksdb_iter_next(cursor->position);
     cursor->started = true;
     cursor->is_on_unread_row = rocksdb_iter_valid(cursor->position);
-    if (!cursor->is_on_unread_row)
-        return false;
-    const char *key = rocksdb_iter_key(cursor->position, &size);
-    *ret_key = base_bytes_of(key, size);
-    const char *value = rocksdb_iter_value(cursor->position, &size);
-    *ret_value = base_bytes_of(value, size);
-    return true;
+    if (cursor->is_on_unread_row)
+        position_read(cursor, ret_key, ret_value);
+    return cursor->is_on_unread_row;
 }
 
 static void cursor_take(struct cursor *cursor, struct base_bytes key, struct base_bytes value)
@@ -342,6 +381,7 @@ void rocks_iterator_select(struct store_iterator *handle, struct base_bytes keys
     struct selection *selection = assert_allocated(malloc(sizeof(*selection) + keys.size));
     *selection =
         (struct selection){.db = iterator->kv->db,
+                           .options = iterator->options,
                            .snapshot = (struct store_snapshot *)(uintptr_t)iterator->snapshot,
                            .keys = base_bytes_of(selection->copy, keys.size)};
     memcpy(selection->copy, keys.data, keys.size);

@@ -246,10 +246,10 @@ static void gather_iterator_select(struct store_iterator *handle, struct base_by
     if (store_batch_count(iterator->batch) == 0)
         return;
     struct store_batch *selected = store_batch_new(iterator->gather->allocator);
-    for (struct base_bytes key, value; store_rows_next(&keys, &key, &value);) {
-        enum torc_status status = store_batch_find(iterator->batch, key, &value);
-        if (status != TORC_STALE)
-            batch_add(selected, key, status == TORC_OK ? value : base_bytes_of(NULL, 0));
+    struct base_bytes key, value;
+    for (size_t cursor = 0; store_batch_next(iterator->batch, &cursor, &key, &value);) {
+        if (store_selection_has(&keys, key))
+            batch_add(selected, key, value);
     }
     store_batch_free(iterator->batch);
     iterator->batch = selected;

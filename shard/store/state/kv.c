@@ -75,6 +75,17 @@ void store_iterator_select(struct store_iterator *iterator, struct base_bytes ke
     iterator->table->iterator_select(iterator, keys);
 }
 
+bool store_selection_has(struct base_bytes *keys, struct base_bytes key)
+{
+    for (struct base_bytes rest = *keys, first, end; store_rows_next(&rest, &first, &end);
+         *keys = rest) {
+        int order = base_bytes_compare(key, first);
+        if (order <= 0 || (end.size > 0 && base_bytes_compare(key, end) < 0))
+            return order >= 0;
+    }
+    return false;
+}
+
 bool store_iterator_is_ready(struct store_iterator *iterator)
 {
     return iterator->table->iterator_is_ready(iterator);

@@ -99,13 +99,13 @@ struct store_snapshot *store_kv_snapshot(struct store_kv *kv);
 /* Free the iterators over the snapshot first. NULL is a no-op. */
 void store_snapshot_release(struct store_kv *kv, struct store_snapshot *snapshot);
 
-/* Iterates over the keys in [first, end) in order. Copies both keys; an empty `end` means no end.
- * `snapshot` NULL: the iterator has its own view of the current state. Free the iterator before its
- * snapshot is released and the store is closed. */
+/* Iterates over the keys in [first, end) in order. Copies both keys; an empty `end` means no end. `snapshot` NULL: the
+ * iterator has its own view of the current state. Free the iterator before its snapshot and the store. */
 struct store_iterator *store_kv_iterate(struct store_kv *kv, const struct store_snapshot *snapshot,
                                         struct base_bytes first, struct base_bytes end);
-/* Makes a new iterator over a snapshot return only the rows with these keys, which it looks up one by one. Copies
- * `keys`: packed rows (see below) without values, which ascend strictly and are in the iterator's range. */
+/* Makes a new iterator over a snapshot return only the selected rows. Copies `keys`: packed rows (see below), which
+ * ascend strictly and are in the iterator's range. A row without a value selects its key, which is looked up. A row with
+ * a value selects the range [key, value), which costs a seek, and the iterator must then have an end. */
 void store_iterator_select(struct store_iterator *iterator, struct base_bytes keys);
 /* True: the next store_iterator_next will not wait for the disk. False: a thread reads ahead, and the
  * loop gets a turn when the thread has rows. The call ends the life of the last key and value.

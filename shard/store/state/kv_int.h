@@ -70,4 +70,7 @@ struct store_load {
     const struct store_kv_table *table;
 };
 
+/* Whether the keys of store_iterator_select include `key`. Takes those before it off *keys, so ask in ascending order. */
+bool store_selection_has(struct base_bytes *keys, struct base_bytes key);
+
 #endif /* TORC_SHARD_STORE_STATE_KV_INT_H */

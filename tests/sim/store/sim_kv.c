@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/builder.h"
 #include "lib/base/prng.h"
 #include "shard/store/state/kv_int.h"
 
@@ -70,9 +71,10 @@ struct sim_iterator {
     /* Released with the iterator. NULL if the caller has the snapshot. */
     struct store_snapshot *own;
     uint64_t batch;
-    struct base_bytes first, end; /* Copies behind the struct. */
-    struct sim_node *at;          /* The last node returned. NULL before the first. */
-    struct store_batch *selected; /* NULL: it returns all keys. */
+    struct base_bytes first, end;  /* Copies behind the struct. */
+    struct sim_node *at;           /* The last node returned. NULL before the first. */
+    struct base_builder selection; /* Empty: it returns all keys. */
+    struct base_bytes selected;    /* The part of it that is still to come. */
     bool ended_early;
     bool has_drawn;       /* It is decided when the next row is in memory: ... */
     uint64_t ready_round; /* ... when read_rounds has reached this number. */
@@ -414,32 +416,32 @@ static struct store_iterator *sim_iterate(struct store_kv *store,
         memcpy(copies + first.size, end.data, end.size);
     *iterator = (struct sim_iterator){.iterator = {.table = store->table},
                                       .kv = kv,
+                                      .selection = base_builder_empty(kv->allocator),
                                       .first = base_bytes_of(copies, first.size),
                                       .end = base_bytes_of(copies + first.size, end.size)};
     if (snapshot == NULL)
         snapshot = iterator->own = sim_snapshot(store);
     iterator->batch = snapshot->batch;
     kv->iterators_out++;
+    kv->counters.iterators++;
     return &iterator->iterator;
 }
 
 static void sim_iterator_select(struct store_iterator *handle, struct base_bytes keys)
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
-    TORC_ASSERT(iterator->own == NULL && iterator->at == NULL && iterator->selected == NULL);
-    iterator->selected = store_batch_new(iterator->kv->allocator);
-    for (struct base_bytes key, none; store_rows_next(&keys, &key, &none);)
-        store_batch_delete(iterator->selected, key);
+    TORC_ASSERT(iterator->own == NULL && iterator->at == NULL && iterator->selection.size == 0);
+    base_builder_append(&iterator->selection, keys);
+    iterator->selected = base_builder_bytes(&iterator->selection);
 }
 
-static bool is_passed_over(const struct sim_iterator *iterator, struct sim_node *node)
+static bool is_passed_over(struct sim_iterator *iterator, struct sim_node *node)
 {
-    struct base_bytes none;
     if (version_at(node, iterator->batch) == NULL)
         return true;
-    return iterator->selected != NULL &&
+    return iterator->selection.size > 0 &&
            (iterator->end.size == 0 || base_bytes_compare(node->key, iterator->end) < 0) &&
-           store_batch_find(iterator->selected, node->key, &none) == TORC_STALE;
+           !store_selection_has(&iterator->selected, node->key);
 }
 
 static bool sim_iterator_is_ready(struct store_iterator *handle)
@@ -489,7 +491,7 @@ static void sim_iterator_free(struct store_iterator *handle)
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
     struct sim_kv *kv = iterator->kv;
-    store_batch_free(iterator->selected);
+    base_builder_fini(&iterator->selection);
     if (iterator->own != NULL)
         sim_snapshot_release(&kv->kv, iterator->own);
     TORC_ASSERT(kv->iterators_out > 0);

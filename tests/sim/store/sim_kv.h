@@ -28,11 +28,12 @@ struct store_sim_kv_faults {
 
 /* Counts reads, writes, and faults that had an effect, since the store was made. */
 struct store_sim_kv_counters {
-    uint64_t gets;    /* Reads of single rows. */
-    uint64_t steps;   /* Steps of iterators. */
-    uint64_t written; /* Bytes of batches. */
-    uint64_t full;    /* Writes that returned TORC_FULL. */
-    uint64_t corrupt; /* Iterators that reached a corrupt range. */
+    uint64_t gets;      /* Reads of single rows. */
+    uint64_t steps;     /* Steps of iterators. */
+    uint64_t iterators; /* Each costs a real store a round through a thread. */
+    uint64_t written;   /* Bytes of batches. */
+    uint64_t full;      /* Writes that returned TORC_FULL. */
+    uint64_t corrupt;   /* Iterators that reached a corrupt range. */
 };
 
 /* Makes an empty store without faults. `seed` determines the structure of the skip list and the

@@ -491,10 +491,11 @@ Test(names, a_scan_reads_only_its_matches)
     }
     cr_assert_eq(scan_for(0, "t:\xff", 10).passed, 0);
     struct scan scan = {.prefix = "t:7:", .count = 1000};
-    uint64_t before = store_sim_kv_counters(fixture.kv).steps;
+    const struct store_sim_kv_counters before = store_sim_kv_counters(fixture.kv);
     struct shard_walk *walk = walk_begin(&scan);
     walk_end(&scan, walk, fixture.number);
-    cr_assert_leq(store_sim_kv_counters(fixture.kv).steps - before, 256 + 3 * matches);
+    cr_assert_leq(store_sim_kv_counters(fixture.kv).steps - before.steps, 256 + 3 * matches);
+    cr_assert_leq(store_sim_kv_counters(fixture.kv).iterators - before.iterators, 64);
     cr_assert_gt(scan_all((struct scan){.prefix = "t:9", .count = 10, .hurries = true}).pages, 100);
 }
 

@@ -2,12 +2,13 @@
 
 # Debian's shared liblzf leaves its hash table uninitialised, so its output may depend on what was on
 # the stack before. A core must be deterministic. So torc compiles the sources from Debian's package.
+# Each string then clears the table. That has 16 KiB here, since the usual 256 KiB cost more than a short string.
 _LIBLZF_BUILD = """
 cc_library(
     name = "lzf",
     srcs = ["lzf_c.c", "lzf_d.c", "lzfP.h"],
     copts = ["-w"],
-    local_defines = ["INIT_HTAB=1", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
+    local_defines = ["INIT_HTAB=1", "HLOG=12", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
     visibility = ["//visibility:public"],  # In another workspace, torc is not the main repository.
 )
 """

@@ -46,6 +46,7 @@ uint64_t rdb_crc64_extend(uint64_t crc, struct base_bytes bytes)
     for (; sliced && bytes.size - at >= SLICES; at += SLICES) {
         uint64_t next = crc ^ base_get_le64(bytes.data + at);
         crc = 0;
+#pragma GCC unroll 8 /* Otherwise the lookups run one after another, and take twice as long. */
         for (unsigned i = 0; i < SLICES; i++)
             crc ^= tables[SLICES - 1 - i][next >> 8 * i & 0xff];
     }

@@ -202,7 +202,7 @@ static bool compressed_write(struct base_builder *out, struct base_bytes string)
 
 uint64_t rdb_string_work(size_t size)
 {
-    enum { TABLE_WORK = 8000, BYTE_WORK = 10 }; /* The compressor first clears its table. */
+    enum { TABLE_WORK = 500, BYTE_WORK = 10 }; /* The compressor first clears its table. */
     return size <= COMPRESSED_MIN ? size : TABLE_WORK + (uint64_t)BYTE_WORK * size;
 }
 

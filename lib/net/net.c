@@ -9,6 +9,7 @@
 
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
+#include "lib/base/builder.h"
 #include "lib/base/deadline.h"
 #include "lib/net/address.h"
 #include "lib/net/backlog.h"
@@ -34,7 +35,8 @@ enum {
     /* All answers may take so many times answers_size_max. From then on, each requester gets only this part of it. */
     NET_ANSWERS_TOTAL = 4,
     NET_ANSWERS_CROWDED_PART = 64,
-    NET_RELOAD_MS = 1000, /* Time between two readings of the cluster file. */
+    NET_RELOAD_MS = 1000,          /* Time between two readings of the cluster file. */
+    NET_EARLY_SIZE_MAX = 64 << 10, /* Of the messages that wait for a peer's first connection. */
 };
 
 /*
@@ -60,6 +62,9 @@ struct net_peer {
     unsigned watches_open;
     struct net_dial *dial; /* Keeps the socket connected. */
     struct net_backlog *backlog;
+    /* Messages wait for the first connection until this time. 0: they no longer do. */
+    uint64_t early_end_ms;
+    struct base_builder early; /* Each message follows its size, of four bytes. */
     char address[NET_ADDRESS_SIZE];
     struct net_peer *next;
     struct net_peer *bypass; /* See net_open_bypass. NULL: it has none. */
@@ -322,9 +327,30 @@ static void on_idle(uv_idle_t *idle)
     (void)idle; /* An active idle handle keeps the loop from waiting. */
 }
 
+/* Returns true while messages still wait for the peer's first connection. Otherwise it sends those that have waited, or
+ * drops them if the time is over. A new connection wakes the loop through the socket's descriptor. */
+static bool early_wait(struct net *net, struct net_peer *peer)
+{
+    if (peer->early_end_ms == 0 || peer->closing)
+        return false;
+    peer->watch.may_have_messages = true; /* As in net_send. */
+    if (uv_now(net->loop) < peer->early_end_ms && !net_dial_is_connected(peer->dial))
+        return true;
+    peer->early_end_ms = 0;
+    for (size_t at = 0, size; at < peer->early.size; at += sizeof(uint32_t) + size) {
+        size = base_get_le32(peer->early.data + at);
+        (void)net_send(net, peer, base_bytes_of(peer->early.data + at + sizeof(uint32_t), size));
+    }
+    base_builder_fini(&peer->early);
+    peer->early = base_builder_empty(base_allocator_system());
+    return false;
+}
+
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct net *net = prepare->data;
+    for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next)
+        (void)early_wait(net, peer);
     bool readable = gate_has_work(net) || (net->router.socket != NULL && is_readable(&net->router));
     for (struct net_peer *peer = net->peers; peer != NULL && !readable; peer = peer->next)
         readable = !peer->closing && is_readable(&peer->watch);
@@ -447,6 +473,7 @@ static void free_peer(struct net_peer *peer)
     net_handshakes_close(peer->events.socket, peer->watch.socket);
     zmq_close(peer->watch.socket);
     net_backlog_release(peer->backlog);
+    base_builder_fini(&peer->early);
     base_free(base_allocator_system(), peer, sizeof(*peer));
 }
 
@@ -677,6 +704,8 @@ static struct net_peer *open_peer(struct net *net, const char *address)
     struct net_peer *peer = base_alloc_zero(base_allocator_system(), sizeof(*peer));
     memcpy(peer->address, address, strlen(address) + 1);
     peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
+    peer->early_end_ms = net->config.keeps_early_messages ? uv_now(net->loop) + NET_QUIET_MS : 0;
+    peer->early = base_builder_empty(base_allocator_system());
     peer->watch.socket = dial.socket;
     peer->events.socket = dial.events;
     peer->backlog = net_backlog_new(NULL /* total */);
@@ -844,6 +873,11 @@ static enum torc_status send_message(struct net *net, struct net_peer *peer, zmq
 enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t size,
                                void (*make)(void *context, uint8_t *at), void *context)
 {
+    if (early_wait(net, peer) && peer->early.size + size < NET_EARLY_SIZE_MAX) {
+        base_put_le32(base_builder_grow(&peer->early, sizeof(uint32_t)), (uint32_t)size);
+        make(context, base_builder_grow(&peer->early, size));
+        return TORC_OK;
+    }
     zmq_msg_t message;
     int failed = zmq_msg_init_size(&message, size);
     TORC_ASSERT(failed == 0);

@@ -93,6 +93,9 @@ struct net_config {
     /* A turn ends after the answer that exceeds this total size; the next turn delivers the rest.
      * 0: no limit. */
     size_t turn_size_max;
+    /* For two seconds after net_connect, net_send_made keeps up to 64 KiB until the connection is made. For an owner
+     * that would otherwise repeat its first messages only after a timeout. */
+    bool keeps_early_messages;
     bool insecure; /* Allows plain listening on an address that other machines can reach. */
 };
 

@@ -19,7 +19,7 @@ enum {
     MAP_ASK_PAUSE_US = 50 * 1000,
 };
 
-/* The first request to a seed may be lost, because there is no connection yet. */
+/* The first request to a seed may be lost. */
 _Static_assert((int)ROUTER_SEED_ANSWERS_WAIT_US > (int)MAP_RETRY_US, "each seed is asked again");
 
 const struct router_map *router_courier_map(const struct router_courier *courier)

@@ -416,7 +416,8 @@ static bool open_net(struct host *host)
     struct net_config config = {.keys = host->config->keys,
                                 .queue_max = QUEUE_MAX,
                                 .message_size_max = WIRE_MESSAGE_SIZE_MAX,
-                                .turn_size_max = ANSWERS_SIZE_MAX};
+                                .turn_size_max = ANSWERS_SIZE_MAX,
+                                .keeps_early_messages = true};
     struct net_callbacks callbacks = {
         .on_answer = on_answer, .on_key_event = net_key_settings_log, .context = host};
     char text[NET_TEXT_SIZE];

@@ -250,8 +250,10 @@ void libtorc_io_wake(struct libtorc_io *io)
 
 static enum torc_status open_net(struct libtorc_io *io, char *text)
 {
-    struct net_config config = {
-        .keys = io->config.keys, .queue_max = QUEUE_MAX, .message_size_max = WIRE_MESSAGE_SIZE_MAX};
+    struct net_config config = {.keys = io->config.keys,
+                                .queue_max = QUEUE_MAX,
+                                .message_size_max = WIRE_MESSAGE_SIZE_MAX,
+                                .keeps_early_messages = true};
     struct net_callbacks callbacks = {.on_answer = on_answer, .context = io};
     char net_text[NET_TEXT_SIZE];
     enum torc_status status = net_open(&io->loop, &config, &callbacks, net_text, &io->net);

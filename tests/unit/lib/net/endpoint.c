@@ -99,7 +99,8 @@ enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen
                                 .message_size_max = ENDPOINT_MESSAGE_SIZE_MAX,
                                 .queue_size_max = endpoint->queue_size_max,
                                 .answers_size_max = endpoint->answers_size_max,
-                                .turn_size_max = endpoint->turn_size_max};
+                                .turn_size_max = endpoint->turn_size_max,
+                                .keeps_early_messages = endpoint->keeps_early_messages};
     struct net_callbacks callbacks = {.on_request = on_request,
                                       .on_answer = on_answer,
                                       .on_turn = on_turn,

@@ -18,6 +18,7 @@ struct endpoint {
     uint64_t requests, answers, turns, since_turn, turn_most;
     size_t queue_size_max, answers_size_max;
     size_t turn_size_max;
+    bool keeps_early_messages;
     uint64_t route; /* Route of the last request. */
     struct net_peer *answer_from;
     uint8_t last[ENDPOINT_MESSAGE_SIZE_MAX];

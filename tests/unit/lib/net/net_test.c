@@ -75,6 +75,29 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
         endpoint_close(&servers[i]);
 }
 
+/* Nobody sends these messages a second time. Those for a peer that never comes are bounded, and then dropped. */
+TEST_BODY(net, early_messages_wait_for_the_first_connection, endpoint_setup, endpoint_teardown)
+{
+    struct endpoint server = {.echo = true}, client = {.keeps_early_messages = true};
+    endpoint_open(&client, NULL);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    char address[NET_TEXT_SIZE];
+    snprintf(address, sizeof(address), "%s", net_address(server.net));
+    struct net_peer *peer = net_connect(client.net, address);
+    cr_assert_eq(net_send_made(client.net, peer, strlen("work"), make_work, "work"), TORC_OK);
+    cr_assert_eq(net_send_made(client.net, peer, strlen("last"), make_work, "last"), TORC_OK);
+    ENDPOINT_RUN_UNTIL(client.answers == 2);
+    cr_assert(base_bytes_equal(base_bytes_of(client.last, client.last_size), text_of("last")));
+    net_disconnect(client.net, peer);
+    endpoint_close(&server);
+    peer = net_connect(client.net, address);
+    uint64_t kept = 0;
+    while (net_send_made(client.net, peer, strlen("lost"), make_work, "lost") == TORC_OK)
+        cr_assert_lt(kept++, 10000);
+    ENDPOINT_RUN_UNTIL(net_counters(client.net)->dropped_full == kept + 1);
+    endpoint_close(&client);
+}
+
 /* The sanitizers notice if net does not free the memory, whether it sends the message or not. */
 TEST_BODY(net, a_given_message_is_sent_and_freed, endpoint_setup, endpoint_teardown)
 {

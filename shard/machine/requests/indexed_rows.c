@@ -25,6 +25,7 @@ enum {
     NAMES_MAX = 16384,
     NAMES_BYTES_MAX = 1 << 20,
     ROWS_PER_LOOKUP = 4, /* A lookup costs at least as much as a walk over so many rows. */
+    ROWS_PER_SEEK = 16,  /* A seek costs about as much as one over so many. */
     LOOKUPS_MAX = 1024,  /* The rows that one iterator looks up. */
     CROWDED_USES = 64,   /* So many later pages take a slice for crowded without a look. */
 };
@@ -41,7 +42,7 @@ struct shard_indexed_rows {
     uint64_t number; /* That of the index. */
     unsigned slice_bits;
     uint32_t key_counts[SLICES_MAX]; /* The keys of each slice's owned vnodes. */
-    struct store_snapshot *view;     /* NULL: the first slice is known to be crowded. */
+    struct store_snapshot *view;     /* NULL: it is known that a walk costs less. */
 
     struct seek seeks[SEEKS_MAX]; /* The first one is for the present run. */
     uint32_t seek_count, seeks_wanted, run_slices;
@@ -84,6 +85,17 @@ static bool next_slice_find(struct shard_indexed_rows *rows)
     while (rows->next_slice < SLICES_MAX && rows->key_counts[rows->next_slice] == 0)
         rows->next_slice++;
     return rows->next_slice < SLICES_MAX;
+}
+
+/* Whether the slices have so few keys that a walk costs less than their seeks. One run of seeks is cheap in any case. */
+static bool are_slices_small(const struct shard_indexed_rows *rows)
+{
+    uint64_t slices = 0, keys = 0;
+    for (uint32_t slice = 0; slice < SLICES_MAX; slice++) {
+        slices += rows->key_counts[slice] > 0;
+        keys += rows->key_counts[slice];
+    }
+    return slices > RUN_SLICES_MAX && keys < slices * ROWS_PER_SEEK;
 }
 
 /* With m matches among n keys, a walk reads wanted * n / m rows for a page, and the index reads m. */
@@ -336,7 +348,7 @@ struct shard_indexed_rows *shard_indexed_rows_new(struct shard_machine *machine,
     rows->query.wanted = query->wanted < NAMES_MAX ? query->wanted : NAMES_MAX;
     rows->next_slice = slice_of(rows, query->first);
     keys_count(rows);
-    if (!next_slice_find(rows) || !was_crowded(rows, rows->next_slice))
+    if (!next_slice_find(rows) || (!are_slices_small(rows) && !was_crowded(rows, rows->next_slice)))
         rows->view = store_kv_snapshot(machine->kv);
     return rows;
 }

@@ -499,6 +499,21 @@ Test(names, a_scan_reads_only_its_matches)
     cr_assert_gt(scan_all((struct scan){.prefix = "t:9", .count = 10, .hurries = true}).pages, 100);
 }
 
+Test(names, a_small_shard_is_walked_without_seeks)
+{
+    restart_with_many_vnodes();
+    size_t matches = put_many(0, "t:7:", 30);
+    (void)put_many(0, "t:8:", 1000);
+    add(ALL, "t:");
+    settle(1000);
+    struct scan scan = {.prefix = "t:7:", .count = 1000};
+    uint64_t before = store_sim_kv_counters(fixture.kv).iterators;
+    struct shard_walk *walk = walk_begin(&scan);
+    walk_end(&scan, walk, fixture.number);
+    cr_assert(scan.is_indexed && scan.key_count == matches);
+    cr_assert_leq(store_sim_kv_counters(fixture.kv).iterators - before, 1);
+}
+
 Test(names, a_few_matches_are_one_page_whatever_the_count)
 {
     restart_with_many_vnodes();

@@ -28,6 +28,7 @@ import latency_plan  # noqa: E402
 import outputs  # noqa: E402
 import overload  # noqa: E402
 import plot  # noqa: E402
+import width  # noqa: E402
 import ycsb  # noqa: E402
 from figures import Row  # noqa: E402
 from processes import Failure, Refusal, check_ports, cpu_seconds, run, stay_on  # noqa: E402
@@ -64,6 +65,7 @@ MODES = {
     "faults": Mode("faults", "quick only seconds"),
     "ycsb": Mode("ycsb", "quick only keys seconds", value=ycsb.RECORD_SIZE),
     "latency": Mode("latency", "quick only rounds seconds value against"),
+    "width": Mode("redis", "quick only rounds seconds"),
     "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -155,6 +157,7 @@ def make_parser() -> Parser:
     words += f"; with --faults: {', '.join(faults.WORDS)}"
     words += f"; with --ycsb: {', '.join(ycsb.WORDS)}"
     words += f"; with --latency: {', '.join(latency_plan.WORDS)}"
+    words += "; with --width: names of shapes, in which * stands for any text"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -210,6 +213,8 @@ def make_parser() -> Parser:
     parser.add_argument("--ycsb", action="store_true", help=mixes)
     latency = "only measure the latency of five operations for few clients, also between zones, beside etcd and Valkey"
     parser.add_argument("--latency", action="store_true", help=latency)
+    shapes = "only measure the CPU time of many shapes of work, beside Kvrocks and Valkey"
+    parser.add_argument("--width", action="store_true", help=shapes)
     fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
     parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -295,6 +300,13 @@ def read_latency_options(parser: Parser, options: argparse.Namespace) -> None:
         parser.error(str(error))
 
 
+def read_width_options(parser: Parser, options: argparse.Namespace) -> None:
+    try:
+        width.chosen(options.only)
+    except ValueError as error:
+        parser.error(str(error))
+
+
 def read_options(arguments: list[str]) -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args(arguments)
@@ -312,6 +324,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         read_ycsb_options(parser, options)
     elif options.latency:
         read_latency_options(parser, options)
+    elif options.width:
+        read_width_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
@@ -362,7 +376,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
         parser.error(f"--cpu is {options.cpu}; it must be one of {sorted(os.sched_getaffinity(0))}")
-    if not options.latency:  # Its defaults depend on the distance.
+    if not (options.latency or options.width):  # Their turns are shorter than a second.
         options.rounds = options.rounds or (1 if options.quick else 3)
         options.seconds = options.seconds or (1 if options.quick else 5)
     options.keys = options.keys or (50000 if options.quick else 1000000)

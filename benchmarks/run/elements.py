@@ -98,7 +98,7 @@ def start_servers(options: argparse.Namespace, folder: str, stack: contextlib.Ex
     servers = [Server("torc", port, torc.pids())]
     durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
     peers = {redis_name(): [redis_server(), *durable]}
-    if options.elements == "all" and (kvrocks := install_kvrocks(options.dir)):
+    if options.elements != "jobs" and (kvrocks := install_kvrocks(options.dir)):
         peers["Kvrocks"] = [kvrocks, "--workers", str(Kvrocks.WORKERS), "--rocksdb.write_options.sync", "yes"]
     for number, (name, command) in enumerate(peers.items(), port + 10):
         os.makedirs(f"{folder}/{name}")

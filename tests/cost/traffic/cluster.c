@@ -96,6 +96,8 @@ static uint8_t *post(struct traffic_cluster *cluster, struct message message)
     cluster->counts.bytes += message.size;
     cluster->counts.peer_messages += is_node(cluster, message.from) && is_node(cluster, message.to);
     cluster->counts.router_messages += message.from > cluster->node_count;
+    if (message.from > cluster->node_count || message.to > cluster->node_count)
+        cluster->counts.router_bytes += message.size;
     if (message.from == 0 || message.to == 0) {
         cluster->counts.tool_messages++;
         cluster->counts.tool_bytes += message.size;
@@ -494,6 +496,14 @@ uint32_t traffic_cluster_leader(const struct traffic_cluster *cluster, uint32_t 
             return id;
     }
     return 0;
+}
+
+uint64_t traffic_cluster_requests(const struct traffic_cluster *cluster)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < cluster->router_count; i++)
+        count += router_courier_counters(router_courier(cluster->routers[i].router))->requests;
+    return count;
 }
 
 uint64_t traffic_cluster_commits(struct traffic_cluster *cluster)

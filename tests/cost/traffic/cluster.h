@@ -25,6 +25,7 @@ struct traffic_counts {
     uint64_t messages, bytes;           /* Whole messages, without the framing of ZeroMQ and TCP. */
     uint64_t peer_messages;             /* The messages that went from a node to a node. */
     uint64_t router_messages;           /* The messages that routers sent. */
+    uint64_t router_bytes;              /* To routers, and from them. */
     uint64_t tool_messages, tool_bytes; /* To a tool, and from it. */
     uint64_t syncs;                     /* Syncs of all nodes' logs. */
     uint64_t arrived[TRAFFIC_TYPES];    /* Messages at nodes and routers, by enum wire_type. */
@@ -67,6 +68,8 @@ const struct cluster_map *traffic_cluster_map(const struct traffic_cluster *clus
 uint64_t traffic_cluster_now_ms(const struct traffic_cluster *cluster);
 /* Returns the node that leads the shard, or 0. */
 uint32_t traffic_cluster_leader(const struct traffic_cluster *cluster, uint32_t shard);
+/* Returns the number of the routers' requests that have ended so far. */
+uint64_t traffic_cluster_requests(const struct traffic_cluster *cluster);
 /* Returns the number of two-phase commits so far. */
 uint64_t traffic_cluster_commits(struct traffic_cluster *cluster);
 

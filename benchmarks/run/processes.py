@@ -11,7 +11,6 @@ from typing import Optional
 
 TICKS_A_SECOND = os.sysconf("SC_CLK_TCK")
 PR_SET_PDEATHSIG = 1
-CPUCLOCK_SCHED = 2
 
 
 class Failure(Exception):
@@ -94,13 +93,14 @@ def stat_fields(pid: int) -> list[str]:
 
 def cpu_seconds(pids: Iterable[int]) -> float:
     """Returns the processor time of all threads of the processes."""
-    total = 0.0
+    total = 0
     for pid in pids:
         try:
-            total += time.clock_gettime(~pid << 3 | CPUCLOCK_SCHED)  # The clock of clock_getcpuclockid(3).
+            fields = stat_fields(pid)
         except OSError:
             raise Failure(f"server process {pid} ended during the run; --keep keeps its log") from None
-    return total
+        total += int(fields[11]) + int(fields[12])
+    return total / TICKS_A_SECOND
 
 
 def machine_ticks() -> tuple[int, int]:

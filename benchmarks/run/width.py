@@ -20,7 +20,7 @@ import outputs
 import width_data
 from elements import Server, start_servers
 from filled import Found, bar_table, judged, say
-from processes import cpu_seconds
+from limited import exact_cpu_seconds
 from width_client import Client, Clients, ErrorReply, drive
 from width_shapes import SHAPES, Shape, events_set, operation_of
 
@@ -56,9 +56,9 @@ class Store:
         self.idle_share = min(self.cpu_share(0.4) for _ in range(3))
 
     def cpu_share(self, seconds: float) -> float:
-        before = cpu_seconds(self.pids)
+        before = exact_cpu_seconds(self.pids)
         time.sleep(seconds)
-        return (cpu_seconds(self.pids) - before) / seconds
+        return (exact_cpu_seconds(self.pids) - before) / seconds
 
     def settle(self) -> None:
         """Waits for the compactions of earlier work."""
@@ -82,9 +82,9 @@ class Turn:
     def measure(self, run: Callable[[], int]) -> None:
         """`run` returns the number of its operations."""
         store = self.store
-        requests, cpu, began = store.requests(self.control), cpu_seconds(store.pids), time.monotonic()
+        requests, cpu, began = store.requests(self.control), exact_cpu_seconds(store.pids), time.monotonic()
         self.count += run()
-        seconds, cpu = time.monotonic() - began, cpu_seconds(store.pids) - cpu
+        seconds, cpu = time.monotonic() - began, exact_cpu_seconds(store.pids) - cpu
         self.seconds += seconds
         self.cpu_seconds += max(cpu - store.idle_share * seconds, cpu / 10)  # A busy server has less idle work.
         self.requests += store.requests(self.control) - requests

@@ -59,7 +59,7 @@ class Client:
 
     def expect(self, replies: int) -> None:
         self.lines_left, self.is_lone, self.rest = replies, replies == 1, b"\n"
-        self.bytes_left: Optional[int] = None  # Of a lone bulk reply.
+        self.bytes_left: Optional[int] = None  # A lone bulk reply is counted in bytes.
         self.parts: list[bytes] = []
 
     def send(self, step: Step) -> None:

@@ -266,17 +266,21 @@ TEST_BODY(flush, a_second_flush_begins_the_purge_again, set_up, tear_down)
     }
 }
 
-/* The purge needs two entries for the vnode of the tag, and a flush comes after each entry. */
+/* The purge needs two entries for the first vnode, and a flush comes after each entry. */
 TEST_BODY(flush, frequent_flushes_do_not_stop_the_purge, set_up, tear_down)
 {
     enum { KEPT = 9000, FLUSHED = 1000 };
     fixture.level = CLUSTER_LEVEL_SAFE;
-    put_many("{a}kept%u", KEPT / 2, 0);
-    put_many("{a}more%u", KEPT / 2, 0);
+    char kept[] = "{a}kept%u", more[] = "{a}more%u";
+    while (ring_vnode(ring_token(base_bytes_text(kept), FIXTURE_VNODE_BITS), FIXTURE_VNODE_BITS) !=
+           0)
+        more[1] = ++kept[1];
+    put_many(kept, KEPT / 2, 0);
+    put_many(more, KEPT / 2, 0);
     put_many("k%u", FLUSHED, 1);
     flush(1);
     for (int i = 0; i < 20; i++) {
-        put_many("{a}cache%u", 10, 2);
+        put_many(kept, 10, 2);
         flush(2);
         purge_step();
     }

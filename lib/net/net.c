@@ -36,7 +36,7 @@ enum {
     NET_ANSWERS_TOTAL = 4,
     NET_ANSWERS_CROWDED_PART = 64,
     NET_RELOAD_MS = 1000,          /* Time between two readings of the cluster file. */
-    NET_EARLY_SIZE_MAX = 64 << 10, /* Of the messages that wait for a peer's first connection. */
+    NET_EARLY_SIZE_MAX = 64 << 10, /* So many bytes may wait for a peer's first connection. */
 };
 
 /*

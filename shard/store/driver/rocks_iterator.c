@@ -38,7 +38,8 @@ enum {
 struct selection {
     rocksdb_t *db;
     struct store_snapshot *snapshot;
-    rocksdb_readoptions_t *options; /* Those of the cursor's `position`, which reads the ranges. */
+    rocksdb_readoptions_t
+        *options; /* The options of the cursor's `position`, which reads the ranges. */
     bool is_in_range;
     struct base_bytes keys;       /* The keys and ranges that were not begun yet. */
     struct base_bytes key;        /* The last key that was looked up, */

@@ -75,7 +75,7 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
         endpoint_close(&servers[i]);
 }
 
-/* Nobody sends these messages a second time. Those for a peer that never comes are bounded, and then dropped. */
+/* Early messages arrive without a retry. If the peer never comes, they are bounded, and then dropped. */
 TEST_BODY(net, early_messages_wait_for_the_first_connection, endpoint_setup, endpoint_teardown)
 {
     struct endpoint server = {.echo = true}, client = {.keeps_early_messages = true};

@@ -287,6 +287,8 @@ struct router_courier_request {
 /* Returns a name for the present instant. All reads that are unchanged since one instant have seen one state of the
  * cluster, whatever their groups. */
 uint64_t router_courier_instant(struct router_courier *courier);
+/* Whether a read of several groups has so recently met a write, which costs it further rounds. */
+bool router_courier_reads_changed_within(const struct router_courier *courier, uint64_t us);
 /*
  * Adds a request whose operations take effect together, or not at all. It goes to the group of the
  * first key that it writes, which keeps its record, and has it committed by the groups of all its

@@ -436,8 +436,9 @@ struct router_courier {
     size_t spare_count;
 
     struct router_split_read *split_reads;
-    size_t split_reads_size; /* Bytes of values that they keep, or have room for. */
-    bool split_reads_wait;   /* Some may wait for room. */
+    size_t split_reads_size;  /* Bytes of values that they keep, or have room for. */
+    uint64_t read_changed_us; /* When a key had last changed during such a read. 0: none has. */
+    bool split_reads_wait;    /* Some may wait for room. */
     struct wire_arena *arena;
     struct base_builder bodies, payloads;
     /* Bytes of large requests and answers that were copied or sent in this turn. Copying them holds

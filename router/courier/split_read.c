@@ -74,6 +74,11 @@ void router_split_read_free(struct router_courier *courier, struct router_split_
     base_free(courier->allocator, read, sizeof(*read));
 }
 
+bool router_courier_reads_changed_within(const struct router_courier *courier, uint64_t us)
+{
+    return courier->read_changed_us != 0 && courier->now_us - courier->read_changed_us < us;
+}
+
 void *router_split_read_call(const struct router_split_read *read)
 {
     return read->request.call;
@@ -340,6 +345,8 @@ enum router_split_step router_split_read_done(struct router_courier *courier,
                                               const struct router_outcome *outcome)
 {
     read->is_unchanged &= outcome != NULL && outcome->is_unchanged;
+    if (!read->is_unchanged)
+        courier->read_changed_us = courier->now_us;
     if (outcome == NULL)
         read->changed = true;
     else if (outcome->type == ROUTER_ANSWERED)

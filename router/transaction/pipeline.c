@@ -30,6 +30,7 @@ struct router_pipeline_plan router_pipeline_plan(const struct router *router,
         plan.fits_round &= router_round_admits(router, at);
         size += at->statements.bytes.size;
         traits |= at->traits;
+        plan.only_reads = traits == 0 && at->call->next == NULL;
         if (at->claim_count > 0) {
             spans |= group != 0 && at->claims[0].group != group;
             group = at->claims[0].group;

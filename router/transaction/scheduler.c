@@ -36,6 +36,7 @@ enum {
     LARGE_PART_COUNT = 128,
     /* A small round costs the shards nearly as much as a large one. So it waits while one runs that is so much larger. */
     LARGER_ROUND_TIMES = 3,
+    SHARED_READS_MAX = 128, /* Commands. More save little, and one changed key repeats them all. */
     GATHERED_SIZE_MAX = 16 << 10, /* Bytes of a connection's commands. */
     HALVED_FROM_COUNT =
         256, /* From this size on, a round leaves half of the commands to the next one. */
@@ -66,6 +67,7 @@ struct pass {
     struct router_transactions *all;
     size_t count, waiting_count, crowd_count;
     bool may_form_round;
+    struct router_batch *reads; /* The forming batch of pipelines that only read. */
     struct sharing rounds,
         commits; /* The latter go by two-phase commit, since they cannot be rounds. */
 };
@@ -537,6 +539,27 @@ static bool batch_join(struct pass *pass, struct router_transaction *transaction
     return true;
 }
 
+/* On a large cluster a pipeline has only a key or two in each shard. So those that come in the same turn share their
+ * requests, unless a key has lately changed during a read. False: the transaction goes on waiting. */
+static bool reads_join(struct pass *pass, struct router_transaction *first,
+                       struct router_claimed *own, size_t count)
+{
+    struct router *router = pass->router;
+    struct router_batch *shared = pass->reads;
+    if (first->avoids_company || goes_alone(router, first) ||
+        router_courier_reads_changed_within(router->courier, CLAIM_US))
+        return batch_join(pass, first);
+    if (shared != NULL &&
+        has_room(shared, count, base_earlier(SHARED_READS_MAX, router_transaction_batch_max(first)),
+                 0)) {
+        shared->has_company = shared->has_strangers = true;
+        own->batch = shared;
+    }
+    bool has_joined = batch_join(pass, first);
+    pass->reads = has_joined ? own->batch : shared;
+    return has_joined;
+}
+
 /* ---- Forming batches ---- */
 
 /* During an overload, two-phase commit is no quicker than a round. It would load the shards further, and its deadline
@@ -573,7 +596,8 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
     if (own->batch != NULL || own->blocked)
         return batch_join(pass, transaction);
     bool wants_round = pass->may_form_round && is_crowded(pass) && !goes_alone(router, transaction);
-    struct router_pipeline_plan plan = {1, router_round_admits(router, transaction)};
+    struct router_pipeline_plan plan = {.count = 1,
+                                        .fits_round = router_round_admits(router, transaction)};
     if (transaction->is_pipelined)
         plan = router_pipeline_plan(router, transaction,
                                     wants_round ? transaction->batch_count_max
@@ -588,6 +612,8 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
                                 transaction->call->connection->wait == ROUTER_WAIT_THROTTLE);
     if (wants_round && plan.fits_round && (transaction->writes_to_shards || is_piece))
         return round_join(pass, transaction, own);
+    if (plan.only_reads && !transaction->takes_turns)
+        return reads_join(pass, transaction, own, plan.count);
     return (!transaction->is_pipelined || pipeline_may_begin(pass->all, transaction, plan.count)) &&
            batch_join(pass, transaction);
 }

@@ -9,6 +9,7 @@ enum {
     WORK_MAX = 512,
     COPIED_MAX = 1 << 20,
     LONG_KEY_COUNT = 4097,
+    SHARED_READ_SHARE = 4, /* A shared read has this share of the timeout. */
 };
 
 BASE_COUNTER(router_stats, long_transactions, "long_transactions", TOTAL, "transactions",
@@ -184,13 +185,17 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
     bool bounded = batch->phase == ROUTER_PHASE_DIRECT &&
                    !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
     uint64_t fresh_us = router_deadline_us(batch->router);
+    /* A shard may have died unnoticed. The reads of other clients must then have time left to go again by themselves. */
+    uint64_t shared_us =
+        batch->router->now_us + (fresh_us - batch->router->now_us) / SHARED_READ_SHARE;
     const struct router_courier_request request = {
         .ops = base_builder_bytes(ops),
         .op_count = (uint16_t)op_count,
         .flags = (bounded ? WIRE_REQUEST_BOUNDED : 0) | batch->parts_flag,
         .has_reservations = batch->reserved_group != 0,
         .is_divisible = batch->has_company && batch->phase == ROUTER_PHASE_DIRECT,
-        .deadline_us = batch->deadline_us,
+        .deadline_us = base_earlier(batch->deadline_us,
+                                    bounded && batch->has_company ? shared_us : BASE_NEVER),
         .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),
         .instant = batch->phase == ROUTER_PHASE_RUNNING ? batch->instant : 0,
         .call = batch->first->call,

@@ -93,7 +93,7 @@ struct router_batch {
     struct router_transaction *first, *last;
     size_t count, count_max, size;
     struct router_batch *merged_into; /* While it is FORMING. */
-    bool has_company;                 /* Transactions have joined it only to share its commit, */
+    bool has_company;                 /* Transactions have joined it only to share its requests, */
     bool has_strangers;               /* and it has pipelines. */
     bool is_round;      /* It is formed to be a round, and may be too large for anything else. */
     uint8_t parts_flag; /* For its last request: WIRE_REQUEST_AVOIDS_PARTS, PASSES_PARTS or 0. */

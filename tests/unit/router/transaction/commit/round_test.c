@@ -456,3 +456,44 @@ Test(round, a_dead_shard_fails_only_its_own_commands)
     EXPECT_WITHIN(1, 50, "+OK\r\n");
     EXPECT_ERROR(0);
 }
+
+/* ---- Pipelines that only read ---- */
+
+#define ZEROS "$1\r\n0\r\n$1\r\n0\r\n"
+
+/* Returns the number of batches that the two pipelines have taken. */
+static uint64_t two_pipelines_read(void)
+{
+    uint64_t before = routed.router->stats.batches;
+    routed_send(0, "GET $1" THEN "GET $2");
+    routed_send(1, "GET $2" THEN "GET $3");
+    routed_run(20);
+    return routed.router->stats.batches - before;
+}
+
+Test(round, pipelines_that_only_read_share_their_requests_unless_keys_change)
+{
+    routed_run(200);
+    cr_assert_eq(two_pipelines_read(), 1);
+    EXPECT_REPLY(0, ZEROS);
+    EXPECT_REPLY(1, ZEROS);
+    routed.holds_replies = true;
+    routed_send(2, "SET $2 0");
+    routed_run(5);
+    routed_send(0, "MGET $1 $2");
+    routed_run(5);
+    routed.holds_replies = false;
+    EXPECT_WITHIN(0, 20, "*2\r\n" ZEROS);
+    cr_assert_eq(two_pipelines_read(), 2);
+    routed_run(200);
+    cr_assert_eq(two_pipelines_read(), 1);
+}
+
+Test(round, a_shared_read_does_not_fail_for_the_dead_shard_of_another_client)
+{
+    routed_run(200);
+    trio_kill(routed.trio, 3);
+    cr_assert_eq(two_pipelines_read(), 1);
+    EXPECT_WITHIN(0, ROUTED_TIMEOUT_MS / 4, ZEROS);
+    cr_assert_not_null(strstr(replies_within(1, ROUTED_TIMEOUT_MS), "-TIMEOUT"));
+}

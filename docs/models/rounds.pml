@@ -4,7 +4,7 @@
  * Keys 0 and 2 are in shard 0, and key 1 is in shard 1. Each round has an operation on key 0 and one on key 1.
  * Round 0 is a pipeline, which may only read key 0. The other rounds are MSETs. Each round names one of two ordering
  * shards. Beside them, any EVENTS of these happen: a request on one key, a script on key 0, a request on keys 0 and 2,
- * a two-phase commit on keys 0 and 1, a flush, and a move of key 0 to shard 1. With ONE_KEY, all events are on key 0 alone.
+ * a read or a two-phase commit on keys 0 and 1, a flush, and a move of key 0 to shard 1. With ONE_KEY, all events are on key 0 alone.
  *
  * The check knows no rule of the rounds. It collects which command must come before which, and finds a circle.
  * rounds_ends.pml has the messages, and shows that the lists are right.
@@ -265,6 +265,18 @@ end:
         IS_FREE(0) && IS_FREE(2) ->
 #endif
         use(EVENT(e), 0, false); use(EVENT(e), 2, false); answer(EVENT(e))
+       }
+    /* A read of several shards reads each key as a single request would. Then it reads the first key again. */
+    :: d_step { STARTS -> arrive(0, false) }
+       d_step { !awaited[e] && !IS_LOCKED(0) -> version = writers[0]; awaited_key[e] = 1; awaited[e] = parts[1] }
+       d_step { !awaited[e] && !IS_LOCKED(1) -> use(EVENT(e), 1, false); awaited_key[e] = 0; awaited[e] = parts[0] }
+       d_step {
+        !awaited[e] && !IS_LOCKED(0) ->
+        if
+        :: version == writers[0] -> use(EVENT(e), 0, false); answer(EVENT(e))
+        :: else
+        fi;
+        version = 0
        }
     :: d_step { STARTS && MAY_PREPARE(0) -> events++; begin(EVENT(e)); lock(0, false) }
        d_step { MAY_PREPARE(1) -> lock(1, false); unlock(1); answer(EVENT(e)) }

@@ -244,8 +244,9 @@ static enum torc_status request_ops_check(const struct wire_request *request,
 /* A request may have only one flag, and only reads may have QUORUM, STALE or BOUNDED. */
 static bool request_flags_fit(const struct wire_request *request)
 {
-    if (request->passes_parts)
-        return request->flags == 0 && wire_request_writes(request);
+    if (request->passes_parts &&
+        (request->flags & (WIRE_REQUEST_INTERNAL | WIRE_REQUEST_STALE)) != 0)
+        return false;
     switch (request->flags) {
     case 0:
     case WIRE_REQUEST_INTERNAL:

@@ -44,6 +44,7 @@ struct router_split_read {
     uint64_t instant;  /* When this try began. */
     bool is_unchanged; /* All its answers so far are of that instant. */
     bool changed;
+    bool has_rounds; /* The cluster's feature level has them. */
     size_t size;     /* Bytes of results that this try has got, whether it keeps them or not. */
     size_t room;     /* The read's part of courier->split_reads_size. */
     bool lacks_room; /* It keeps no results. Once none is pending, it waits. */
@@ -124,11 +125,13 @@ size_t router_split_read_part_count(const struct router_split_read *read)
 struct router_courier_request router_split_read_part(struct router_split_read *read, uint32_t i)
 {
     TORC_ASSERT(i < read->part_count);
+    /* The versions show whether the keys are of one instant, so each key needs to be read only as a single one would. */
+    uint8_t flags = read->request.flags |
+                    (read->part_count > 1 && read->has_rounds ? WIRE_REQUEST_PASSES_PARTS : 0);
     return (struct router_courier_request){
         .ops = base_builder_bytes(&read->parts[i].ops),
         .op_count = read->parts[i].op_count,
-        .flags = read->request.flags &
-                 (read->round == ROUND_LOCK ? WIRE_REQUEST_AVOIDS_PARTS : UINT8_MAX),
+        .flags = flags & (read->round == ROUND_LOCK ? WIRE_REQUEST_AVOIDS_PARTS : UINT8_MAX),
         .deadline_us = read->request.deadline_us,
         .instant = read->round == ROUND_READ ? read->instant : 0,
         .call = read,
@@ -164,6 +167,7 @@ static void try_begin(struct router_courier *courier, struct router_split_read *
         (void)part_add(courier, read, 0, &op);
     }
     read->round = locks ? ROUND_LOCK : ROUND_READ;
+    read->has_rounds = courier->map != NULL && courier->map->has_rounds;
     read->instant = router_courier_instant(courier);
     read->is_unchanged = true;
     read->changed = read->lacks_room = false;

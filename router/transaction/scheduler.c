@@ -573,8 +573,9 @@ static bool is_too_late(const struct router *router, const struct router_transac
 
 /* Chooses the kind of batch for a waiting transaction, and puts it into one or fails it. False: it goes on waiting.
  *
- * The first transaction of a connection decides. It joins a round if it writes plainly to several shards, or its
- * pipeline does, and several other connections do so too. It also does if it has met a round. Later ones of the connection follow it, or wait. */
+ * The first transaction of a connection decides, and later ones follow it or wait. It goes to another router if its key has
+ * a home there. It joins a round if it has met one, or if it writes plainly to several shards, or its pipeline does, and
+ * several other connections do so too. Otherwise it joins the batch that has its keys, or begins one. */
 static bool join(struct pass *pass, struct router_transaction *transaction)
 {
     static const struct router_outcome too_late = {.type = ROUTER_NOTHING_DONE,
@@ -583,9 +584,14 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
     struct router_claimed *own = connection_place_of(pass->all, transaction);
     if (router_guest_goes_back(router, transaction))
         return true;
-    if (router_origin_hands_over(router, transaction, !own->blocked && own->batch == NULL,
+    bool forms_rounds = pass->may_form_round && is_crowded(pass);
+    /* One hot key must not take a whole pipeline out of the rounds. */
+    bool is_plain =
+        forms_rounds && transaction->is_pipelined && (transaction->traits & ROUTER_COMPUTES) == 0;
+    if (router_origin_hands_over(router, transaction,
+                                 !own->blocked && own->batch == NULL && !is_plain,
                                  &own->handover) ||
-        (own->batch == NULL && router_returns_hold(router, transaction))) {
+        (own->batch == NULL && !is_plain && router_returns_hold(router, transaction))) {
         own->blocked = true;
         return false;
     }
@@ -595,7 +601,8 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         return !own->blocked && round_join(pass, transaction, own);
     if (own->batch != NULL || own->blocked)
         return batch_join(pass, transaction);
-    bool wants_round = pass->may_form_round && is_crowded(pass) && !goes_alone(router, transaction);
+    bool wants_round = (forms_rounds || (pass->may_form_round && transaction->is_cut)) &&
+                       !goes_alone(router, transaction);
     struct router_pipeline_plan plan = {.count = 1,
                                         .fits_round = router_round_admits(router, transaction)};
     if (transaction->is_pipelined)
@@ -663,7 +670,7 @@ static uint64_t running_note(struct pass *pass, const struct router_transaction 
         sharing->running_count++;
         sharing->member_count += batch->count;
     }
-    if (is_shared)
+    if (is_shared && transaction->writes_to_shards)
         crowd_note(pass, connection_place_of(pass->all, transaction));
     places_find(pass->all, transaction, holds && !batch->is_round, &places);
     places_block(&places);

@@ -341,7 +341,7 @@ bool service_admit_write(struct shard_service *service, const struct wire_reques
         return false;
     }
     if (status == TORC_INVALID) {
-        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0 || request->passes_parts;
+        bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
         service_answer_status(service, turn, route, internal ? WIRE_REFUSED : WIRE_TOO_EARLY,
                               request->number, internal ? TORC_INVALID : 0);
         return false;

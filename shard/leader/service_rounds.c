@@ -23,6 +23,7 @@ void service_rounds_want(struct shard_service *service, const struct wire_reques
 {
     struct wire_op op;
     if (shard_round_part_count(service->machine) == 0 || wire_request_is_of_round(request) ||
+        request->passes_parts ||
         (shard_request_has_one_key(request) && request->flags != WIRE_REQUEST_STALE))
         return;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {

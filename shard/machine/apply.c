@@ -342,8 +342,7 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
                                      const struct wire_request *request, uint64_t stamp,
                                      struct shard_outcomes *outcomes)
 {
-    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0 ||
-        (request->passes_parts && !shard_request_has_one_key(request)))
+    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0)
         return TORC_INVALID;
     TORC_ASSERT(wire_request_writes(request));
     struct shard_record record;

@@ -9,6 +9,7 @@
 #include "router/transaction/commit/round.h"
 #include "router/transaction/code/eval.h"
 #include "router/transaction/home/guests.h"
+#include "router/transaction/home/handover.h"
 #include "router/transaction/receipts/steps.h"
 #include "router/transaction/run/execute.h"
 #include "router/transaction/run/pool.h"
@@ -54,6 +55,15 @@ static uint32_t whole_size_max(const struct router *router)
     return router->config.whole_size_max != 0 ? router->config.whole_size_max : WHOLE_SIZE_MAX;
 }
 
+/* A commit on several keys passes no round. So if rounds write one of its keys, a second try would fail like the first. */
+static bool reserves(const struct router *router, const struct router_transaction *transaction)
+{
+    return transaction->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS ||
+           (transaction->conflicts > 0 && transaction->claim_count > 1 &&
+            router->now_us < router_transactions_of(router)->crowded_until_us &&
+            router_rounds_are_possible(router));
+}
+
 void router_optimistic_begin(struct router_batch *batch)
 {
     router_predictor_begin(batch);
@@ -74,7 +84,7 @@ void router_optimistic_begin(struct router_batch *batch)
                                              at->locks_since_unix_us < batch->locks_since_unix_us))
             batch->locks_since_unix_us = at->locks_since_unix_us;
         uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
-        if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
+        if (reserves(batch->router, at) && ms > batch->reserve_ms)
             batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
     }
 }
@@ -434,6 +444,19 @@ bool router_optimistic_commits_in_parts(const struct router_batch *batch)
             batch->staging != NULL);
 }
 
+/* The read of the only key has waited for all earlier rounds, so the batch may take effect before the later ones. Reply rows
+ * do not count, since no round or client sees them. */
+static bool passes_parts(const struct router_batch *batch)
+{
+    size_t key_count = 0;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (!router_reply_key_is_valid(row->key) && (key_count++ > 0 || !row->observed))
+            return false;
+    }
+    return router_rounds_exist(batch->router);
+}
+
 void router_optimistic_commit(struct router_batch *batch)
 {
     struct router_commit commit = {.ops = ops_of(batch),
@@ -449,9 +472,7 @@ void router_optimistic_commit(struct router_batch *batch)
         struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
         router_commit_add(&commit, &op);
     }
-    /* The read has waited for all earlier rounds, so the batch may take effect before the later ones. */
-    if (batch->space.count == 1 && batch->space.rows[0]->observed && commit.op_count > checks &&
-        router_rounds_exist(batch->router))
+    if (commit.op_count > checks && passes_parts(batch))
         batch->parts_flag = WIRE_REQUEST_PASSES_PARTS;
     if (!router_batch_lacks_time(batch, commit.ops) &&
         (commit.op_count > checks ||

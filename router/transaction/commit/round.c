@@ -234,8 +234,9 @@ bool router_round_could_take(const struct router_batch *batch)
 void router_round_take_over(struct router_batch *batch)
 {
     struct router *router = batch->router;
-    router_transactions_of(router)->crowded_until_us =
-        router->now_us + router_rounds_patience_us(router);
+    if ((batch->traits & ROUTER_WRITES) != 0)
+        router_transactions_of(router)->crowded_until_us =
+            router->now_us + router_rounds_patience_us(router);
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
         at->is_cut = true;
 }

@@ -27,7 +27,7 @@ bool router_round_has_time(const struct router *router,
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction);
 /* Whether a direct batch has several keys, and could go as a round if it meets one. */
 bool router_round_could_take(const struct router_batch *batch);
-/* Has the transactions of such a batch join rounds, and for a while all writes to several shards. */
+/* Has the transactions of such a batch join rounds, and if it writes, for a while all writes to several shards. */
 void router_round_take_over(struct router_batch *batch);
 /* Takes the steps that are due, and makes the batches ready from which transactions can leave. */
 void router_rounds_turn(struct router *router);

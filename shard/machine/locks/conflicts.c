@@ -91,7 +91,8 @@ bool shard_request_may_pass_parts(const struct shard_machine *machine,
     const struct txn_locks *locks = txn_participant_locks(machine->participant);
     struct wire_op op;
     struct base_bytes key = {NULL, 0};
-    if (!shard_request_has_one_key(request) && !TORC_MUTANT(ROUND_PASSED_BY_MANY))
+    if (!request->passes_parts && !shard_request_has_one_key(request) &&
+        !TORC_MUTANT(ROUND_PASSED_BY_MANY))
         return false;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op); key = op.key) {
         if (op.key.size == 0 ||

@@ -146,13 +146,14 @@ Test(wire_round, a_step_comes_first_and_has_a_position_for_each_operation)
         is_read(round_step_decide(round, (struct round_choice){{0}, 0, 0, {0}}).ops, 1, 0));
 }
 
-Test(wire_round, only_a_write_passes_parts_and_only_a_value_is_small)
+Test(wire_round, no_stale_read_passes_parts_and_only_a_value_is_small)
 {
     struct wire_op put = {.type = WIRE_OP_PUT, .key = base_bytes_text("k")};
     struct wire_op get = {.type = WIRE_OP_GET, .key = put.key};
     cr_assert(is_read(&put, 1, WIRE_REQUEST_PASSES_PARTS) && request.passes_parts &&
               request.flags == 0);
-    cr_assert_not(is_read(&get, 1, WIRE_REQUEST_PASSES_PARTS));
+    cr_assert(is_read(&get, 1, WIRE_REQUEST_PASSES_PARTS | WIRE_REQUEST_BOUNDED));
+    cr_assert_not(is_read(&get, 1, WIRE_REQUEST_PASSES_PARTS | WIRE_REQUEST_STALE));
     put.flags = get.flags = WIRE_OP_SMALL;
     cr_assert(!is_read(&put, 1, 0) && is_read(&get, 1, 0));
     cr_assert(wire_request_fits_level(&request, 24) && !wire_request_fits_level(&request, 23));

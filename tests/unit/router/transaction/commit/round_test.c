@@ -331,14 +331,16 @@ Test(round, a_two_phase_commit_that_meets_a_round_goes_in_a_round)
                      "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$1\r\n1\r\n");
 }
 
-Test(round, a_read_does_not_join_the_rounds_for_a_part_that_only_reads_its_keys)
+Test(round, a_read_neither_joins_nor_cuts_the_rounds_that_only_read_its_keys)
 {
     round_hold("INCR {$2}other" THEN "GET $2" THEN "GET $3");
-    routed_send(1, "MGET $2 $3");
-    routed_run(20);
+    routed_send(1, "MGET $2 {$2}third $3");
+    routed_run(10);
+    routed_send(2, "GET $2" THEN "INCR {$3}other");
+    routed_run(10);
     trio_disk_hold(routed.trio, 1, false);
-    EXPECT_WITHIN(1, 20, "*2\r\n$1\r\n0\r\n$1\r\n0\r\n");
-    cr_assert_eq(routed.router->stats.rounds, 1);
+    EXPECT_WITHIN(1, 20, "*3\r\n$1\r\n0\r\n$-1\r\n$1\r\n0\r\n");
+    cr_assert(routed.router->stats.rounds == 2 && routed.router->stats.round_cuts == 0);
 }
 
 Test(round, the_commit_of_a_script_on_one_key_passes_the_parts_that_came_after_its_read)

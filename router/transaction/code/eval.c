@@ -174,7 +174,8 @@ static const char *denial_of(const struct router_batch *batch, const struct rout
     const struct router_words words = {command, batch->eval.step.args, batch->eval.step.arg_count};
     if (!router_users_are_known(batch->router) && router_guard_needs_users(&words))
         return ROUTER_USERS_UNKNOWN;
-    if (batch->current->guests != NULL) /* Its own router will record a denial. */
+    /* The router of a guest records the denial. A guest may have begun before the first user was stored. */
+    if (batch->current->guests != NULL && batch->current->user != NULL)
         return texts[router_guard_judge(batch->router, batch->current->user, &words,
                                         batch->eval.database)
                          .denial];

@@ -28,10 +28,9 @@ Test(router_guests, a_pipeline_follows_its_first_command)
 
 Test(router_guests, the_guests_behind_one_that_goes_back_go_back_too)
 {
-    const char *replies = ask_all(
-        0, TWO_INCR
-        "\r\nEVAL \"redis.pcall('nothing') return redis.call('incr', 'hot')\" 0\r\n" TWO_INCR);
-    cr_assert_str_eq(replies, ":1\r\n:2\r\n:3\r\n", "the pipeline has lost its order");
+    const char *replies = ask_all(0, TWO_INCR "\r\nEVAL \"redis.pcall('nothing') return "
+                                              "redis.call('incrby', 'hot', 10)\" 0\r\n" TWO_INCR);
+    cr_assert_str_eq(replies, ":1\r\n:11\r\n:12\r\n", "the pipeline has lost its order");
     cr_assert_eq(two_origin->router->stats.handed_over, 3);
     cr_assert_eq(two_home->router->stats.guests, 1);
     cr_assert_eq(two_origin->router->stats.recalls, 0);

@@ -72,6 +72,18 @@ Test(router_handover, a_home_runs_nothing_for_a_user_that_it_lacks)
     cr_assert_eq(origin->stats.handed_over, 2);
 }
 
+Test(router_handover, a_guest_outlasts_the_creation_of_the_first_user)
+{
+    two_make_hot();
+    two_home->holds_requests = true;
+    two_send(two_origin, 0, TWO_INCR);
+    two_run(10);
+    two_home->router->is_guarded = true;
+    two_home->holds_requests = false;
+    cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
+    cr_assert_eq(two_home->router->stats.guests, 1);
+}
+
 /* ---- Bad input ---- */
 
 Test(router_handover, a_home_survives_each_changed_byte_and_each_cut)

@@ -21,6 +21,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import busy_history  # noqa: E402
 import capacity  # noqa: E402
 import cgroups  # noqa: E402
+import contention  # noqa: E402
 import cores  # noqa: E402
 import faults  # noqa: E402
 import figures  # noqa: E402
@@ -66,6 +67,7 @@ MODES = {
     "ycsb": Mode("ycsb", "quick only keys seconds", value=ycsb.RECORD_SIZE),
     "latency": Mode("latency", "quick only rounds seconds value against"),
     "width": Mode("redis", "quick only rounds seconds"),
+    "contention": Mode("redis", "quick only rounds seconds"),
     "fill": Mode("torc", "quick size seconds", size=7630),  # 8 GB
     "values": Mode("torc", "quick size seconds value", value=4096, size=800),
     "cache": Mode("redis", "quick keys rounds seconds value"),
@@ -157,7 +159,7 @@ def make_parser() -> Parser:
     words += f"; with --faults: {', '.join(faults.WORDS)}"
     words += f"; with --ycsb: {', '.join(ycsb.WORDS)}"
     words += f"; with --latency: {', '.join(latency_plan.WORDS)}"
-    words += "; with --width: names of shapes, in which * stands for any text"
+    words += "; with --width and --contention: names of shapes, in which * stands for any text"
     parser.add_argument("--only", metavar="WORD,...", help=words)
     parser.add_argument("--json", metavar="FILE", help="results, with a picture beside the file (DIR/bench.json)")
     parser.add_argument("--keep", action="store_true", help="keep the servers' data and logs")
@@ -215,6 +217,8 @@ def make_parser() -> Parser:
     parser.add_argument("--latency", action="store_true", help=latency)
     shapes = "only measure the CPU time of many shapes of work, beside Kvrocks and Valkey"
     parser.add_argument("--width", action="store_true", help=shapes)
+    hot = "only measure 64 clients on a few common keys, through one router and three, beside Kvrocks and Valkey"
+    parser.add_argument("--contention", action="store_true", help=hot)
     fill = "only fill three nodes on volumes of 125 MB/s, for --seconds (900) or to --size (7630), beside a reader"
     parser.add_argument("--fill", action="store_true", help=fill)
     values = "only measure values of 2 to 100 KB: hot GETs, deep pipelines, and overwriting --size of them (800)"
@@ -300,9 +304,9 @@ def read_latency_options(parser: Parser, options: argparse.Namespace) -> None:
         parser.error(str(error))
 
 
-def read_width_options(parser: Parser, options: argparse.Namespace) -> None:
+def read_shape_options(parser: Parser, options: argparse.Namespace) -> None:
     try:
-        width.chosen(options.only)
+        (width if options.width else contention).chosen(options.only)
     except ValueError as error:
         parser.error(str(error))
 
@@ -324,8 +328,8 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         read_ycsb_options(parser, options)
     elif options.latency:
         read_latency_options(parser, options)
-    elif options.width:
-        read_width_options(parser, options)
+    elif options.width or options.contention:
+        read_shape_options(parser, options)
     elif options.only is not None:
         read_only(parser, options)
     options.mode = next((name for name in MODES if getattr(options, name)), None)
@@ -376,7 +380,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
         parser.error(f"--cpu is {options.cpu}; it must be one of {sorted(os.sched_getaffinity(0))}")
-    if not (options.latency or options.width):  # Their turns are shorter than a second.
+    if not (options.latency or options.width or options.contention):  # Their turns are shorter.
         options.rounds = options.rounds or (1 if options.quick else 3)
         options.seconds = options.seconds or (1 if options.quick else 5)
     options.keys = options.keys or (50000 if options.quick else 1000000)

@@ -1,16 +1,32 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
+# Texts as values. It does no I/O, so the simulator links it too.
+cc_library(
+    name = "text",
+    srcs = ["text.c"],
+    hdrs = ["text.h"],
+    visibility = ["//admin:__subpackages__"],
+    deps = ["//lib/base"],
+)
+
 # The command line, questions to the operator, messages and JSON.
 cc_library(
     name = "cli",
-    srcs = glob(["*.c"]),
-    hdrs = glob(["*.h"]),
+    srcs = glob(
+        ["*.c"],
+        exclude = ["text.c"],
+    ),
+    hdrs = glob(
+        ["*.h"],
+        exclude = ["text.h"],
+    ),
     visibility = [
         "//admin:__subpackages__",
         "//benchmarks/cuts:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
+        ":text",
         "//lib/base",
         "//lib/base:jansson",
         "//lib/base:log",

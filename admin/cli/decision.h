@@ -6,10 +6,8 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "ring/cluster/decision.h"
-#include "lib/wire/torc.pb-c.h"
-
-enum { ADMIN_DECISION_TEXT_SIZE = CLUSTER_DECISION_TEXT_SIZE + 64 };
 
 /* For --help, below the line that names the field. */
 #define ADMIN_DECISION_FIELDS_HELP                                                                 \
@@ -23,16 +21,11 @@ enum { ADMIN_DECISION_TEXT_SIZE = CLUSTER_DECISION_TEXT_SIZE + 64 };
     "    lasted_ms        for how long automatic balancing had seen the imbalance\n"               \
     "    text             all that as a sentence\n"
 
-/* Writes, and returns, "decision 7 at 2026-01-02T03:04:05Z: " and the sentence of ring/cluster/decision.h. */
-const char *admin_decision_text(const struct cluster_decision *decision,
-                                char text[ADMIN_DECISION_TEXT_SIZE]);
+/* Returns "decision 7 at 2026-01-02T03:04:05Z: " and the sentence of ring/cluster/decision.h. */
+struct admin_text admin_decision_text(const struct cluster_decision *decision);
 
 /* Return the fields above. A recommendation has no number. */
 json_t *admin_decision_json(const struct cluster_decision *decision);
 json_t *admin_recommendation_json(const struct cluster_decision *decision);
-
-/* Finds the decision that gave a vnode its target. False: the map keeps none for the vnode. */
-bool admin_decision_of(const Torc__Wire__Map *map, uint32_t vnode,
-                       struct cluster_decision *ret_decision);
 
 #endif /* TORC_ADMIN_CLI_DECISION_H */

@@ -14,7 +14,7 @@
 #include "lib/base/log_journal.h"
 #include "lib/base/program.h"
 
-enum { ANSWER_SIZE = 16, HELP_SIZE = 512 };
+enum { ANSWER_SIZE = 16 };
 
 static const struct kind {
     enum admin_trait trait;
@@ -50,7 +50,7 @@ bool admin_frame_has(enum admin_trait trait)
 
 void admin_frame_help_print(void)
 {
-    char text[HELP_SIZE] = "";
+    struct admin_text text = {""};
     unsigned left = declared & ADMIN_HARMS;
     if (!admin_frame_has(ADMIN_PLANS) || !admin_frame_has(ADMIN_HARMS))
         return;
@@ -58,18 +58,18 @@ void admin_frame_help_print(void)
         if ((left & kind->trait) == 0)
             continue;
         left &= ~(unsigned)kind->trait;
-        admin_text_add(text, sizeof(text), "%s%s",
-                       text[0] == '\0' ? "This command can "
-                       : left == 0     ? " or "
-                                       : ", ",
+        admin_text_add(&text, "%s%s",
+                       text.text[0] == '\0' ? "This command can "
+                       : left == 0          ? " or "
+                                            : ", ",
                        kind->help);
     }
-    admin_text_add(text, sizeof(text),
+    admin_text_add(&text,
                    ". It then warns first, and needs a yes: it asks on a terminal, and a script "
                    "must give --yes. With --dry-run, --json has the warnings in harms[] (kind, "
                    "text).");
     putchar('\n');
-    base_program_print_text(stdout, text, 0 /* column */, 0 /* indent */);
+    base_program_print_text(stdout, text.text, 0 /* column */, 0 /* indent */);
 }
 
 int admin_frame_end(int code)
@@ -124,7 +124,7 @@ void admin_agree_name_cluster(const char *where, const uint8_t id[ADMIN_AGREE_ID
 {
     static const uint8_t unknown[ADMIN_AGREE_ID_SIZE];
     if (where != NULL)
-        snprintf(cluster_where, sizeof(cluster_where), "%s", where);
+        ADMIN_STORE(cluster_where, "%s", where);
     if (id != NULL && memcmp(id, unknown, sizeof(unknown)) != 0)
         base_hex_write(id, ADMIN_AGREE_ID_SIZE, cluster_id);
 }

@@ -44,11 +44,11 @@ static const char *bound_text(enum base_quantity quantity, uint64_t bound,
                               char buffer[BASE_UNITS_SIZE])
 {
     if (quantity == BASE_COUNT_PER_SECOND || bound == 0)
-        snprintf(buffer, BASE_UNITS_SIZE, "%" PRIu64, bound);
+        admin_store(buffer, BASE_UNITS_SIZE, "%" PRIu64, bound);
     else if (quantity != BASE_MILLISECONDS)
         base_spell_size(bound, buffer);
     else if (bound % BASE_DAY_MS == 0)
-        snprintf(buffer, BASE_UNITS_SIZE, "%" PRIu64 "d", bound / BASE_DAY_MS);
+        admin_store(buffer, BASE_UNITS_SIZE, "%" PRIu64 "d", bound / BASE_DAY_MS);
     else
         base_spell_duration(bound, buffer);
     return buffer;
@@ -82,13 +82,14 @@ int admin_option_read_amount(const struct admin_option *option, const char *word
         *(uint64_t *)option->target = value;
         return 0;
     }
-    char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE], bare[64] = "";
+    char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE];
+    struct admin_text bare = {""};
     if (amount->bare_name != NULL)
-        snprintf(bare, sizeof(bare), "; a bare number counts %s", amount->bare_name);
+        bare = admin_text("; a bare number counts %s", amount->bare_name);
     return admin_refuse("%s is '%s', which %s; it must be %s%s%s from %s to %s (units: %s%s)",
                         option->name, text, flaw, words, words[0] != '\0' ? ", or " : "",
                         amount->noun, bound_text(form.quantity, option->min, min),
-                        bound_text(form.quantity, option->max, max), amount->units, bare);
+                        bound_text(form.quantity, option->max, max), amount->units, bare.text);
 }
 
 /* Explains each kind of amount that the command takes. */
@@ -101,22 +102,21 @@ static void units_help_print(const struct admin_option *options, size_t option_c
     };
     const char *gap = "\n";
     for (size_t kind = 0; kind < sizeof(kinds) / sizeof(kinds[0]); kind++) {
-        char text[512] = "";
+        struct admin_text text = {""};
         for (size_t i = 0; i < option_count; i++) {
             const struct amount *amount = &amounts[options[i].type];
             if (options[i].value == NULL || strcmp(options[i].value, kinds[kind][0]) != 0)
                 continue;
-            if (text[0] == '\0')
-                admin_text_add(text, sizeof(text), "Write a %s as %s.", kinds[kind][0],
-                               kinds[kind][1]);
+            if (text.text[0] == '\0')
+                admin_text_add(&text, "Write a %s as %s.", kinds[kind][0], kinds[kind][1]);
             if (amount->bare_name != NULL && amount->quantity != BASE_BYTES)
-                admin_text_add(text, sizeof(text), " Without a unit, %s counts %s.",
-                               options[i].name, amount->bare_name);
+                admin_text_add(&text, " Without a unit, %s counts %s.", options[i].name,
+                               amount->bare_name);
         }
-        if (text[0] == '\0')
+        if (text.text[0] == '\0')
             continue;
         fputs(gap, stdout);
-        base_program_print_text(stdout, text, 0 /* column */, 0 /* indent */);
+        base_program_print_text(stdout, text.text, 0 /* column */, 0 /* indent */);
         gap = "";
     }
 }
@@ -166,10 +166,10 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
     printf("Usage: %s\n\n%s\nOptions:\n", synopsis, usage->description);
     free(synopsis);
     for (size_t i = 0; i < option_count; i++) {
-        char name[64];
-        snprintf(name, sizeof(name), "%s%s %s", strcmp(options[i].name, "--yes") == 0 ? "-y, " : "",
-                 options[i].name, options[i].value == NULL ? "" : options[i].value);
-        int column = printf("  %-20s ", name);
+        struct admin_text name =
+            admin_text("%s%s %s", strcmp(options[i].name, "--yes") == 0 ? "-y, " : "",
+                       options[i].name, options[i].value == NULL ? "" : options[i].value);
+        int column = printf("  %-20s ", name.text);
         base_program_print_text(stdout, options[i].help, (size_t)column, HELP_INDENT);
     }
     if (ignores_yes(options, option_count))
@@ -267,9 +267,9 @@ static const struct admin_option *option_find(const struct admin_usage *usage,
                          options[j].value);
         return found == '?' || found == ':' ? NULL : &options[j];
     }
-    char typed[BASE_NEAREST_SIZE_MAX + 1];
-    struct base_nearest nearest = {.word = typed};
-    snprintf(typed, sizeof(typed), "%.*s", (int)strcspn(word, "="), word);
+    struct admin_text typed;
+    struct base_nearest nearest = {.word = typed.text};
+    typed = admin_text("%.*s", (int)strcspn(word, "="), word);
     for (size_t j = 0; j < option_count; j++)
         base_nearest_offer(&nearest, options[j].name);
     base_nearest_offer(&nearest, "--help");
@@ -326,11 +326,11 @@ int admin_options_read(const struct admin_usage *usage, const struct admin_optio
                        size_t option_count, int argc, char **argv, size_t *ret_positional_count)
 {
     static const struct admin_option of_frame[] = {
-        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "show what would happen, and change nothing",
-         &admin_is_dry_run, 0, 0},
+        ADMIN_FLAG_OPTION("--dry-run", "show what would happen, and change nothing",
+                          &admin_is_dry_run),
         ADMIN_YES_OPTION,
-        {"--json", ADMIN_OPTION_FLAG, NULL, "the result for programs; the rest on standard error",
-         &admin_is_json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "the result for programs; the rest on standard error",
+                          &admin_is_json),
     };
     struct admin_option all[OPTIONS_MAX];
     size_t count = 0;
@@ -342,7 +342,9 @@ int admin_options_read(const struct admin_usage *usage, const struct admin_optio
         if (admin_frame_has(ADMIN_PLANS))
             all[count++] = of_frame[i];
     }
-    int code = words_read(usage, all, count, argc, argv, ret_positional_count);
+    size_t unused;
+    int code = words_read(usage, all, count, argc, argv,
+                          ret_positional_count != NULL ? ret_positional_count : &unused);
     if (code < 0 && admin_is_json && admin_frame_has(ADMIN_PRINTS_ONLY_TEXT))
         admin_json_divert_text();
     return code;

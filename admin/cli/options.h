@@ -48,12 +48,25 @@ struct admin_option {
     uint64_t min, max;
 };
 
+/* Rows for the options that have no range. The compiler checks the type of their targets. */
+/* clang-format off */
+#define ADMIN_FLAG_OPTION(name, help, target)                                                      \
+    {name, ADMIN_OPTION_FLAG, NULL, help, _Generic(target, bool *: target, void *: target), 0, 0}
+#define ADMIN_TEXT_OPTION(name, value, help, target)                                               \
+    {name, ADMIN_OPTION_TEXT, value, help,                                                         \
+     _Generic(target, const char **: target, char **: target, void *: target), 0, 0}
+#define ADMIN_CLUSTER_OPTION(name, value, help, target)                                            \
+    {name, ADMIN_OPTION_CLUSTER, value, help, _Generic(target, const char **: target), 0, 0}
+#define ADMIN_TEXTS_OPTION(name, value, help, target)                                              \
+    {name, ADMIN_OPTION_TEXTS, value, help, _Generic(target, struct admin_texts *: target), 0, 0}
+/* clang-format on */
+
 /* For torc-setup, which takes only this option of the frame (admin/cli/frame.h). */
 #define ADMIN_YES_OPTION                                                                           \
-    {                                                                                              \
-        "--yes", ADMIN_OPTION_FLAG, NULL, "agree to any harm, and do not ask", &admin_has_yes, 0,  \
-            0                                                                                      \
-    }
+    ADMIN_FLAG_OPTION("--yes", "agree to any harm, and do not ask", &admin_has_yes)
+
+/* Passes an array of options, and their count. */
+#define ADMIN_OPTIONS(array) (array), sizeof(array) / sizeof((array)[0])
 
 struct admin_usage {
     const char *synopsis;    /* "torc-admin key NAME [--dir DIR]" */
@@ -64,7 +77,7 @@ struct admin_usage {
 
 /*
  * Reads "--name value" and "--name=value". "--" ends the options. Moves the positional arguments to
- * argv[1] and on, and counts them. Returns -1 if the command should run. Otherwise returns the exit
+ * argv[1] and on, and counts them unless the last argument is NULL. Returns -1 if the command should run. Otherwise returns the exit
  * status: 0 after --help, 2 after it has printed what is wrong. A command that plans also gets the options of the frame.
  */
 int admin_options_read(const struct admin_usage *usage, const struct admin_option *options,

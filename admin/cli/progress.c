@@ -6,7 +6,7 @@
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 
-enum { BAR_WIDTH = 30, REDRAW_MS = 100, PRINT_MS = 5000, COUNTS_SIZE = 128 };
+enum { BAR_WIDTH = 30, REDRAW_MS = 100, PRINT_MS = 5000 };
 
 void admin_progress_start(struct admin_progress *progress, FILE *out, const char *label,
                           const char *unit, uint64_t total)
@@ -17,18 +17,13 @@ void admin_progress_start(struct admin_progress *progress, FILE *out, const char
     progress->terminal = isatty(fileno(out)) == 1;
 }
 
-/* Writes "25%  250 of 1,000 keys", or "750 keys left". */
-static void counts_write(const struct admin_progress *progress, uint64_t done, char *text,
-                         size_t text_size)
+/* Returns "25%  250 of 1,000 keys", or "750 keys left". */
+static struct admin_text counts_text(const struct admin_progress *progress, uint64_t done)
 {
-    char counts[2][ADMIN_NUMBER_SIZE];
     if (progress->counts_down)
-        snprintf(text, text_size, "%s %s left", admin_count(progress->total - done, counts[0]),
-                 progress->unit);
-    else
-        snprintf(text, text_size, "%3u%%  %s of %s %s", (unsigned)(done * 100 / progress->total),
-                 admin_count(done, counts[0]), admin_count(progress->total, counts[1]),
-                 progress->unit);
+        return admin_text("%s %s left", admin_count(progress->total - done).text, progress->unit);
+    return admin_text("%3u%%  %s of %s %s", (unsigned)(done * 100 / progress->total),
+                      admin_count(done).text, admin_count(progress->total).text, progress->unit);
 }
 
 static void draw(struct admin_progress *progress, uint64_t done)
@@ -36,8 +31,9 @@ static void draw(struct admin_progress *progress, uint64_t done)
     if (progress->total == 0)
         return;
     progress->drawn = progress->terminal;
-    char bar[BAR_WIDTH + 1], counts[COUNTS_SIZE], rate_text[ADMIN_NUMBER_SIZE],
-        left[ADMIN_NUMBER_SIZE];
+    char bar[BAR_WIDTH + 1];
+    struct admin_text left;
+    struct admin_text rate_text;
     double rate = admin_speed_take(&progress->speed, done, admin_now_ms());
     size_t filled = (size_t)(done * BAR_WIDTH / progress->total);
     memset(bar, ' ', BAR_WIDTH);
@@ -48,18 +44,17 @@ static void draw(struct admin_progress *progress, uint64_t done)
     if (left_ms < progress->left_ms_min)
         left_ms = progress->left_ms_min;
     if (left_ms != UINT64_MAX)
-        admin_duration(left_ms, left);
+        left = admin_duration(left_ms);
     else
-        snprintf(left, sizeof(left), "?");
+        left = admin_text("?");
     if (rate > 0 && rate < 10)
-        snprintf(rate_text, sizeof(rate_text), "%.2g", rate);
+        rate_text = admin_text("%.2g", rate);
     else
-        admin_count((uint64_t)rate, rate_text);
-    counts_write(progress, done, counts, sizeof(counts));
+        rate_text = admin_count((uint64_t)rate);
     fprintf(progress->out, "%s%s %s%s%s%s  %s/s  %s left%s", progress->terminal ? "\r" : "",
             progress->label, progress->terminal ? "[" : "", progress->terminal ? bar : "",
-            progress->terminal ? "] " : "", counts, rate_text, left,
-            progress->terminal ? "\033[K" : "\n");
+            progress->terminal ? "] " : "", counts_text(progress, done).text, rate_text.text,
+            left.text, progress->terminal ? "\033[K" : "\n");
     fflush(progress->out);
 }
 

@@ -23,14 +23,14 @@ struct admin_protocol_options {
 
 /* clang-format off */
 #define ADMIN_PROTOCOL_OPTIONS(given)                                                              \
-    {"--consensus", ADMIN_OPTION_TEXT, "NAME",                                                     \
-     "paxos or raft: how the replicas of each shard agree, for ever (paxos)",                      \
-     &(given).consensus, 0, 0},                                                                    \
-    {"--commit", ADMIN_OPTION_TEXT, "NAME",                                                        \
-     "2pc or 3pc: how transactions over several shards commit, for ever (2pc)",                    \
-     &(given).commit, 0, 0},                                                                       \
-    {"--experimental", ADMIN_OPTION_FLAG, NULL, "allow --commit 3pc, which is for study only",     \
-     &(given).experimental, 0, 0}
+    ADMIN_TEXT_OPTION("--consensus", "NAME",                                                       \
+        "paxos or raft: how the replicas of each shard agree, for ever (paxos)",                   \
+        &(given).consensus),                                                                       \
+    ADMIN_TEXT_OPTION("--commit", "NAME",                                                          \
+        "2pc or 3pc: how transactions over several shards commit, for ever (2pc)",                 \
+        &(given).commit),                                                                          \
+    ADMIN_FLAG_OPTION("--experimental",                                                            \
+        "allow --commit 3pc, which is for study only", &(given).experimental)
 /* clang-format on */
 
 #define ADMIN_THREE_PHASE_WARNING                                                                  \

@@ -12,7 +12,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/level_refusal.h"
 #include "lib/base/log_journal.h"
-#include "lib/base/units.h"
 #include "lib/base/wording.h"
 
 /* ---- Commands in texts ---- */
@@ -159,12 +158,18 @@ static char *text_complete(const char *plain)
 }
 
 /* Rewords the text before it completes the commands, so that the values of their options stay. */
-static void text_show(FILE *out, const char *text, const char *after)
+char *admin_shown(const char *text)
 {
     char *worded = base_wording_for_operators(text), *complete = text_complete(worded);
-    fprintf(out, "%s%s", complete, after);
-    free(complete);
     free(worded);
+    return complete;
+}
+
+static void text_show(FILE *out, const char *text, const char *after)
+{
+    char *shown = admin_shown(text);
+    fprintf(out, "%s%s", shown, after);
+    free(shown);
 }
 
 void admin_print(FILE *out, const char *format, ...)
@@ -185,7 +190,7 @@ static char said[ADMIN_SAID_SIZE];
 static void say(const char *format, va_list arguments)
 {
     char *text = text_format(format, arguments), *complete = text_complete(text);
-    snprintf(said, sizeof(said), "%s", complete);
+    ADMIN_STORE(said, "%s", complete);
     fflush(stdout);
     fprintf(stderr, "%s%s: ", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program);
     text_show(stderr, text, "\n");
@@ -223,43 +228,7 @@ int admin_refuse(const char *format, ...)
     return 2;
 }
 
-/* ---- Numbers and time ---- */
-
-void admin_text_add(char *text, size_t text_size, const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text + used, text_size - used, format, arguments);
-    va_end(arguments);
-}
-
-_Static_assert((int)ADMIN_NUMBER_SIZE == (int)BASE_UNITS_SIZE, "the buffers are passed on");
-
-const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE])
-{
-    return base_format_count(count, buffer);
-}
-
-const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE])
-{
-    return base_format_bytes(bytes, buffer);
-}
-
-const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
-{
-    return base_format_duration(ms, buffer);
-}
-
-const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE])
-{
-    time_t seconds = (time_t)(unix_ms / 1000);
-    struct tm utc;
-    if (unix_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
-        strftime(buffer, ADMIN_NUMBER_SIZE, "%Y-%m-%dT%H:%M:%SZ", &utc) == 0)
-        return unknown;
-    return buffer;
-}
+/* ---- Time ---- */
 
 uint64_t admin_now_ms(void)
 {

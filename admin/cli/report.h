@@ -1,6 +1,5 @@
 /*
- * admin/cli/report -- prints messages for people, with commands that they can copy, and formats numbers
- * for them.
+ * admin/cli/report -- prints messages for people, with commands that they can copy.
  */
 #ifndef TORC_ADMIN_CLI_REPORT_H
 #define TORC_ADMIN_CLI_REPORT_H
@@ -8,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+
+#include "admin/cli/text.h"
 
 /*
  * Messages suggest commands in back quotes: "`torc-admin status` says more". An operator who copies
@@ -38,6 +39,9 @@ void admin_command_write(const char *command, size_t size, FILE *out);
 /* Prints a text, and completes the commands in it as described above. */
 void admin_print(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Returns what admin_print would print. The caller frees it. */
+char *admin_shown(const char *text);
+
 extern const char *admin_program; /* "torc-admin", unless another program sets its own name. */
 
 /*
@@ -56,21 +60,6 @@ enum { ADMIN_SAID_SIZE = 4096 };
 /* Returns the TEXT of the last call of either function, cut if it was too long, or "" before the
  * first call. The text is for --json, so it is not reworded. */
 const char *admin_said(void);
-
-/* Appends to the string in a buffer of `text_size` bytes. What does not fit is cut off. */
-void admin_text_add(char *text, size_t text_size, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-enum { ADMIN_NUMBER_SIZE = 32 };
-
-/* Writes 1234567 as "1,234,567" into buffer, and returns buffer. */
-const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE]);
-/* Writes 1572864 as "1.5 MiB". */
-const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE]);
-/* Writes 95000 as "1 min 35 s", and 1500 as "1.5 s". */
-const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE]);
-/* Writes a Unix time as "2026-01-02T03:04:05Z". Returns `unknown` instead if the time is 0, or no date. */
-const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE]);
 
 /* Return the times of CLOCK_MONOTONIC and of CLOCK_REALTIME. */
 uint64_t admin_now_ms(void);

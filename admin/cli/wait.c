@@ -1,6 +1,5 @@
 #include "admin/cli/wait.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -71,10 +70,7 @@ bool admin_wait_next(struct admin_wait *wait)
 void admin_wait_say(struct admin_wait *wait, const char *format, ...)
 {
     char line[ADMIN_SAID_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(line, sizeof(line), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(line, format);
     const uint64_t now_ms = admin_now_ms(), hash = base_hash(base_bytes_of(line, strlen(line)));
     bool reminds = wait->reminder_ms != 0 && now_ms - wait->said_ms >= wait->reminder_ms;
     if (now_ms - wait->began_ms < wait->quiet_ms || (hash == wait->said_hash && !reminds))

@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# The search for a leader. It does no I/O, so the simulator links it too.
+# The rules for leaders, and the search for one. It does no I/O, so the simulator links it too.
 cc_library(
     name = "leader",
     srcs = ["leader.c"],
@@ -9,7 +9,11 @@ cc_library(
         "//admin:__subpackages__",
         "//tests:__subpackages__",
     ],
-    deps = ["//lib/base"],
+    deps = [
+        "//lib/base",
+        "//lib/wire:proto",
+        "//ring/cluster:map",
+    ],
 )
 
 # Finds a cluster, and asks its nodes.

@@ -1,17 +1,14 @@
 #include "admin/client/births.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/call.h"
 
-const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE])
+struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth)
 {
-    char date[ADMIN_NUMBER_SIZE];
-    snprintf(buffer, ADMIN_BIRTH_TEXT_SIZE, "made %s, birth %016" PRIx64,
-             admin_date(made_ms, "at an unknown time", date), birth);
-    return buffer;
+    return admin_text("made %s, birth %016" PRIx64, admin_date(made_ms, "at an unknown time").text,
+                      birth);
 }
 
 struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address,

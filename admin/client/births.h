@@ -10,6 +10,8 @@
 
 #include <stdint.h>
 
+#include "admin/cli/text.h"
+
 struct admin_caller;
 
 struct admin_birth {
@@ -21,9 +23,8 @@ struct admin_birth {
 /* A sentence for each message that shows a birth. */
 #define ADMIN_BIRTH_HELP "A birth is a fingerprint that a cluster gets when it is made"
 
-/* Writes "made 2026-01-02T03:04:05Z, birth 0123456789abcdef" into buffer, and returns buffer. */
-enum { ADMIN_BIRTH_TEXT_SIZE = 80 };
-const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE]);
+/* Returns "made 2026-01-02T03:04:05Z, birth 0123456789abcdef". */
+struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth);
 
 /* Asks the node at this address to which cluster it belongs. All fields are 0 if it does not
  * answer. */

@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/frame.h"
@@ -10,7 +9,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/keys.h"
 #include "admin/client/leader.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "admin/client/proxies.h"
 #include "lib/base/assert.h"
 #include "lib/base/alloc.h"
@@ -89,7 +88,7 @@ static enum torc_status caller_connect(struct admin_caller *caller, const char *
     net_client_close(caller->client);
     caller->client = NULL;
     caller->proxy = path->proxy;
-    snprintf(caller->address, sizeof(caller->address), "%s", address);
+    ADMIN_STORE(caller->address, "%s", address);
     enum torc_status status =
         path->proxy == 0 ? net_client_open(address, &caller->cluster, &caller->client)
                          : net_client_open(path->proxy_address, &path->cluster, &caller->client);
@@ -296,7 +295,8 @@ struct place_answer {
     char text[ADMIN_PLACE_TEXT_SIZE / 2];
 };
 
-static struct place_answer node_ask(struct admin_caller *caller, const Torc__Wire__Node *node,
+static struct place_answer node_ask(struct admin_caller *caller,
+                                    const struct cluster_map_node *node,
                                     const Torc__Wire__Place *place, uint64_t rest_ms)
 {
     struct place_answer answer = {.status = TORC_TIMEOUT};
@@ -313,14 +313,14 @@ static struct place_answer node_ask(struct admin_caller *caller, const Torc__Wir
     if (status == TORC_OK)
         result = torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
     if (result == NULL) {
-        snprintf(answer.text, sizeof(answer.text), "%s",
-                 admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status));
+        ADMIN_STORE(answer.text, "%s",
+                    admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status));
         return answer;
     }
     answer.status = (enum torc_status)result->status;
     answer.leader_node = result->leader_node;
-    snprintf(answer.text, sizeof(answer.text), "%s",
-             result->text[0] != '\0' ? result->text : torc_status_text(answer.status));
+    ADMIN_STORE(answer.text, "%s",
+                result->text[0] != '\0' ? result->text : torc_status_text(answer.status));
     torc__wire__result__free_unpacked(result, NULL);
     return answer;
 }
@@ -333,12 +333,13 @@ static bool is_passing(enum torc_status status)
 }
 
 /* Lists the nodes with a replica of the placement group, and returns their count. */
-static size_t placement_nodes(const Torc__Wire__Map *map, uint32_t ret_nodes[CLUSTER_REPLICAS_MAX])
+static size_t placement_nodes(const struct cluster_map *map,
+                              uint32_t ret_nodes[CLUSTER_REPLICAS_MAX])
 {
-    const Torc__Wire__Group *group = admin_lookup_group(map, PLACEMENT_GROUP);
+    const struct cluster_map_group *group = admin_map_group(map, PLACEMENT_GROUP);
     size_t count = 0;
-    for (; group != NULL && count < group->n_replicas && count < CLUSTER_REPLICAS_MAX; count++)
-        ret_nodes[count] = group->replicas[count]->node;
+    for (; group != NULL && count < group->replica_count; count++)
+        ret_nodes[count] = group->replicas[count].node;
     return count;
 }
 
@@ -347,7 +348,7 @@ static size_t placement_nodes(const Torc__Wire__Map *map, uint32_t ret_nodes[CLU
  * names the leader, asks that node next. During an election, two nodes may name each other. So
  * after a named node, always asks the next one in the list.
  */
-static enum torc_status leader_ask(uint32_t leader, const Torc__Wire__Map *map,
+static enum torc_status leader_ask(uint32_t leader, const struct cluster_map *map,
                                    struct admin_caller *caller, const Torc__Wire__Place *place,
                                    unsigned timeout_ms, char *ret_text, bool *ret_repeated)
 {
@@ -356,26 +357,27 @@ static enum torc_status leader_ask(uint32_t leader, const Torc__Wire__Map *map,
     uint32_t nodes[CLUSTER_REPLICAS_MAX] = {0};
     const size_t count = placement_nodes(map, nodes);
     /* They differ while a named node is asked. */
-    uint32_t listed = nodes[0], next = admin_lookup_node(map, leader) != NULL ? leader : listed;
-    snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
+    uint32_t listed = nodes[0], next = admin_map_node(map, leader) != NULL ? leader : listed;
+    admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
     for (uint64_t now_ms = wait.began_ms; now_ms < wait.deadline_ms; now_ms = admin_now_ms()) {
-        const Torc__Wire__Node *node = count == 0 ? NULL : admin_lookup_node(map, next);
+        const struct cluster_map_node *node = count == 0 ? NULL : admin_map_node(map, next);
         if (node == NULL)
             return TORC_INVALID;
         struct place_answer answer = node_ask(caller, node, place, wait.deadline_ms - now_ms);
         if (!is_passing(answer.status)) {
-            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
-                     answer.status == TORC_OK ? "" : answer.text);
+            admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
+                        answer.status == TORC_OK ? "" : answer.text);
             return answer.status;
         }
         *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
-        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                 "no leader of the placement group (group 0, which keeps the cluster map) answered "
-                 "within %u s (node %u at %s: %s); the "
-                 "change may be made yet, and the same command again does no harm",
-                 timeout_ms / 1000, node->id, node->address, answer.text);
+        admin_store(
+            ret_text, ADMIN_PLACE_TEXT_SIZE,
+            "no leader of the placement group (group 0, which keeps the cluster map) answered "
+            "within %u s (node %u at %s: %s); the "
+            "change may be made yet, and the same command again does no harm",
+            timeout_ms / 1000, node->id, node->address, answer.text);
         bool follows = next == listed && answer.leader_node != next &&
-                       admin_lookup_node(map, answer.leader_node) != NULL;
+                       admin_map_node(map, answer.leader_node) != NULL;
         next = admin_leader_next(nodes, count, listed, follows ? answer.leader_node : 0);
         if (follows)
             continue;
@@ -386,29 +388,34 @@ static enum torc_status leader_ask(uint32_t leader, const Torc__Wire__Map *map,
     return TORC_TIMEOUT;
 }
 
-static enum torc_status place_at(uint32_t leader, const Torc__Wire__Map *map,
+static enum torc_status place_at(uint32_t leader, const struct cluster_map *map,
                                  const Torc__Wire__Place *place, unsigned timeout_ms,
                                  char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
 {
     TORC_ASSERT(!admin_is_dry_run); /* Each change of the map comes through here. */
-    struct wire_id cluster = {{0}};
-    if (map->cluster.len == WIRE_ID_SIZE)
-        memcpy(cluster.bytes, map->cluster.data, WIRE_ID_SIZE);
-    struct admin_caller *caller = admin_caller_new(&cluster);
+    struct admin_caller *caller = admin_caller_new(&map->cluster);
     enum torc_status status =
         leader_ask(leader, map, caller, place, timeout_ms, ret_text, ret_repeated);
     admin_caller_free(caller);
     return status;
 }
 
-enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+enum torc_status admin_place(const struct cluster_map *map, const Torc__Wire__Place *place,
                              unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     bool repeated;
     return admin_place_repeated(map, place, timeout_ms, ret_text, &repeated);
 }
 
-enum torc_status admin_place_at(uint32_t leader, const Torc__Wire__Map *map,
+int admin_place_or_fail(const struct cluster_map *map, const Torc__Wire__Place *place)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    return admin_place(map, place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
+               ? 0
+               : admin_fail("%s", text);
+}
+
+enum torc_status admin_place_at(uint32_t leader, const struct cluster_map *map,
                                 const Torc__Wire__Place *place,
                                 char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
@@ -416,7 +423,7 @@ enum torc_status admin_place_at(uint32_t leader, const Torc__Wire__Map *map,
     return place_at(leader, map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text, &repeated);
 }
 
-enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+enum torc_status admin_place_repeated(const struct cluster_map *map, const Torc__Wire__Place *place,
                                       unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
                                       bool *ret_repeated)
 {

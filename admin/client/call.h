@@ -10,6 +10,7 @@
 #include "lib/net/keys.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
 struct admin_caller;
 
@@ -86,6 +87,13 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
                     void (*ask)(struct admin_caller *caller, size_t index, void *context),
                     void *context);
 
+/* Makes the request for a change of the map, such as ADMIN_PLACE(SET_INDEX, set_index, &change). */
+#define ADMIN_PLACE(CASE, field, change)                                                           \
+    ((Torc__Wire__Place){.base = PROTOBUF_C_MESSAGE_INIT(&torc__wire__place__descriptor),          \
+                         .id = 1,                                                                  \
+                         .change_case = TORC__WIRE__PLACE__CHANGE_##CASE,                          \
+                         .field = (change)})
+
 enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
 
 /*
@@ -102,16 +110,18 @@ enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
  * Others: the leader refused the change, and nothing has changed (ring/cluster/change.h lists them).
  * Unless the status is TORC_OK, ret_text gives the reason for people, without a final full stop.
  */
-enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+enum torc_status admin_place(const struct cluster_map *map, const Torc__Wire__Place *place,
                              unsigned timeout_ms,
                              char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
-/* Does the same, but first asks the node `leader`, unless that is 0. An unreachable node then costs no time. */
-enum torc_status admin_place_at(uint32_t leader, const Torc__Wire__Map *map,
+/* Does the same with the usual timeout. Returns 0, or 1 after it has printed the reason. */
+int admin_place_or_fail(const struct cluster_map *map, const Torc__Wire__Place *place);
+/* Does the same as admin_place, but first asks the node `leader`, unless that is 0. An unreachable node then costs no time. */
+enum torc_status admin_place_at(uint32_t leader, const struct cluster_map *map,
                                 const Torc__Wire__Place *place,
                                 char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 /* As admin_place. *ret_repeated: a try before the last one had no known outcome, and may have made
  * the change. */
-enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+enum torc_status admin_place_repeated(const struct cluster_map *map, const Torc__Wire__Place *place,
                                       unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
                                       bool *ret_repeated) TORC_MUST_CHECK;
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
 static const struct {
@@ -150,10 +150,9 @@ static uint64_t rounded(double number)
 void admin_client_times_json_add(json_t *object, const struct monitor_histogram *times)
 {
     bool is_known = times_count(times) > 0;
-    json_object_set_new(object, "mean_us",
-                        admin_json_number(is_known, is_known ? rounded(mean_us(times)) : 0));
-    json_object_set_new(object, "p99_us",
-                        admin_json_number(is_known, is_known ? rounded(p99_us(times)) : 0));
+    ADMIN_JSON_SET(object, "mean_us",
+                   admin_json_number(is_known, is_known ? rounded(mean_us(times)) : 0), "p99_us",
+                   admin_json_number(is_known, is_known ? rounded(p99_us(times)) : 0));
 }
 
 /* ---- Showing ---- */
@@ -163,18 +162,16 @@ static json_t *sum_json(struct admin_client_sum sum)
     if (sum.counts.span_ms == 0)
         return json_null();
     json_t *json =
-        json_pack("{s:o, s:o}", "span_ms", admin_json_number(true, sum.counts.span_ms),
-                  "commands_per_s", admin_json_number(true, rounded(sum.commands_per_s)));
+        ADMIN_JSON("span_ms", admin_json_number(true, sum.counts.span_ms), "commands_per_s",
+                   admin_json_number(true, rounded(sum.commands_per_s)));
     admin_client_times_json_add(json, &sum.counts.times);
     for (size_t i = 0; i < MONITOR_ERROR_COUNT; i++)
-        json_object_set_new(json, error_names[i].field,
-                            admin_json_number(true, sum.counts.errors[i]));
+        ADMIN_JSON_SET(json, error_names[i].field, admin_json_number(true, sum.counts.errors[i]));
     return json;
 }
 
 json_t *admin_clients_json(const struct admin_status *status, const struct admin_routers *routers)
 {
-    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
     json_t *list = json_array();
     for (size_t i = 0; i < routers->count; i++) {
         const Torc__Wire__ClientReport *report = report_of(&routers->list[i]);
@@ -185,48 +182,44 @@ json_t *admin_clients_json(const struct admin_status *status, const struct admin
             continue;
         admin_client_sum_add(&sum, &recent);
         json_t *json = sum_json(sum);
-        json_object_set_new(json, "instance",
-                            json_string(admin_router_instance(&routers->list[i], instance)));
+        ADMIN_JSON_SET(json, "instance", admin_router_instance(&routers->list[i]).text);
         json_array_append_new(list, json);
     }
-    return json_pack("{s:o, s:o, s:o}", "routers",
-                     sum_json(recent_sum(status, routers, ADMIN_CLIENTS_OF_ROUTERS)), "libtorc",
-                     sum_json(recent_sum(status, routers, ADMIN_CLIENTS_OF_LIBTORC)), "by_router",
-                     list);
+    return ADMIN_JSON("routers", sum_json(recent_sum(status, routers, ADMIN_CLIENTS_OF_ROUTERS)),
+                      "libtorc", sum_json(recent_sum(status, routers, ADMIN_CLIENTS_OF_LIBTORC)),
+                      "by_router", list);
 }
 
 static void time_add(char text[ADMIN_CLIENTS_TEXT_SIZE], const char *before, double us)
 {
-    admin_text_add(text, ADMIN_CLIENTS_TEXT_SIZE, "%s %.*f %s", before, us < 1e4 || us >= 1e6,
-                   us < 1e6 ? us / 1e3 : us / 1e6, us < 1e6 ? "ms" : "s");
+    admin_append(text, ADMIN_CLIENTS_TEXT_SIZE, "%s %.*f %s", before, us < 1e4 || us >= 1e6,
+                 us < 1e6 ? us / 1e3 : us / 1e6, us < 1e6 ? "ms" : "s");
 }
 
-const char *admin_clients_text(const struct admin_status *status,
-                               const struct admin_routers *routers, enum admin_client_kind kind,
-                               char text[ADMIN_CLIENTS_TEXT_SIZE])
+struct admin_text admin_clients_text(const struct admin_status *status,
+                                     const struct admin_routers *routers,
+                                     enum admin_client_kind kind)
 {
+    struct admin_text text = {""};
     enum { SIZE = ADMIN_CLIENTS_TEXT_SIZE };
     const struct admin_client_sum sum = recent_sum(status, routers, kind);
     const struct monitor_client_counts *counts = &sum.counts;
-    char number[ADMIN_NUMBER_SIZE];
     size_t named = 0;
     if (times_count(&counts->times) == 0 && admin_client_failures(counts) == 0)
-        return NULL;
-    text[0] = '\0';
+        return admin_text("");
     if (kind == ADMIN_CLIENTS_OF_LIBTORC) /* The row of the routers has their rate. */
-        admin_text_add(text, SIZE, "%s calls/s; ",
-                       admin_count(rounded(sum.commands_per_s), number));
+        admin_text_add(&text, "%s calls/s; ", admin_count(rounded(sum.commands_per_s)).text);
     if (times_count(&counts->times) > 0) {
-        time_add(text, "mean", mean_us(&counts->times));
-        time_add(text, ", p99", p99_us(&counts->times));
-        admin_text_add(text, SIZE, "; ");
+        time_add(text.text, "mean", mean_us(&counts->times));
+        time_add(text.text, ", p99", p99_us(&counts->times));
+        admin_text_add(&text, "; ");
     }
     for (size_t i = 0; i < MONITOR_ERROR_COUNT; i++) {
         if (counts->errors[i] > 0)
-            admin_text_add(text, SIZE, "%s%s %s", named++ == 0 ? "errors: " : ", ",
-                           admin_count(counts->errors[i], number), error_names[i].word);
+            admin_text_add(&text, "%s%s %s", named++ == 0 ? "errors: " : ", ",
+                           admin_count(counts->errors[i]).text, error_names[i].word);
     }
-    admin_text_add(text, SIZE, "%s in the last %s s", named == 0 ? "no errors" : "",
-                   admin_count(rounded((double)counts->span_ms / 1000), number));
+    admin_text_add(&text, "%s in the last %s s", named == 0 ? "no errors" : "",
+                   admin_count(rounded((double)counts->span_ms / 1000)).text);
     return text;
 }

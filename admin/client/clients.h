@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/routers.h"
 #include "lib/monitor/clients.h"
 
@@ -40,11 +41,11 @@ void admin_client_times_json_add(json_t *object, const struct monitor_histogram 
 json_t *admin_clients_json(const struct admin_status *status, const struct admin_routers *routers);
 
 enum { ADMIN_CLIENTS_TEXT_SIZE = 512 };
-/* Writes such as "mean 1.2 ms, p99 9.4 ms; 3 TIMEOUT in the last 15 s", and returns `text`. NULL: no client of this
+/* Returns such as "mean 1.2 ms, p99 9.4 ms; 3 TIMEOUT in the last 15 s". Empty: no client of this
  * kind has sent a command lately. */
-const char *admin_clients_text(const struct admin_status *status,
-                               const struct admin_routers *routers, enum admin_client_kind kind,
-                               char text[ADMIN_CLIENTS_TEXT_SIZE]);
+struct admin_text admin_clients_text(const struct admin_status *status,
+                                     const struct admin_routers *routers,
+                                     enum admin_client_kind kind);
 
 #define ADMIN_CLIENTS_JSON_HELP                                                                    \
     "  clients     what clients have got in the last 10 to 20 s: routers and libtorc (each null\n" \

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 #include "lib/base/hex.h"
@@ -40,58 +41,47 @@ uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index)
     return dev->new_ids[index] != 0 ? dev->new_ids[index] : (uint32_t)index + 1;
 }
 
-const char *admin_dev_name(const struct admin_dev *dev, size_t index,
-                           char buffer[ADMIN_DEV_NAME_SIZE])
+struct admin_text admin_dev_name(const struct admin_dev *dev, size_t index)
 {
     TORC_ASSERT(index < admin_dev_process_count(dev));
     if (index >= dev->node_count)
-        (void)snprintf(buffer, ADMIN_DEV_NAME_SIZE, admin_dev_is_router(dev, index) ? "r1" : "h1");
-    else
-        snprintf(buffer, ADMIN_DEV_NAME_SIZE, "s%u", (unsigned)(index + 1) % 1000);
-    return buffer;
+        return admin_text(admin_dev_is_router(dev, index) ? "r1" : "h1");
+    return admin_text("s%u", (unsigned)(index + 1) % 1000);
 }
 
 size_t admin_dev_find(const struct admin_dev *dev, const char *name)
 {
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char own[ADMIN_DEV_NAME_SIZE];
-        if (strcmp(admin_dev_name(dev, i, own), name) == 0)
+        if (strcmp(admin_dev_name(dev, i).text, name) == 0)
             return i;
     }
     return SIZE_MAX;
 }
 
-const char *admin_dev_address(const struct admin_dev *dev, size_t index,
-                              char buffer[ADMIN_DEV_ADDRESS_SIZE])
+struct admin_text admin_dev_address(const struct admin_dev *dev, size_t index)
 {
     TORC_ASSERT(index < dev->node_count);
-    snprintf(buffer, ADMIN_DEV_ADDRESS_SIZE, "tcp://127.0.0.1:%u",
-             (unsigned)dev->port + 1 + (unsigned)index);
-    return buffer;
+    return admin_text("tcp://127.0.0.1:%u", (unsigned)dev->port + 1 + (unsigned)index);
 }
 
-const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
-                           char buffer[ADMIN_DEV_NAME_SIZE])
+struct admin_text admin_dev_zone(const struct admin_dev *dev, size_t index)
 {
     if (dev->zone_count == 0 || index >= dev->node_count)
-        return NULL;
-    (void)snprintf(buffer, ADMIN_DEV_NAME_SIZE, "z%u", (uint8_t)(index % dev->zone_count + 1));
-    return buffer;
+        return admin_text("");
+    return admin_text("z%u", (uint8_t)(index % dev->zone_count + 1));
 }
 
-void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buffer[PATH_MAX])
+struct admin_text admin_dev_file_path(const struct admin_dev *dev, const char *name)
 {
-    int size = snprintf(buffer, PATH_MAX, "%s/%s", dev->dir, name);
-    TORC_ASSERT(size < PATH_MAX); /* admin_dev_load leaves room for these names. */
+    const struct admin_text path = admin_path(dev->dir, name);
+    TORC_ASSERT(path.text[0] != '\0'); /* admin_dev_load leaves room for these names. */
+    return path;
 }
 
-void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
-                    char buffer[PATH_MAX])
+struct admin_text admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix)
 {
-    char name[ADMIN_DEV_NAME_SIZE];
-    int size =
-        snprintf(buffer, PATH_MAX, "%s/%s%s", dev->dir, admin_dev_name(dev, index, name), suffix);
-    TORC_ASSERT(size < PATH_MAX); /* admin_dev_load leaves room for these names. */
+    return admin_dev_file_path(dev,
+                               admin_text("%s%s", admin_dev_name(dev, index).text, suffix).text);
 }
 
 uint32_t admin_dev_replica_count(const struct admin_dev *dev)
@@ -103,16 +93,16 @@ uint32_t admin_dev_replica_count(const struct admin_dev *dev)
 
 int admin_dev_store_json(const struct admin_dev *dev, const char *name, json_t *json, bool synced)
 {
-    char path[PATH_MAX], *text = json_dumps(json, JSON_INDENT(2));
-    admin_dev_file_path(dev, name, path);
+    char *text = json_dumps(json, JSON_INDENT(2));
+    struct admin_text path = admin_dev_file_path(dev, name);
     if (text == NULL)
-        return admin_fail("%s cannot be written: a text in it is not UTF-8", path);
+        return admin_fail("%s cannot be written: a text in it is not UTF-8", path.text);
     const struct base_whole_file file = {
-        .path = path, .mode = 0644, .draft_ending = ".new", .is_volatile = !synced};
+        .path = path.text, .mode = 0644, .draft_ending = ".new", .is_volatile = !synced};
     const struct base_bytes bytes = base_bytes_text(text);
     int code = base_whole_file_write(&file, &bytes, 1) == BASE_WHOLE_FILE_WRITTEN
                    ? 0
-                   : admin_fail("%s cannot be written: %s", path, strerror(errno));
+                   : admin_fail("%s cannot be written: %s", path.text, strerror(errno));
     free(text);
     return code;
 }
@@ -121,25 +111,22 @@ int admin_dev_store(const struct admin_dev *dev)
 {
     json_t *nodes = json_array();
     for (uint32_t i = 0; i < dev->node_count; i++)
-        json_array_append_new(nodes, json_pack("{s:i, s:s}", "node", (int)admin_dev_node_id(dev, i),
-                                               "storage", dev->storage[i]));
-    json_t *json =
-        json_pack("{s:i, s:s, s:s, s:i, s:i, s:i, s:s, s:s, s:o}", "version", DEV_FILE_VERSION,
-                  "phase", phase_names[dev->phase], "cluster", dev->cluster, "port", (int)dev->port,
-                  "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "consensus",
-                  admin_consensus_name(dev->protocols.consensus), "commit",
-                  admin_commit_name(dev->protocols.commit), "nodes", nodes);
+        ADMIN_JSON_APPEND(nodes, "node", admin_dev_node_id(dev, i), "storage", dev->storage[i]);
+    json_t *json = ADMIN_JSON("version", json_integer(DEV_FILE_VERSION), "phase",
+                              phase_names[dev->phase], "cluster", dev->cluster, "port", dev->port,
+                              "shards", dev->shard_count, "lease_ms", dev->lease_ms, "consensus",
+                              admin_consensus_name(dev->protocols.consensus), "commit",
+                              admin_commit_name(dev->protocols.commit), "nodes", nodes);
     if (dev->zone_count > 0)
-        json_object_set_new(json, "zones", json_integer(dev->zone_count));
+        ADMIN_JSON_SET(json, "zones", dev->zone_count);
     if (dev->added_count > 0) {
-        json_object_set_new(json, "added", json_integer(dev->added_count));
-        json_object_set_new(json, "joining", json_integer(dev->joining_count));
+        ADMIN_JSON_SET(json, "added", dev->added_count, "joining", dev->joining_count);
     }
     if (dev->history)
-        json_object_set_new(json, "history", json_true());
+        ADMIN_JSON_SET(json, "history", json_true());
     if (dev->secure) {
-        json_object_set_new(json, "version", json_integer(DEV_FILE_VERSION_SECURE));
-        json_object_set_new(json, "secure", json_true());
+        ADMIN_JSON_SET(json, "version", json_integer(DEV_FILE_VERSION_SECURE), "secure",
+                       json_true());
     }
     int code = admin_dev_store_json(dev, "cluster.json", json, true);
     json_decref(json);
@@ -163,8 +150,8 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
                     &shards, "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit,
                     "nodes", &nodes, "zones", &zones, "added", &added, "joining", &joining) != 0)
         return "a field is missing or of another type";
-    dev->secure = json_is_true(json_object_get(json, "secure"));
-    dev->history = json_is_true(json_object_get(json, "history"));
+    dev->secure = admin_json_get_truth(json, "secure");
+    dev->history = admin_json_get_truth(json, "history");
     if (version != (dev->secure ? DEV_FILE_VERSION_SECURE : DEV_FILE_VERSION))
         return "it was written by another version";
     size_t node_count = json_array_size(nodes);
@@ -198,7 +185,7 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
             !(is_id(storage) || (dev->phase == ADMIN_DEV_FORMATTING && storage[0] == '\0')))
             return "a node's storage id does not have 32 hexadecimal digits (0-9, a-f)";
         memcpy(dev->storage[i], storage, strlen(storage) + 1);
-        json_int_t id = json_integer_value(json_object_get(json_array_get(nodes, i), "node"));
+        json_int_t id = admin_json_get_number(json_array_get(nodes, i), "node");
         if (id < 0 || id > INT_MAX)
             return "a node's number is out of range";
         dev->new_ids[i] = (size_t)id == i + 1 ? 0 : (uint32_t)id;
@@ -235,17 +222,16 @@ static bool dir_absolute(const char *dir, char ret_path[PATH_MAX])
 
 enum admin_dev_found admin_dev_load(const char *dir, struct admin_dev *ret_dev)
 {
-    char path[PATH_MAX];
     json_error_t error;
     memset(ret_dev, 0, sizeof(*ret_dev));
     if (!dir_absolute(dir, ret_dev->dir)) {
         admin_fail("--dir %s: the path is too long", dir);
         return ADMIN_DEV_FOREIGN;
     }
-    admin_dev_file_path(ret_dev, "cluster.json", path);
-    if (access(path, F_OK) != 0) {
+    struct admin_text path = admin_dev_file_path(ret_dev, "cluster.json");
+    if (access(path.text, F_OK) != 0) {
         if (errno == EACCES) {
-            admin_fail("%s: %s; use the account that made the cluster", path, strerror(errno));
+            admin_fail("%s: %s; use the account that made the cluster", path.text, strerror(errno));
             return ADMIN_DEV_FOREIGN;
         }
         if (dir_empty(ret_dev->dir))
@@ -255,15 +241,15 @@ enum admin_dev_found admin_dev_load(const char *dir, struct admin_dev *ret_dev)
                    ret_dev->dir);
         return ADMIN_DEV_FOREIGN;
     }
-    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
+    json_t *json = json_load_file(path.text, JSON_REJECT_DUPLICATES, &error);
     if (json == NULL) {
-        admin_fail("%s:%d:%d: %s", path, error.line, error.column, error.text);
+        admin_fail("%s:%d:%d: %s", path.text, error.line, error.column, error.text);
         return ADMIN_DEV_FOREIGN;
     }
     const char *flaw = dev_read(json, ret_dev);
     json_decref(json);
     if (flaw != NULL) {
-        admin_fail("%s is not a dev cluster's file: %s", path, flaw);
+        admin_fail("%s is not a dev cluster's file: %s", path.text, flaw);
         return ADMIN_DEV_FOREIGN;
     }
     return ADMIN_DEV_FOUND;

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "admin/cli/protocols.h"
+#include "admin/cli/text.h"
 
 enum {
     ADMIN_DEV_NODES_MAX = 16,
@@ -57,10 +58,9 @@ struct admin_dev {
 
 enum { ADMIN_DEV_NAME_SIZE = 8, ADMIN_DEV_ADDRESS_SIZE = 40 };
 
-/* Writes the name of a process into buffer, and returns buffer: "s1" and so on for a node, "r1" for
+/* Returns the name of a process: "s1" and so on for a node, "r1" for
  * the router, "h1" for the recorder. */
-const char *admin_dev_name(const struct admin_dev *dev, size_t index,
-                           char buffer[ADMIN_DEV_NAME_SIZE]);
+struct admin_text admin_dev_name(const struct admin_dev *dev, size_t index);
 /* Returns the index of the process with this name, or SIZE_MAX if there is none. */
 size_t admin_dev_find(const struct admin_dev *dev, const char *name);
 /* Returns the number of processes: all nodes, the router, and perhaps the recorder, in this order. */
@@ -68,17 +68,14 @@ size_t admin_dev_process_count(const struct admin_dev *dev);
 bool admin_dev_is_router(const struct admin_dev *dev, size_t index);
 bool admin_dev_is_recorder(const struct admin_dev *dev, size_t index);
 uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index);
-/* Writes the address of a node, such as "tcp://127.0.0.1:7380". Returns buffer. */
-const char *admin_dev_address(const struct admin_dev *dev, size_t index,
-                              char buffer[ADMIN_DEV_ADDRESS_SIZE]);
-/* Writes the zone of a node, "z1" and so on, and returns buffer. The nodes take the zones in turn. Returns NULL
+/* Returns the address of a node, such as "tcp://127.0.0.1:7380". */
+struct admin_text admin_dev_address(const struct admin_dev *dev, size_t index);
+/* Returns the zone of a node, "z1" and so on. The nodes take the zones in turn. The text is empty
  * for other processes, and in a cluster without zones. */
-const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
-                           char buffer[ADMIN_DEV_NAME_SIZE]);
-/* Writes the path DIR/NAME and the suffix, such as ".log", ".yaml", "/superblock.0", or "" for the data directory. */
-void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
-                    char buffer[PATH_MAX]);
-void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buffer[PATH_MAX]);
+struct admin_text admin_dev_zone(const struct admin_dev *dev, size_t index);
+/* Returns the path DIR/NAME and the suffix, such as ".log", ".yaml", "/superblock.0", or "" for the data directory. */
+struct admin_text admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix);
+struct admin_text admin_dev_file_path(const struct admin_dev *dev, const char *name);
 /* Returns the number of replicas of each group: 3, or 1 if the cluster was made with fewer than 3 nodes. */
 uint32_t admin_dev_replica_count(const struct admin_dev *dev);
 

@@ -44,7 +44,7 @@ static int insert(struct admin_discovery *discovery, size_t at, const char *addr
     struct admin_found *found = &discovery->found[at];
     memmove(found + 1, found, (discovery->count++ - at) * sizeof(*found));
     *found = (struct admin_found){.is_named = is_named};
-    snprintf(found->reached, sizeof(found->reached), "%s", address);
+    ADMIN_STORE(found->reached, "%s", address);
     return 0;
 }
 
@@ -93,9 +93,9 @@ static const char *describe(struct admin_caller *caller, struct admin_found *fou
         return "reports a host, a zone or an address that is not valid";
     node->id = reply->node;
     memcpy(node->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
-    snprintf(node->address, sizeof(node->address), "%s", address);
-    snprintf(node->host, sizeof(node->host), "%s", reply->host);
-    snprintf(node->zone, sizeof(node->zone), "%s", reply->zone);
+    ADMIN_STORE(node->address, "%s", address);
+    ADMIN_STORE(node->host, "%s", reply->host);
+    ADMIN_STORE(node->zone, "%s", reply->zone);
     if (reply->initialised || strcmp(address, found->reached) == 0)
         return NULL;
     /* A wrong address must not get into the map. */

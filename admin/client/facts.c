@@ -101,9 +101,8 @@ void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage
         shard->bytes = is_sized ? size->bytes : 0;
         shard->leader = leader == NULL ? 0 : leader->node;
         shard->stays = leader == NULL;
-        size_t at;
         const Torc__Wire__ReplicaStatus *leading =
-            admin_status_leader(&view->status, group->id, &at);
+            admin_status_leader(&view->status, group->id).replica;
         for (uint32_t i = 0; i < group->replica_count; i++) {
             bool is_unfit = admin_facts_obstacle(view, &group->replicas[i]) != NULL ||
                             admin_lag_of(leading, group->replicas[i].id).is_behind ||

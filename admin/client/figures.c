@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 
 /* The list has a spare element, which takes the vnodes of an owner that the map lacks. */
@@ -58,20 +60,20 @@ static struct admin_figure vnode_figure(const struct cluster_vnode_usage *told, 
  * During a rebalance, some vnode of a shard is nearly always on its way or has just come. So a shard's sum counts
  * as known as soon as its own leader knows one vnode. A shard without vnodes has nothing.
  */
-static void vnodes_add(const struct admin_ring_usage *usage, const Torc__Wire__Ring *ring,
+static void vnodes_add(const struct admin_ring_usage *usage, const struct cluster_map *map,
                        struct admin_figures *figures)
 {
     static const struct cluster_vnode_usage untold;
-    for (size_t v = 0; v < ring->n_owners; v++) {
-        struct admin_figure *shard = &figures->shards[position_of(figures, ring->owners[v])];
+    for (size_t v = 0; v < admin_map_vnode_count(map); v++) {
+        struct admin_figure *shard = &figures->shards[position_of(figures, map->owners[v])];
         shard->knows_bytes = shard->knows_load = false;
     }
-    for (uint32_t v = 0; v < ring->n_owners; v++) {
+    for (uint32_t v = 0; v < admin_map_vnode_count(map); v++) {
         const struct cluster_vnode_usage *told =
-            usage->vnode_count == ring->n_owners ? &usage->vnodes[v] : &untold;
-        struct admin_figure *shard = &figures->shards[position_of(figures, ring->owners[v])];
+            usage->vnode_count == admin_map_vnode_count(map) ? &usage->vnodes[v] : &untold;
+        struct admin_figure *shard = &figures->shards[position_of(figures, map->owners[v])];
         struct admin_figure *vnode = &figures->vnodes[v];
-        *vnode = vnode_figure(told, v, ring->owners[v]);
+        *vnode = vnode_figure(told, v, map->owners[v]);
         ring_usage_add(&shard->usage, &vnode->usage);
         ring_usage_add(&figures->total, &vnode->usage);
         shard->knows_bytes |= vnode->knows_bytes && told->group == shard->shard;
@@ -80,63 +82,53 @@ static void vnodes_add(const struct admin_ring_usage *usage, const Torc__Wire__R
     }
 }
 
-static uint32_t weight_of(const Torc__Wire__Map *map, uint32_t shard)
-{
-    const Torc__Wire__BalanceChoice *choice =
-        map->balancing == NULL ? NULL : map->balancing->choice;
-    for (size_t i = 0; choice != NULL && i < choice->n_groups && i < choice->n_weights; i++) {
-        if (choice->groups[i] == shard)
-            return choice->weights[i];
-    }
-    return 1;
-}
-
 static double ratio_of(bool is_known, uint64_t amount, uint64_t total, double part)
 {
     return is_known && total > 0 && part > 0 ? (double)amount / (double)total / part : -1;
 }
 
-static void ratios_add(const Torc__Wire__Map *map, struct admin_figures *figures)
+static void ratios_add(const struct cluster_map *map, struct admin_figures *figures)
 {
     bool knows_bytes = true, knows_load = true;
     uint64_t weights = 0;
     for (size_t i = 0; i < figures->shard_count; i++) {
         knows_bytes &= figures->shards[i].knows_bytes;
         knows_load &= figures->shards[i].knows_load;
-        weights += weight_of(map, figures->shards[i].shard);
+        weights += cluster_map_weight(&map->groups[i + 1]);
     }
     for (size_t i = 0; i < figures->shard_count; i++) {
         struct admin_figure *shard = &figures->shards[i];
-        double part = weights == 0 ? 0 : weight_of(map, shard->shard) / (double)weights;
+        double part = weights == 0 ? 0 : cluster_map_weight(&map->groups[i + 1]) / (double)weights;
         shard->size_ratio = ratio_of(knows_bytes, shard->usage.bytes, figures->total.bytes, part);
         shard->load_ratio = ratio_of(knows_load, ring_usage_load(&shard->usage),
                                      ring_usage_load(&figures->total), part);
     }
 }
 
-void admin_figures_make(const struct admin_ring_usage *usage, const Torc__Wire__Map *map,
+void admin_figures_make(const struct admin_ring_usage *usage, const struct cluster_map *map,
                         struct admin_figures *ret_figures)
 {
-    *ret_figures = (struct admin_figures){.vnodes = list_new(map->ring->n_owners),
-                                          .shards = list_new(map->n_groups),
-                                          .vnode_count = map->ring->n_owners};
-    for (size_t i = 0; i < map->n_groups; i++) {
-        if (map->groups[i]->id != 0)
+    *ret_figures = (struct admin_figures){.vnodes = list_new(admin_map_vnode_count(map)),
+                                          .shards = list_new(map->group_count),
+                                          .vnode_count = admin_map_vnode_count(map)};
+    for (size_t i = 0; i < map->group_count; i++) {
+        if (map->groups[i].id != 0)
             ret_figures->shards[ret_figures->shard_count++] =
-                (struct admin_figure){.shard = map->groups[i]->id,
+                (struct admin_figure){.shard = map->groups[i].id,
                                       .vnode = ADMIN_FIGURE_SHARD,
                                       .knows_bytes = true,
                                       .knows_load = true};
     }
-    vnodes_add(usage, map->ring, ret_figures);
+    vnodes_add(usage, map, ret_figures);
     ratios_add(map, ret_figures);
-    snprintf(ret_figures->missing, sizeof(ret_figures->missing), "%s",
-             usage->vnode_count != map->ring->n_owners ? "no node with the cluster map answers"
-             : usage->why_no_bytes[0] != '\0'          ? usage->why_no_bytes
-                                                       : usage->why_no_load);
+    ADMIN_STORE(ret_figures->missing, "%s",
+                usage->vnode_count != admin_map_vnode_count(map)
+                    ? "no node with the cluster map answers"
+                : usage->why_no_bytes[0] != '\0' ? usage->why_no_bytes
+                                                 : usage->why_no_load);
 }
 
-void admin_figures_ask(const struct admin_status *status, const Torc__Wire__Map *map,
+void admin_figures_ask(const struct admin_status *status, const struct cluster_map *map,
                        struct admin_figures *ret_figures)
 {
     struct admin_ring_usage usage = {0};

@@ -9,6 +9,7 @@
 
 #include "admin/client/usage.h"
 #include "ring/cluster/balancing.h"
+#include "ring/cluster/map.h"
 
 #define ADMIN_FIGURE_SHARD UINT32_MAX
 
@@ -32,10 +33,10 @@ struct admin_figures {
 };
 
 /* `usage` may be all zero. The caller frees the result. */
-void admin_figures_make(const struct admin_ring_usage *usage, const Torc__Wire__Map *map,
+void admin_figures_make(const struct admin_ring_usage *usage, const struct cluster_map *map,
                         struct admin_figures *ret_figures);
 /* Asks the leaders among the nodes of `status` first. */
-void admin_figures_ask(const struct admin_status *status, const Torc__Wire__Map *map,
+void admin_figures_ask(const struct admin_status *status, const struct cluster_map *map,
                        struct admin_figures *ret_figures);
 void admin_figures_free(struct admin_figures *figures);
 

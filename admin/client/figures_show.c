@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/table.h"
 
 /* ---- JSON ---- */
 
@@ -39,10 +40,10 @@ json_t *admin_figure_json(const struct admin_figure *figure)
 {
     json_t *json = json_object();
     for (size_t field = 0; field < FIELDS; field++)
-        json_object_set_new(json, field_names[field], field_json(figure, field));
+        ADMIN_JSON_SET(json, field_names[field], field_json(figure, field));
     if (figure->vnode == ADMIN_FIGURE_SHARD) {
-        json_object_set_new(json, "size_ratio", ratio_json(figure->size_ratio));
-        json_object_set_new(json, "load_ratio", ratio_json(figure->load_ratio));
+        ADMIN_JSON_SET(json, "size_ratio", ratio_json(figure->size_ratio), "load_ratio",
+                       ratio_json(figure->load_ratio));
     }
     return json;
 }
@@ -56,64 +57,60 @@ json_t *admin_figures_columns_json(const struct admin_figures *figures)
         json_t *column = json_array();
         for (size_t v = 0; v < figures->vnode_count; v++)
             json_array_append_new(column, field_json(&figures->vnodes[v], field));
-        json_object_set_new(json, field_names[field], column);
+        ADMIN_JSON_SET(json, field_names[field], column);
     }
     return json;
 }
 
 /* ---- Tables ---- */
 
-#define SIZE_COLUMNS "%-23s  %10s  %6s"
-#define LOAD_COLUMNS "  %9s  %6s  %9s  %9s  %10s  %10s\n"
-
-const char *admin_figure_rate(uint64_t per_minute, char buffer[ADMIN_NUMBER_SIZE])
+struct admin_text admin_figure_rate(uint64_t per_minute)
 {
     if (per_minute == 0 || per_minute >= 10 * 60)
-        return admin_count((per_minute + 30) / 60, buffer);
-    snprintf(buffer, ADMIN_NUMBER_SIZE, per_minute < 6 ? "%.2f" : "%.1f", (double)per_minute / 60);
-    return buffer;
+        return admin_count((per_minute + 30) / 60);
+    return admin_text(per_minute < 6 ? "%.2f" : "%.1f", (double)per_minute / 60);
 }
 
-static const char *percent(uint64_t part, uint64_t whole, char buffer[ADMIN_NUMBER_SIZE])
+static struct admin_text percent(uint64_t part, uint64_t whole)
 {
-    snprintf(buffer, ADMIN_NUMBER_SIZE, "%.1f%%",
-             whole == 0 ? 0 : 100 * (double)part / (double)whole);
-    return buffer;
+    return admin_text("%.1f%%", whole == 0 ? 0 : 100 * (double)part / (double)whole);
 }
 
-static void row_print(const struct admin_figure *figure, const struct ring_usage *total, FILE *out)
+static void row_add(const struct admin_figure *figure, const struct ring_usage *total,
+                    struct admin_table *table)
 {
-    char name[2 * ADMIN_NUMBER_SIZE], texts[6][ADMIN_NUMBER_SIZE];
     const struct ring_traffic *traffic = &figure->usage.traffic;
     uint64_t load = ring_usage_load(&figure->usage);
     if (figure->vnode == ADMIN_FIGURE_SHARD)
-        snprintf(name, sizeof(name), "shard %u", figure->shard);
+        admin_table_row(table, "shard %u", figure->shard);
     else
-        snprintf(name, sizeof(name), "vnode %u of shard %u", figure->vnode, figure->shard);
+        admin_table_row(table, "vnode %u of shard %u", figure->vnode, figure->shard);
     if (figure->knows_bytes)
-        fprintf(out, SIZE_COLUMNS, name, admin_bytes(figure->usage.bytes, texts[0]),
-                percent(figure->usage.bytes, total->bytes, texts[1]));
+        admin_table_add(table, "\t%s\t%s", admin_bytes(figure->usage.bytes).text,
+                        percent(figure->usage.bytes, total->bytes).text);
     else
-        fprintf(out, SIZE_COLUMNS, name, "-", "-");
+        admin_table_add(table, "\t-\t-");
     if (figure->knows_load)
-        fprintf(out, LOAD_COLUMNS, admin_figure_rate(load, texts[0]),
-                percent(load, ring_usage_load(total), texts[1]),
-                admin_figure_rate(traffic->reads, texts[2]),
-                admin_figure_rate(traffic->writes, texts[3]),
-                admin_bytes(traffic->read_bytes / 60, texts[4]),
-                admin_bytes(traffic->written_bytes / 60, texts[5]));
+        admin_table_add(
+            table, "\t%s\t%s\t%s\t%s\t%s\t%s", admin_figure_rate(load).text,
+            percent(load, ring_usage_load(total)).text, admin_figure_rate(traffic->reads).text,
+            admin_figure_rate(traffic->writes).text, admin_bytes(traffic->read_bytes / 60).text,
+            admin_bytes(traffic->written_bytes / 60).text);
     else
-        fprintf(out, LOAD_COLUMNS, "-", "-", "-", "-", "-", "-");
+        admin_table_add(table, "\t-\t-\t-\t-\t-\t-");
 }
 
 void admin_figures_print(const struct admin_figures *figures, const char *title,
                          const struct admin_figure *list, size_t count, FILE *out)
 {
-    if (count > 0)
-        fprintf(out, "\n" SIZE_COLUMNS LOAD_COLUMNS, title, "data", "share", "load/s", "share",
-                "reads/s", "writes/s", "read/s", "written/s");
+    struct admin_table table = admin_table(title);
+    admin_table_add(&table,
+                    "\t>data\t>share\t>load/s\t>share\t>reads/s\t>writes/s\t>read/s\t>written/s");
     for (size_t i = 0; i < count; i++)
-        row_print(&list[i], &figures->total, out);
+        row_add(&list[i], &figures->total, &table);
+    if (count > 0)
+        fputc('\n', out);
+    admin_table_print(&table, out);
 }
 
 void admin_figures_print_top(const struct admin_figures *figures, const char *title,

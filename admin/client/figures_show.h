@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/figures.h"
 
 /* For --help, below the line that names the field. */
@@ -35,7 +36,7 @@ void admin_figures_print_top(const struct admin_figures *figures, const char *ti
 /* Says after an empty line why figures are unknown, if any are. */
 void admin_figures_print_missing(const struct admin_figures *figures, FILE *out);
 
-/* Writes a rate per minute as one per second, "1,234" or "0.3", and returns the buffer. */
-const char *admin_figure_rate(uint64_t per_minute, char buffer[ADMIN_NUMBER_SIZE]);
+/* Returns a rate per minute as one per second, "1,234" or "0.3". */
+struct admin_text admin_figure_rate(uint64_t per_minute);
 
 #endif /* TORC_ADMIN_CLIENT_FIGURES_SHOW_H */

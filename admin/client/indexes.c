@@ -1,10 +1,12 @@
 #include "admin/client/indexes.h"
 
+#include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "lib/base/hex.h"
 
 /* ---- Progress ---- */
 
-static void shard_add(struct admin_indexes *indexes, const Torc__Wire__Map *map,
+static void shard_add(struct admin_indexes *indexes, const struct cluster_map *map,
                       const Torc__Wire__ReplicaStatus *replica)
 {
     indexes->shard_count++;
@@ -21,14 +23,13 @@ static void shard_add(struct admin_indexes *indexes, const Torc__Wire__Map *map,
 
 void admin_indexes_of(const struct admin_status *status, struct admin_indexes *ret_indexes)
 {
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     *ret_indexes = (struct admin_indexes){0};
-    if (map == NULL || map->indexes_version == 0 ||
-        !wire_indexes_read(base_bytes_of(map->indexes.data, map->indexes.len),
-                           &ret_indexes->definitions))
+    if (map == NULL || map->indexes_version == 0)
         return;
-    for (size_t i = 1; i < map->n_groups; i++)
-        shard_add(ret_indexes, map, admin_status_size(status, map->groups[i]->id));
+    ret_indexes->definitions = map->indexes;
+    for (size_t i = 1; i < map->group_count; i++)
+        shard_add(ret_indexes, map, admin_status_size(status, map->groups[i].id));
 }
 
 bool admin_index_is_ready(const struct admin_indexes *indexes, uint32_t at)
@@ -48,27 +49,24 @@ void admin_indexes_json_add(json_t *json, const struct admin_indexes *indexes)
     json_t *list = json_array();
     for (uint32_t i = 0; i < indexes->definitions.count; i++) {
         json_t *index = admin_index_json(&indexes->definitions.list[i]);
-        json_object_set_new(index, "ready", json_boolean(admin_index_is_ready(indexes, i)));
-        json_object_set_new(index, "filled_percent", json_integer(admin_index_percent(indexes, i)));
+        ADMIN_JSON_SET(index, "ready", admin_index_is_ready(indexes, i), "filled_percent",
+                       admin_index_percent(indexes, i));
         json_array_append_new(list, index);
     }
-    json_object_set_new(json, "indexes", list);
-    json_object_set_new(json, "index_rows", json_integer((json_int_t)indexes->rows));
-    json_object_set_new(json, "index_removal", json_boolean(indexes->is_removing));
+    ADMIN_JSON_SET(json, "indexes", list, "index_rows", indexes->rows, "index_removal",
+                   indexes->is_removing);
 }
 
 /* ---- Definitions ---- */
 
-const char *admin_prefix_spell(const struct wire_index *index, char text[ADMIN_PREFIX_TEXT_SIZE])
+struct admin_text admin_prefix_spell(const struct wire_index *index)
 {
-    size_t size = 0;
-    text[0] = '\0';
+    struct admin_text text = {""};
     for (size_t i = 0; i < index->prefix_size; i++) {
         uint8_t byte = index->prefix[i];
         bool is_plain =
             byte > ' ' && byte <= '~' && strchr("\\\"'`*?", byte) == NULL && (byte != '-' || i > 0);
-        size += (size_t)snprintf(text + size, ADMIN_PREFIX_TEXT_SIZE - size,
-                                 is_plain ? "%c" : "\\x%02x", byte);
+        admin_text_add(&text, is_plain ? "%c" : "\\x%02x", byte);
     }
     return text;
 }
@@ -94,28 +92,25 @@ const char *admin_prefix_parse(const char *text, struct wire_index *index)
     return NULL;
 }
 
-const char *admin_index_text(const struct wire_index *index, char text[ADMIN_INDEX_TEXT_SIZE])
+struct admin_text admin_index_text(const struct wire_index *index)
 {
-    char prefix[ADMIN_PREFIX_TEXT_SIZE], where[sizeof("database 65535")] = "all databases";
+    char where[sizeof("database 65535")] = "all databases";
     if (index->database != WIRE_INDEX_ALL_DATABASES)
-        (void)snprintf(where, sizeof(where), "database %u", index->database);
-    (void)snprintf(text, ADMIN_INDEX_TEXT_SIZE, "%s%s in %s",
-                   index->prefix_size > 0 ? "prefix " : "all keys",
-                   admin_prefix_spell(index, prefix), where);
-    return text;
+        ADMIN_STORE(where, "database %u", index->database);
+    return admin_text("%s%s in %s", index->prefix_size > 0 ? "prefix " : "all keys",
+                      admin_prefix_spell(index).text, where);
 }
 
 json_t *admin_index_json(const struct wire_index *index)
 {
-    char prefix[ADMIN_PREFIX_TEXT_SIZE];
-    return json_pack("{s:s, s:o}", "prefix", admin_prefix_spell(index, prefix), "database",
-                     index->database == WIRE_INDEX_ALL_DATABASES ? json_null()
-                                                                 : json_integer(index->database));
+    return ADMIN_JSON(
+        "prefix", admin_prefix_spell(index).text, "database",
+        admin_json_number(index->database != WIRE_INDEX_ALL_DATABASES, index->database));
 }
 
 bool admin_index_json_read(const json_t *json, struct wire_index *ret_index)
 {
-    const char *prefix = json_string_value(json_object_get(json, "prefix"));
+    const char *prefix = admin_json_get_text(json, "prefix");
     const json_t *database = json_object_get(json, "database");
     json_int_t number = json_integer_value(database);
     struct wire_index index = {.database = json_is_integer(database) ? (uint16_t)number

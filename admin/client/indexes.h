@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/wire/indexes.h"
 
@@ -39,13 +40,13 @@ uint32_t admin_index_percent(const struct admin_indexes *indexes, uint32_t at);
 /* Sets the fields of ADMIN_INDEXES_JSON_HELP. */
 void admin_indexes_json_add(json_t *json, const struct admin_indexes *indexes);
 
-/* Writes the prefix as `torc-admin index` takes it, and returns the text. It has \xNN for each byte that a terminal,
+/* Returns the prefix as `torc-admin index` takes it. It has \xNN for each byte that a terminal,
  * a shell or the reader might take for something else. */
-const char *admin_prefix_spell(const struct wire_index *index, char text[ADMIN_PREFIX_TEXT_SIZE]);
+struct admin_text admin_prefix_spell(const struct wire_index *index);
 /* Sets the prefix of the index. Returns NULL, or what is wrong with the text (static memory). */
 const char *admin_prefix_parse(const char *text, struct wire_index *index);
-/* Writes "prefix user: in database 2" or the like, and returns the text. */
-const char *admin_index_text(const struct wire_index *index, char text[ADMIN_INDEX_TEXT_SIZE]);
+/* Returns "prefix user: in database 2" or the like. */
+struct admin_text admin_index_text(const struct wire_index *index);
 
 /* An object with the fields prefix and database. */
 json_t *admin_index_json(const struct wire_index *index);

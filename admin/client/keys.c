@@ -1,7 +1,6 @@
 #include "admin/client/keys.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -39,14 +38,14 @@ static int take_profile(const char *profile, struct admin_key_options *given)
     static char key_file[PATH_MAX], cluster_file[PATH_MAX];
     if (profile == NULL || (given->key_file != NULL && given->cluster_file != NULL))
         return 0;
-    snprintf(cluster_file, sizeof(cluster_file), "%s/cluster.yaml", profile);
+    ADMIN_STORE(cluster_file, "%s/cluster.yaml", profile);
     if (access(cluster_file, F_OK) != 0)
         return admin_refuse("%s is no profile: %s: %s; --profile (or TORC_PROFILE) must be the "
                             "directory that `cluster new` made",
                             profile, cluster_file, strerror(errno));
-    snprintf(key_file, sizeof(key_file), "%s/admin.key", profile);
+    ADMIN_STORE(key_file, "%s/admin.key", profile);
     if (needs_cluster_key || access(key_file, F_OK) != 0)
-        snprintf(key_file, sizeof(key_file), "%s/cluster.key", profile);
+        ADMIN_STORE(key_file, "%s/cluster.key", profile);
     given->key_file = given->key_file != NULL ? given->key_file : key_file;
     given->cluster_file = given->cluster_file != NULL ? given->cluster_file : cluster_file;
     return 0;
@@ -55,7 +54,8 @@ static int take_profile(const char *profile, struct admin_key_options *given)
 int admin_keys_load(const char *dev_dir)
 {
     struct admin_key_options given = admin_key_options;
-    char error[NET_KEY_ERROR_SIZE], dev_key[PATH_MAX], dev_cluster[PATH_MAX];
+    char error[NET_KEY_ERROR_SIZE];
+    struct admin_text dev_key, dev_cluster;
     key_path[0] = '\0';
     if (dev_dir != NULL && given.profile != NULL)
         return admin_refuse("--profile and --dir name two clusters; give one of them");
@@ -68,11 +68,11 @@ int admin_keys_load(const char *dev_dir)
         if (take_profile(admin_keys_profile(), &given) != 0)
             return 2;
     } else {
-        snprintf(dev_key, sizeof(dev_key), "%s/keys/cluster.key", dev_dir);
-        snprintf(dev_cluster, sizeof(dev_cluster), "%s/keys/cluster.yaml", dev_dir);
-        if (access(dev_cluster, F_OK) == 0) {
-            given.key_file = given.key_file != NULL ? given.key_file : dev_key;
-            given.cluster_file = given.cluster_file != NULL ? given.cluster_file : dev_cluster;
+        dev_key = admin_text("%s/keys/cluster.key", dev_dir);
+        dev_cluster = admin_text("%s/keys/cluster.yaml", dev_dir);
+        if (access(dev_cluster.text, F_OK) == 0) {
+            given.key_file = given.key_file != NULL ? given.key_file : dev_key.text;
+            given.cluster_file = given.cluster_file != NULL ? given.cluster_file : dev_cluster.text;
         }
     }
     const char *rollout = given.rollout != NULL ? given.rollout : "0";
@@ -87,7 +87,7 @@ int admin_keys_load(const char *dev_dir)
     if (net_keys_load(given.key_file, given.cluster_file, (enum net_rollout)(rollout[0] - '0'),
                       error, &keys) != TORC_OK)
         return admin_refuse("%s", error);
-    snprintf(key_path, sizeof(key_path), "%s", given.key_file);
+    ADMIN_STORE(key_path, "%s", given.key_file);
     return 0;
 }
 

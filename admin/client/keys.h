@@ -15,18 +15,16 @@ struct admin_key_options {
 extern struct admin_key_options admin_key_options; /* The command line fills them in. */
 /* clang-format off */
 #define ADMIN_KEY_OPTIONS                                                                          \
-    {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
-     "the directory that `cluster new` made; it has the cluster file and the keys (TORC_PROFILE)", \
-     &admin_key_options.profile, 0, 0},                                                            \
-    {"--cluster-file", ADMIN_OPTION_CLUSTER, "FILE",                                               \
-     "cluster.yaml of a cluster with keys (TORC_CLUSTER_FILE)",                                    \
-     &admin_key_options.cluster_file, 0, 0},                                                       \
-    {"--key-file", ADMIN_OPTION_CLUSTER, "FILE",                                                   \
-     "an access key, or the cluster key (TORC_KEY_FILE)",                                          \
-     &admin_key_options.key_file, 0, 0},                                                           \
-    {"--key-rollout", ADMIN_OPTION_CLUSTER, "N",                                                   \
-     "1 or 2: also dial without the key (TORC_KEY_ROLLOUT)",                                       \
-     &admin_key_options.rollout, 0, 0}
+    ADMIN_CLUSTER_OPTION("--profile", "DIR",                                                       \
+        "the directory that `cluster new` made; it has the cluster file and the keys (TORC_PROFILE)", \
+        &admin_key_options.profile),                                                               \
+    ADMIN_CLUSTER_OPTION("--cluster-file", "FILE",                                                 \
+        "cluster.yaml of a cluster with keys (TORC_CLUSTER_FILE)",                                 \
+        &admin_key_options.cluster_file),                                                          \
+    ADMIN_CLUSTER_OPTION("--key-file", "FILE",                                                     \
+        "an access key, or the cluster key (TORC_KEY_FILE)", &admin_key_options.key_file),         \
+    ADMIN_CLUSTER_OPTION("--key-rollout", "N",                                                     \
+        "1 or 2: also dial without the key (TORC_KEY_ROLLOUT)", &admin_key_options.rollout)
 /* clang-format on */
 
 /* The directory of --profile or TORC_PROFILE. NULL: there is none. */

@@ -4,12 +4,12 @@
 
 static bool accepts_old;
 
-bool admin_level_is_old(const Torc__Wire__Map *map)
+bool admin_level_is_old(const struct cluster_map *map)
 {
     return map != NULL && map->feature_level < TORC_LEVEL_SERVED;
 }
 
-int admin_level_check(const Torc__Wire__Map *map)
+int admin_level_check(const struct cluster_map *map)
 {
     if (accepts_old || !admin_level_is_old(map))
         return 0;

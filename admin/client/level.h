@@ -12,6 +12,7 @@
 
 #include "lib/base/version.h"
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
 /* The advice for an old cluster. It is part of a format, and takes TORC_LEVEL_SERVED. */
 #define ADMIN_LEVEL_HELP                                                                           \
@@ -21,10 +22,10 @@
     "(docs/run/upgrading.md#clusters-older-than-023)"
 
 /* Whether the map is below TORC_LEVEL_SERVED. NULL is not. */
-bool admin_level_is_old(const Torc__Wire__Map *map);
+bool admin_level_is_old(const struct cluster_map *map);
 
 /* Returns 0, or 1 after it has printed that the map is old, and what to do. `map` may be NULL. */
-int admin_level_check(const Torc__Wire__Map *map);
+int admin_level_check(const struct cluster_map *map);
 
 /* Lets every map pass that check from now on. It is for the commands that get an old cluster raised. */
 void admin_level_accept_old(void);

@@ -1,6 +1,7 @@
 #include "admin/client/look.h"
 
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/client/name_wait.h"
 
 static bool awaits_name(const struct admin_status *status)
@@ -16,14 +17,14 @@ static bool awaits_name(const struct admin_status *status)
 int admin_look(const struct admin_target_options *where, struct admin_target *ret_target,
                struct admin_status *ret_status)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct admin_wait wait = admin_name_wait_begin();
     int code = admin_target_find(where, ret_target);
     if (code == 0)
         code = admin_target_map(ret_target, &map); /* Prints the error if no node has a map. */
     if (code != 0)
         return code;
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     admin_status_discover(ret_target, ret_status);
     /* A node has just given a map, but a busy machine may miss the next question. */
     while (awaits_name(ret_status) && admin_wait_next(&wait)) {
@@ -33,5 +34,5 @@ int admin_look(const struct admin_target_options *where, struct admin_target *re
     if (ret_status->map != NULL)
         return 0;
     admin_status_free(ret_status);
-    return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    return admin_fail(ADMIN_NO_MORE_ANSWERS);
 }

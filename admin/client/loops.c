@@ -1,6 +1,5 @@
 #include "admin/client/loops.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -57,63 +56,58 @@ static bool leads_too_many(const struct admin_status *status, const Torc__Wire__
     return false;
 }
 
-static size_t members_on(const Torc__Wire__Map *map, const char *host)
+static size_t members_on(const struct cluster_map *map, const char *host)
 {
     size_t count = 0;
-    for (size_t i = 0; i < map->n_nodes; i++)
-        count += strcmp(map->nodes[i]->host, host) == 0;
+    for (size_t i = 0; i < map->node_count; i++)
+        count += strcmp(map->nodes[i].host, host) == 0;
     return count;
 }
 
-const char *admin_loop_node_remedy(const struct admin_status *status,
-                                   const struct admin_status_node *node,
-                                   char text[ADMIN_LOOP_REMEDY_SIZE])
+struct admin_text admin_loop_node_remedy(const struct admin_status *status,
+                                         const struct admin_status_node *node)
 {
     const Torc__Wire__StatusReply *reply = node->reply;
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     TORC_ASSERT(reply->pacing->idle_cpus > 0);
     if (reply->pacing->at_cpu_quota)
-        return QUOTA_REMEDY;
+        return admin_text("%s", QUOTA_REMEDY);
     if (map != NULL && leads_too_many(status, reply))
-        return "it leads more shards than its followers, so run `torc-admin leader balance`";
-    if (map == NULL || map->n_nodes >= CLUSTER_MAP_NODES_MAX ||
+        return admin_text(
+            "it leads more shards than its followers, so run `torc-admin leader balance`");
+    if (map == NULL || map->node_count >= CLUSTER_MAP_NODES_MAX ||
         reply->n_host_ports >= ADMIN_SETUP_NODES_MAX)
-        return "look for hot keys with `torc-admin hot`, and run `torc-admin rebalance --by load`";
+        return admin_text(
+            "look for hot keys with `torc-admin hot`, and run `torc-admin rebalance --by load`");
     /* With fewer shards, some nodes lead none, and further nodes would lead none either. */
-    if (map->n_groups <= map->n_nodes) {
-        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
-                       "the cluster has fewer shards than nodes, so run `torc-admin shard add "
-                       "--count %zu` and `torc-admin rebalance`",
-                       map->n_nodes + 1 - map->n_groups);
-        return text;
-    }
+    if (map->group_count <= map->node_count)
+        return admin_text("the cluster has fewer shards than nodes, so run `torc-admin shard add "
+                          "--count %u` and `torc-admin rebalance`",
+                          map->node_count + 1 - map->group_count);
     size_t present = reply->n_host_ports, members = members_on(map, reply->host);
     if (present == 0) /* torc-setup always writes host_ports. */
-        return "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
-               "run `torc-admin grow ADDRESS`";
-    size_t most = base_min(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->n_nodes);
+        return admin_text(
+            "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
+            "run `torc-admin grow ADDRESS`");
+    size_t most =
+        base_min(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->node_count);
     if (members > 0 && members < present)
-        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
-                       "its machine has nodes that have not joined, so run `torc-admin grow %s`",
-                       node->address);
-    else
-        (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
-                       "unless `torc-admin hot` shows a hot key, run `torc-setup --nodes %zu "
-                       "<INVITE` on its machine, and then `torc-admin grow %s`",
-                       wanted_count(present, reply->pacing->idle_cpus, most), node->address);
-    return text;
+        return admin_text("its machine has nodes that have not joined, so run `torc-admin grow %s`",
+                          node->address);
+    return admin_text("unless `torc-admin hot` shows a hot key, run `torc-setup --nodes %zu "
+                      "<INVITE` on its machine, and then `torc-admin grow %s`",
+                      wanted_count(present, reply->pacing->idle_cpus, most), node->address);
 }
 
 /* ---- Routers ---- */
 
-const char *admin_loop_router_remedy(const struct admin_routers *routers,
-                                     const struct admin_router *router,
-                                     char text[ADMIN_LOOP_REMEDY_SIZE])
+struct admin_text admin_loop_router_remedy(const struct admin_routers *routers,
+                                           const struct admin_router *router)
 {
     const Torc__Wire__RouterReport *report = router->report;
     TORC_ASSERT(report->idle_cpus > 0);
     if (report->at_cpu_quota)
-        return QUOTA_REMEDY;
+        return admin_text("%s", QUOTA_REMEDY);
     size_t present = 0;
     for (const struct admin_router *other = routers->list; other < routers->list + routers->count;
          other++) {
@@ -122,17 +116,17 @@ const char *admin_loop_router_remedy(const struct admin_routers *routers,
             continue;
         if (other->report->paced_ms == 0 &&
             other->report->commands_per_s <= report->commands_per_s / 2)
-            return "another router on its port has little to do, so let the clients reconnect, or "
-                   "open more connections";
+            return admin_text(
+                "another router on its port has little to do, so let the clients reconnect, or "
+                "open more connections");
         present++;
     }
     /* torc-setup always lets its routers share their port. */
     if (!report->shares_port || present >= ADMIN_SETUP_ROUTERS_MAX)
-        return "start another `torc-router` on its machine, and spread the connections over the "
-               "routers";
-    (void)snprintf(text, ADMIN_LOOP_REMEDY_SIZE,
-                   "run `torc-setup --routers %zu <INVITE` on its machine, and let the clients "
-                   "reconnect, with several connections for each router",
-                   wanted_count(present, report->idle_cpus, ADMIN_SETUP_ROUTERS_MAX));
-    return text;
+        return admin_text(
+            "start another `torc-router` on its machine, and spread the connections over the "
+            "routers");
+    return admin_text("run `torc-setup --routers %zu <INVITE` on its machine, and let the clients "
+                      "reconnect, with several connections for each router",
+                      wanted_count(present, report->idle_cpus, ADMIN_SETUP_ROUTERS_MAX));
 }

@@ -5,7 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/client/call.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
 
@@ -17,11 +17,6 @@ bool admin_machines_is_stray(const struct admin_status *status,
            (strncmp(node->reason, silent, strlen(silent)) == 0 ||
             admin_failure_is_of_name(node->reason) ||
             admin_failure_refusal(node->reason) == NET_REFUSAL_CLOSED);
-}
-
-bool admin_machines_node_is_up(const Torc__Wire__StatusReply *reply)
-{
-    return reply != NULL && reply->initialised && reply->trouble[0] == '\0';
 }
 
 /* ---- Finding the machine of a process ---- */
@@ -65,7 +60,7 @@ static void node_add(struct search *search, size_t at)
     const struct admin_status *status = search->status;
     const struct admin_status_node *node = &status->nodes[at];
     const uint32_t id = admin_status_node_id(node);
-    const Torc__Wire__Node *known = admin_lookup_node(status->map, id);
+    const struct cluster_map_node *known = admin_map_node(status->map, id);
     const char *host = known != NULL ? known->host : node->reply != NULL ? node->reply->host : "";
     const char *zone = known != NULL ? known->zone : "";
     net_address_host(node->address, search->address_hosts[at]);
@@ -78,7 +73,7 @@ static void node_add(struct search *search, size_t at)
         return;
     machine->zone = machine->nodes == 0 || strcmp(machine->zone, zone) == 0 ? zone : "";
     machine->nodes++;
-    machine->nodes_up += admin_machines_node_is_up(admin_status_reply(status, id));
+    machine->nodes_up += admin_node_is_up(admin_status_reply(status, id));
 }
 
 /* Returns the machine whose nodes have this host. NULL: none has, or several have, as in a test on one address. */
@@ -195,7 +190,6 @@ static json_t *machine_json(const struct admin_machines *machines,
                             const struct admin_machine *machine)
 {
     const struct admin_status *status = machines->status;
-    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
     json_t *nodes = json_array(), *routers = json_array();
     for (size_t i = 0; i < status->count; i++) {
         if (machines->of_node[i] == machine && is_first_entry(status, i))
@@ -204,17 +198,16 @@ static json_t *machine_json(const struct admin_machines *machines,
     for (size_t i = 0; i < machines->routers.count; i++) {
         if (machines->of_router[i] == machine)
             json_array_append_new(
-                routers, json_string(admin_router_instance(&machines->routers.list[i], instance)));
+                routers, json_string(admin_router_instance(&machines->routers.list[i]).text));
     }
     const bool is_whole =
         machine->nodes_up == machine->nodes && machine->routers_up == machine->routers;
-    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:I}", "machine", machine->name, "zone",
-                     admin_json_label(machine->zone), "state",
-                     !machine->answers ? "down"
-                     : is_whole        ? "up"
-                                       : "partial",
-                     "nodes", nodes, "nodes_up", (json_int_t)machine->nodes_up, "routers", routers,
-                     "routers_up", (json_int_t)machine->routers_up);
+    return ADMIN_JSON("machine", machine->name, "zone", admin_json_label(machine->zone), "state",
+                      !machine->answers ? "down"
+                      : is_whole        ? "up"
+                                        : "partial",
+                      "nodes", nodes, "nodes_up", machine->nodes_up, "routers", routers,
+                      "routers_up", machine->routers_up);
 }
 
 json_t *admin_machines_json(const struct admin_status *status)

@@ -41,8 +41,6 @@ const struct admin_machine *admin_machines_of(const struct admin_machines *machi
  * no problem: the map says which nodes the cluster has. */
 bool admin_machines_is_stray(const struct admin_status *status,
                              const struct admin_status_node *node);
-/* Whether the node answers, and takes part in the cluster. `reply` may be NULL. */
-bool admin_machines_node_is_up(const Torc__Wire__StatusReply *reply);
 
 /* Returns the array `machines` of `status --json`. */
 json_t *admin_machines_json(const struct admin_status *status);

@@ -21,8 +21,7 @@ static const Torc__Wire__ReplicaStatus *most_advanced(const struct admin_status 
 bool admin_members_logged(const struct admin_status *status, uint32_t group,
                           struct consensus_members *ret_members)
 {
-    size_t node;
-    const Torc__Wire__ReplicaStatus *replica = admin_status_leader(status, group, &node);
+    const Torc__Wire__ReplicaStatus *replica = admin_status_leader(status, group).replica;
     if (replica == NULL)
         replica = most_advanced(status, group);
     return replica != NULL &&
@@ -42,9 +41,7 @@ const char *admin_members_swap_note(const struct admin_status *status, uint32_t 
 
 static bool is_reported(const struct admin_status *status, uint32_t group, uint32_t node)
 {
-    Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT;
-    replica.node = node;
-    return admin_status_missing(status, group, &replica) == NULL;
+    return admin_status_missing(status, group, node) == NULL;
 }
 
 /* A leader's only trouble is that disks are full, and it still votes then. */
@@ -54,22 +51,22 @@ static bool works(const struct admin_status *status, uint32_t group, uint32_t no
     for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = reply->replicas[i];
         if (replica->group == group)
-            return admin_status_leads(replica) ||
+            return admin_replica_leads(replica) ||
                    (!replica->lost && replica->rebuild == NULL && replica->trouble[0] == '\0');
     }
     return false;
 }
 
 static struct consensus_tally
-tally_by(const struct admin_status *status, const Torc__Wire__Group *group,
+tally_by(const struct admin_status *status, const struct cluster_map_group *group,
          bool (*is_present)(const struct admin_status *, uint32_t group, uint32_t node))
 {
     struct consensus_members members;
     if (group == NULL)
         return (struct consensus_tally){0, 0};
     if (!admin_members_logged(status, group->id, &members)) {
-        if (!cluster_members_read(group->replicas, group->n_replicas, &members))
-            return (struct consensus_tally){0, 0};
+        members = (struct consensus_members){0};
+        members.count = cluster_map_members(group, members.list);
         /* Before its first order, all replicas of a group vote, whatever the map has marked. */
         for (uint32_t i = 0; i < members.count; i++)
             members.list[i].voter |= group->order == 0;
@@ -81,26 +78,25 @@ tally_by(const struct admin_status *status, const Torc__Wire__Group *group,
 }
 
 struct consensus_tally admin_members_tally(const struct admin_status *status,
-                                           const Torc__Wire__Group *group)
+                                           const struct cluster_map_group *group)
 {
     return tally_by(status, group, is_reported);
 }
 
 struct consensus_tally admin_members_tally_working(const struct admin_status *status,
-                                                   const Torc__Wire__Group *group)
+                                                   const struct cluster_map_group *group)
 {
     return tally_by(status, group, works);
 }
 
 bool admin_members_allow_repair(const struct admin_status *status, uint32_t node)
 {
-    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
-        const Torc__Wire__Group *group = status->map->groups[g];
+    for (size_t g = 0; status->map != NULL && g < status->map->group_count; g++) {
+        const struct cluster_map_group *group = &status->map->groups[g];
         bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
-        size_t at;
-        for (size_t i = 0; i < group->n_replicas; i++)
-            is_needed |= group->replicas[i]->node == node;
-        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
+        for (size_t i = 0; i < group->replica_count; i++)
+            is_needed |= group->replicas[i].node == node;
+        if (!is_needed || admin_status_is_led(status, group->id))
             continue;
         struct consensus_tally tally = admin_members_tally(status, group);
         if (tally.present < tally.voters && 2 * tally.present <= tally.voters)

@@ -9,6 +9,7 @@
 
 #include "admin/client/status.h"
 #include "paxos/members.h"
+#include "ring/cluster/map.h"
 
 /* Takes the members of the leader, or else of the replica that has decided most. False: no replica has reported
  * members. */
@@ -20,10 +21,10 @@ const char *admin_members_swap_note(const struct admin_status *status, uint32_t 
 /* Counts the voters of a group of the map, and those that their nodes report. Without logged members it takes those of
  * the map. `group` may be NULL, and has no voters then. */
 struct consensus_tally admin_members_tally(const struct admin_status *status,
-                                           const Torc__Wire__Group *group);
+                                           const struct cluster_map_group *group);
 /* The same, but a replica that is lost, is being rebuilt or has other trouble is not present. */
 struct consensus_tally admin_members_tally_working(const struct admin_status *status,
-                                                   const Torc__Wire__Group *group);
+                                                   const struct cluster_map_group *group);
 /* Whether the node's replicas can be replaced. They cannot if group 0 or one of the node's groups has no majority. */
 bool admin_members_allow_repair(const struct admin_status *status, uint32_t node);
 

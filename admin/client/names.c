@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "lib/net/address.h"
 
 enum kind { NODE, HOST, ZONE, KIND_COUNT };
@@ -57,7 +57,6 @@ static bool is_label(const char *label, struct name name)
 
 static bool has_name(const struct cluster_map_node *node, enum kind kind, struct name name)
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (kind == ZONE)
         return is_equal(name_of(node->zone), name);
     if (kind == HOST)
@@ -66,8 +65,7 @@ static bool has_name(const struct cluster_map_node *node, enum kind kind, struct
         return true;
     while (name.size > 1 && name.text[0] == '0')
         name = (struct name){name.text + 1, name.size - 1};
-    (void)snprintf(number, sizeof(number), "%u", node->id);
-    return is_equal(name_of(number), name);
+    return is_equal(name_of(admin_text("%u", node->id).text), name);
 }
 
 /* No label has a colon, so a name with the prefix of another kind finds nothing. */
@@ -188,19 +186,19 @@ bool admin_names_pod(const char *address, struct admin_pod *ret_pod)
 bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
                               char ret_name[CLUSTER_HOST_SIZE])
 {
-    const Torc__Wire__Node *dead = admin_lookup_node(status->map, node);
-    (void)snprintf(ret_name, CLUSTER_HOST_SIZE, "%u", node);
+    const struct cluster_map_node *dead = admin_map_node(status->map, node);
+    admin_store(ret_name, CLUSTER_HOST_SIZE, "%u", node);
     if (dead == NULL || !admin_names_is_plain(dead->host) || is_number(dead->host))
         return false;
     const struct name host = name_of(dead->host);
-    for (size_t i = 0; i < status->map->n_nodes; i++) {
-        const Torc__Wire__Node *other = status->map->nodes[i];
+    for (size_t i = 0; i < status->map->node_count; i++) {
+        const struct cluster_map_node *other = &status->map->nodes[i];
         const Torc__Wire__StatusReply *reply = admin_status_reply(status, other->id);
         if (is_equal(name_of(other->host), host) ? reply != NULL && reply->initialised
                                                  : is_in_address(other->address, HOST, host))
             return false;
     }
-    (void)snprintf(ret_name, CLUSTER_HOST_SIZE, "%s", dead->host);
+    admin_store(ret_name, CLUSTER_HOST_SIZE, "%s", dead->host);
     return true;
 }
 
@@ -224,8 +222,8 @@ const struct cluster_map_node *admin_names_one(const struct cluster_map *map, co
         if (!named[at])
             continue;
         node = &map->nodes[at];
-        admin_text_add(list, sizeof(list), "%s%u (%s)", count++ == 0 ? "" : ", ", node->id,
-                       cluster_node_has_address(node) ? without_scheme(node->address) : "leaving");
+        ADMIN_APPEND(list, "%s%u (%s)", count++ == 0 ? "" : ", ", node->id,
+                     cluster_node_has_address(node) ? without_scheme(node->address) : "leaving");
     }
     if (count == 1)
         return node;

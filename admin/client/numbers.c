@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 
 enum { ASK_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, FAILURE_SIZE = 160 };
@@ -85,17 +85,17 @@ static bool try_to_give(struct admin_caller *caller, const struct cluster_map_no
         status != TORC_OK ? NULL
                           : torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
     if (result == NULL) {
-        snprintf(ret_failure, FAILURE_SIZE, "it %s",
-                 status == TORC_OK ? "gives an answer that cannot be read"
-                                   : admin_caller_failure(caller, status));
+        admin_store(ret_failure, FAILURE_SIZE, "it %s",
+                    status == TORC_OK ? "gives an answer that cannot be read"
+                                      : admin_caller_failure(caller, status));
         return status != TORC_TIMEOUT;
     }
     bool is_refused = result->status != TORC_OK, has_number = answer.node == node->id;
     const char *refusal = result->text[0] != '\0' ? result->text : "it refuses";
-    snprintf(ret_failure, FAILURE_SIZE, "%s",
-             is_refused   ? refusal
-             : has_number ? ""
-                          : "it has not started again in time");
+    admin_store(ret_failure, FAILURE_SIZE, "%s",
+                is_refused   ? refusal
+                : has_number ? ""
+                             : "it has not started again in time");
     torc__wire__result__free_unpacked(result, NULL);
     return is_refused || has_number;
 }
@@ -121,8 +121,8 @@ bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_
     for (size_t i = 0; i < count; i++) {
         if (giving.failures[i][0] == '\0')
             continue;
-        snprintf(ret_text, text_size, "the node at %s does not take the number %u: %s",
-                 nodes[i]->address, nodes[i]->id, giving.failures[i]);
+        admin_store(ret_text, text_size, "the node at %s does not take the number %u: %s",
+                    nodes[i]->address, nodes[i]->id, giving.failures[i]);
         return false;
     }
     return true;

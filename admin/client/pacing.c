@@ -1,12 +1,11 @@
 #include "admin/client/pacing.h"
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/loops.h"
+#include "admin/client/map.h"
 #include "admin/client/routers.h"
 #include "lib/monitor/pacing.h"
-
-enum { TEXT_SIZE = ADMIN_ROUTER_ADDRESS_SIZE + ADMIN_LOOP_REMEDY_SIZE + 200 };
 
 struct item {
     uint32_t node;      /* 0 for a router. */
@@ -14,41 +13,39 @@ struct item {
     struct monitor_pace pace;
     uint64_t for_ms;
     uint32_t idle_cpus;
-    const char *remedy;
+    struct admin_text remedy;
 };
 
 static json_t *item_json(const struct item *item)
 {
     const struct monitor_pace *pace = &item->pace;
-    char text[TEXT_SIZE] = "", number[ADMIN_NUMBER_SIZE], why[MONITOR_PACE_TEXT_SIZE];
+    char why[MONITOR_PACE_TEXT_SIZE];
+    struct admin_text text = {""};
     if (item->router != NULL)
-        admin_text_add(text, TEXT_SIZE, "the router at %s", item->router);
+        admin_text_add(&text, "the router at %s", item->router);
     else
-        admin_text_add(text, TEXT_SIZE, "node %u", item->node);
-    admin_text_add(text, TEXT_SIZE, " is pacing %s, because ",
+        admin_text_add(&text, "node %u", item->node);
+    admin_text_add(&text, " is pacing %s, because ",
                    monitor_limit_is_loop(pace->limit) ? "clients" : "writes");
     if (item->idle_cpus > 0)
-        admin_text_add(text, TEXT_SIZE, "its loop is saturated beside %u idle CPU%s (",
-                       item->idle_cpus, item->idle_cpus == 1 ? "" : "s");
+        admin_text_add(&text, "its loop is saturated beside %u idle CPU%s (", item->idle_cpus,
+                       item->idle_cpus == 1 ? "" : "s");
     else
-        admin_text_add(text, TEXT_SIZE, "%s (", monitor_pace_why(pace, why));
+        admin_text_add(&text, "%s (", monitor_pace_why(pace, why));
     if (pace->bytes_per_s > 0)
-        admin_text_add(text, TEXT_SIZE, "%s/s, ", admin_bytes(pace->bytes_per_s, number));
-    admin_text_add(text, TEXT_SIZE, "for %s): %s", admin_duration(item->for_ms, number),
-                   item->remedy);
-    return json_pack("{s:o, s:s?, s:s, s:o, s:o, s:I, s:o, s:o, s:s}", "node",
-                     admin_json_number(item->router == NULL, item->node), "router", item->router,
-                     "limit", monitor_limit_name(pace->limit), "follower",
-                     admin_json_number(pace->follower != 0, pace->follower), "group",
-                     admin_json_number(pace->group != 0, pace->group), "for_ms",
-                     (json_int_t)item->for_ms, "bytes_per_s",
-                     admin_json_number(pace->bytes_per_s > 0, pace->bytes_per_s), "idle_cpus",
-                     admin_json_number(item->idle_cpus > 0, item->idle_cpus), "text", text);
+        admin_text_add(&text, "%s/s, ", admin_bytes(pace->bytes_per_s).text);
+    admin_text_add(&text, "for %s): %s", admin_duration(item->for_ms).text, item->remedy.text);
+    return ADMIN_JSON("node", admin_json_number(item->router == NULL, item->node), "router",
+                      item->router, "limit", monitor_limit_name(pace->limit), "follower",
+                      admin_json_number(pace->follower != 0, pace->follower), "group",
+                      admin_json_number(pace->group != 0, pace->group), "for_ms", item->for_ms,
+                      "bytes_per_s", admin_json_number(pace->bytes_per_s > 0, pace->bytes_per_s),
+                      "idle_cpus", admin_json_number(item->idle_cpus > 0, item->idle_cpus), "text",
+                      text.text);
 }
 
 static json_t *node_json(const struct admin_status *status, const struct admin_status_node *node)
 {
-    char remedy[ADMIN_LOOP_REMEDY_SIZE];
     const Torc__Wire__Pacing *pacing = node->reply->pacing;
     struct item item = {.node = node->reply->node,
                         .pace = {.limit = (enum monitor_limit)pacing->limit,
@@ -57,20 +54,19 @@ static json_t *node_json(const struct admin_status *status, const struct admin_s
                                  .bytes_per_s = pacing->bytes_per_s},
                         .for_ms = pacing->for_ms,
                         .idle_cpus = pacing->idle_cpus};
-    item.remedy = item.idle_cpus > 0 ? admin_loop_node_remedy(status, node, remedy)
-                                     : monitor_limit_remedy(item.pace.limit);
+    item.remedy = item.idle_cpus > 0 ? admin_loop_node_remedy(status, node)
+                                     : admin_text("%s", monitor_limit_remedy(item.pace.limit));
     return item_json(&item);
 }
 
 static json_t *router_json(const struct admin_routers *routers, const struct admin_router *router)
 {
-    char remedy[ADMIN_LOOP_REMEDY_SIZE];
     struct item item = {.router = router->address,
                         .pace = {.limit = MONITOR_LIMIT_ROUTER_LOOP},
                         .for_ms = router->report->paced_ms,
                         .idle_cpus = router->report->idle_cpus};
-    item.remedy = item.idle_cpus > 0 ? admin_loop_router_remedy(routers, router, remedy)
-                                     : monitor_limit_remedy(item.pace.limit);
+    item.remedy = item.idle_cpus > 0 ? admin_loop_router_remedy(routers, router)
+                                     : admin_text("%s", monitor_limit_remedy(item.pace.limit));
     return item_json(&item);
 }
 
@@ -93,23 +89,19 @@ json_t *admin_pacing_json(const struct admin_status *status)
     return list;
 }
 
-static bool has_replica(const Torc__Wire__Group *group, uint32_t node)
+static bool has_replica(const struct cluster_map_group *group, uint32_t node)
 {
-    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
-        if (group->replicas[i]->node == node)
-            return true;
-    }
-    return false;
+    return group != NULL && cluster_map_replica_on(group, node) != NULL;
 }
 
 /* A node names only one shard of a slow follower. That follower slows all its shards that the node leads. */
 static bool concerns(const struct admin_status *status, size_t node_at, uint32_t id)
 {
     const Torc__Wire__StatusReply *reply = status->nodes[node_at].reply;
-    const Torc__Wire__Group *group = admin_status_map_group(status, id);
-    size_t leader_at;
+    const struct cluster_map_group *group = admin_map_group(status->map, id);
+
     if (reply->pacing->follower != 0)
-        return admin_status_leader(status, id, &leader_at) != NULL && leader_at == node_at &&
+        return admin_status_leader(status, id).reply == reply &&
                has_replica(group, reply->pacing->follower);
     return reply->pacing->group != 0 ? reply->pacing->group == id : has_replica(group, reply->node);
 }

@@ -8,10 +8,9 @@
 bool admin_patience_is_explained(const struct admin_status *status)
 {
     bool is_paced = false;
-    size_t node;
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
-        if (group != 0 && admin_status_leader(status, group, &node) == NULL)
+        if (group != 0 && !admin_status_is_led(status, group))
             return false;
     }
     for (size_t i = 0; i < status->count; i++)

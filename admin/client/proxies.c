@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -64,7 +63,7 @@ static struct link *link_to(const char *address)
     }
     struct link *link = link_count < LINKS_MAX ? &links[link_count++] : oldest;
     *link = (struct link){.used_ms = admin_now_ms()};
-    snprintf(link->address, sizeof(link->address), "%s", address);
+    ADMIN_STORE(link->address, "%s", address);
     return link;
 }
 

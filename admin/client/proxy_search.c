@@ -1,8 +1,8 @@
 #include "admin/client/proxy_search.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/hash.h"
 
 enum { CANDIDATES_MAX = 8, DIRECT_MS = 150, ASK_MS = 1000, FORWARD_MS = 300 };
@@ -43,7 +43,7 @@ static void list_candidates(const struct admin_proxy_search *search, const Torc_
         if (node->id == path.node || node->lost || search->is_silent(node->address))
             continue;
         path.proxy = node->id;
-        snprintf(path.proxy_address, sizeof(path.proxy_address), "%s", node->address);
+        ADMIN_STORE(path.proxy_address, "%s", node->address);
         size_t at = list->count++;
         for (; at > 0 && rank_of(search, list->paths[at - 1].proxy) > rank_of(search, path.proxy);
              at--)

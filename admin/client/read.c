@@ -1,23 +1,9 @@
 #include "admin/client/read.h"
 
-#include "admin/client/lookup.h"
 #include "lib/base/alloc.h"
 #include "lib/base/entropy.h"
-#include "ring/cluster/map.h"
 
 enum { READ_TIMEOUT_MS = 2000 };
-
-const char *admin_read_leader(const struct admin_status *status, const Torc__Wire__Map *map,
-                              uint32_t group, uint32_t *ret_node)
-{
-    size_t node;
-    *ret_node = 0;
-    if (admin_status_leader(status, group, &node) == NULL)
-        return NULL;
-    *ret_node = status->nodes[node].reply->node;
-    const Torc__Wire__Node *leader = admin_lookup_node(map, *ret_node);
-    return leader == NULL ? NULL : leader->address;
-}
 
 static const char *answer_read(const struct wire_envelope *envelope, struct wire_answer *ret_answer)
 {

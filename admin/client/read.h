@@ -9,14 +9,6 @@
 #include "admin/client/status.h"
 #include "lib/wire/op.h"
 
-/*
- * Returns the address of the node that leads the group, according to the statuses and the map.
- * *ret_node is the node's id. Returns NULL if no node leads the group (*ret_node is 0), or if the
- * map does not have the node.
- */
-const char *admin_read_leader(const struct admin_status *status, const Torc__Wire__Map *map,
-                              uint32_t group, uint32_t *ret_node);
-
 struct admin_reading {
     const char *address; /* Address of the leader's node. */
     uint32_t group;

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 
 enum admin_redundancy_state {
@@ -29,10 +30,8 @@ bool admin_redundancy_group_is_empty(const struct admin_status *status, uint32_t
  * begun to move there, and most of its nodes answer. That is no problem. */
 bool admin_redundancy_group_starts(const struct admin_status *status, uint32_t id);
 
-enum { ADMIN_REDUNDANCY_TEXT_SIZE = 256 };
-/* Names the shards that lack replicas, the worst first. Returns `text`, or leaves it empty and returns NULL. */
-const char *admin_redundancy_text(const struct admin_status *status,
-                                  char text[ADMIN_REDUNDANCY_TEXT_SIZE]);
+/* Names the shards that lack replicas, the worst first. The text is empty if none does. */
+struct admin_text admin_redundancy_text(const struct admin_status *status);
 
 void admin_redundancy_json_add(json_t *shard, const struct admin_status *status, uint32_t group);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
 
@@ -28,21 +29,21 @@ static void address_choose(struct admin_router *router)
                        : is_remote(router->peer)         ? router->peer
                                                          : report->host;
     char joined[NET_ADDRESS_TEXT_SIZE];
-    snprintf(router->address, sizeof(router->address), "%.*s", (int)sizeof(router->address) - 1,
-             host[0] == '\0' ? address : net_address_join(host, net_address_port(address), joined));
+    ADMIN_STORE(router->address, "%.*s", (int)sizeof(router->address) - 1,
+                host[0] == '\0' ? address
+                                : net_address_join(host, net_address_port(address), joined));
 }
 
 bool admin_router_has_name(const struct admin_router *router, const char *name)
 {
-    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
     return net_address_equal(router->address, name) ||
            net_address_has_host(router->address, name) || net_address_equal(router->peer, name) ||
-           strcmp(name, admin_router_instance(router, instance)) == 0 ||
+           strcmp(name, admin_router_instance(router).text) == 0 ||
            (name[0] != '\0' &&
             (strcmp(name, router->address) == 0 || strcasecmp(name, router->report->host) == 0));
 }
 
-static bool is_on_machine_of(const struct admin_router *router, const Torc__Wire__Node *node)
+static bool is_on_machine_of(const struct admin_router *router, const struct cluster_map_node *node)
 {
     if (is_remote(router->peer) && net_address_has_host(node->address, router->peer))
         return true;
@@ -50,17 +51,17 @@ static bool is_on_machine_of(const struct admin_router *router, const Torc__Wire
 }
 
 /* Returns "" if the nodes on the router's machine are in different zones, as in a test. */
-static const char *zone_of(const struct admin_router *router, const Torc__Wire__Map *map)
+static const char *zone_of(const struct admin_router *router, const struct cluster_map *map)
 {
     if (router->report->zone[0] != '\0')
         return router->report->zone;
     const char *zone = NULL;
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        if (!is_on_machine_of(router, map->nodes[i]))
+    for (size_t i = 0; map != NULL && i < map->node_count; i++) {
+        if (!is_on_machine_of(router, &map->nodes[i]))
             continue;
-        if (zone != NULL && strcmp(zone, map->nodes[i]->zone) != 0)
+        if (zone != NULL && strcmp(zone, map->nodes[i].zone) != 0)
             return "";
-        zone = map->nodes[i]->zone;
+        zone = map->nodes[i].zone;
     }
     return zone != NULL && wire_router_text_fits(zone) ? zone : "";
 }
@@ -209,11 +210,9 @@ void admin_routers_free(struct admin_routers *routers)
 
 /* ---- Showing ---- */
 
-const char *admin_router_instance(const struct admin_router *router,
-                                  char text[ADMIN_ROUTER_INSTANCE_SIZE])
+struct admin_text admin_router_instance(const struct admin_router *router)
 {
-    snprintf(text, ADMIN_ROUTER_INSTANCE_SIZE, "%08x", router->instance);
-    return text;
+    return admin_text("%08x", router->instance);
 }
 
 bool admin_router_is_ready(const struct admin_router *router)
@@ -233,33 +232,21 @@ json_t *admin_router_json(const struct admin_router *router)
     const Torc__Wire__RouterReport *report = router->report;
     bool is_current = router->state == WIRE_ROUTER_SERVING;
     uint64_t expiry_ms = admin_router_expiry_ms(router);
-    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
-    json_t *json = json_object();
-    json_object_set_new(json, "address", json_string(router->address));
-    json_object_set_new(json, "tls", json_boolean(report->tls_listen[0] != '\0'));
-    json_object_set_new(json, "state", json_string(wire_router_state_name(router->state)));
-    json_object_set_new(json, "cut_off",
-                        is_current ? json_boolean(report->serves_nothing) : json_null());
-    json_object_set_new(json, "silent_ms", admin_json_number(true, router->silent_ms));
-    json_object_set_new(json, "id", admin_json_label(report->id));
-    json_object_set_new(json, "instance", json_string(admin_router_instance(router, instance)));
-    json_object_set_new(json, "host", admin_json_label(report->host));
-    json_object_set_new(json, "peer", admin_json_label(router->peer));
-    json_object_set_new(json, "zone", admin_json_label(router->zone));
-    json_object_set_new(json, "key", admin_json_label(router->key));
-    json_object_set_new(json, "listen", admin_json_label(report->listen));
-    json_object_set_new(json, "tls_listen", admin_json_label(report->tls_listen));
-    json_object_set_new(json, "cluster_address", admin_json_label(report->cluster_address));
-    json_object_set_new(json, "version", admin_json_label(report->version));
-    json_object_set_new(json, "uptime_ms", admin_json_number(is_current, report->uptime_ms));
-    json_object_set_new(json, "clients", admin_json_number(is_current, report->clients));
-    json_object_set_new(json, "throttled_clients",
-                        admin_json_number(is_current, report->throttled_clients));
-    json_object_set_new(json, "commands_per_s",
-                        admin_json_number(is_current, report->commands_per_s));
-    json_object_set_new(json, "certificate_expires_ms",
-                        admin_json_number(expiry_ms != 0, expiry_ms));
-    return json;
+    return ADMIN_JSON(
+        "address", router->address, "tls", json_boolean(report->tls_listen[0] != '\0'), "state",
+        wire_router_state_name(router->state), "cut_off",
+        is_current ? json_boolean(report->serves_nothing) : json_null(), "silent_ms",
+        admin_json_number(true, router->silent_ms), "id", admin_json_label(report->id), "instance",
+        admin_router_instance(router).text, "host", admin_json_label(report->host), "peer",
+        admin_json_label(router->peer), "zone", admin_json_label(router->zone), "key",
+        admin_json_label(router->key), "listen", admin_json_label(report->listen), "tls_listen",
+        admin_json_label(report->tls_listen), "cluster_address",
+        admin_json_label(report->cluster_address), "version", admin_json_label(report->version),
+        "uptime_ms", admin_json_number(is_current, report->uptime_ms), "clients",
+        admin_json_number(is_current, report->clients), "throttled_clients",
+        admin_json_number(is_current, report->throttled_clients), "commands_per_s",
+        admin_json_number(is_current, report->commands_per_s), "certificate_expires_ms",
+        admin_json_number(expiry_ms != 0, expiry_ms));
 }
 
 json_t *admin_routers_json(const struct admin_routers *routers)

@@ -9,10 +9,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/wire/routers.h"
 
-enum { ADMIN_ROUTER_ADDRESS_SIZE = WIRE_ROUTER_TEXT_SIZE + 16, ADMIN_ROUTER_INSTANCE_SIZE = 9 };
+enum { ADMIN_ROUTER_ADDRESS_SIZE = WIRE_ROUTER_TEXT_SIZE + 16 };
 
 /* All texts of a router may be printed as they are (wire_router_text_fits), and none is NULL. */
 struct admin_router {
@@ -46,9 +47,8 @@ struct admin_routers {
 void admin_routers_join(const struct admin_status *status, struct admin_routers *ret_routers);
 void admin_routers_free(struct admin_routers *routers);
 
-/* Writes the instance as people and --json see it, and returns `text`. */
-const char *admin_router_instance(const struct admin_router *router,
-                                  char text[ADMIN_ROUTER_INSTANCE_SIZE]);
+/* Returns the instance as people and --json see it. */
+struct admin_text admin_router_instance(const struct admin_router *router);
 
 /* Whether it runs, and does not say that it reaches no shard. */
 bool admin_router_is_ready(const struct admin_router *router);

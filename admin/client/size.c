@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/client/map.h"
 #include "admin/client/read.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
@@ -10,19 +11,20 @@
 
 enum { KEYS_WANTED = 1000, VALUES_WANTED = 50 };
 
-uint64_t admin_size_keys(const Torc__Wire__Ring *ring, uint32_t group, uint64_t found, uint64_t end)
+uint64_t admin_size_keys(const struct cluster_map *map, uint32_t group, uint64_t found,
+                         uint64_t end)
 {
     if (end == 0 || found == 0)
         return found;
-    uint32_t end_vnode = ring_vnode(end, ring->vnode_bits);
+    uint32_t end_vnode = ring_vnode(end, map->vnode_bits);
     double owned = 0, seen = 0; /* In vnodes. */
-    for (uint32_t v = 0; v < ring->n_owners; v++) {
-        owned += ring->owners[v] == group;
-        seen += ring->owners[v] == group && v < end_vnode;
+    for (uint32_t v = 0; v < admin_map_vnode_count(map); v++) {
+        owned += map->owners[v] == group;
+        seen += map->owners[v] == group && v < end_vnode;
     }
-    if (ring->owners[end_vnode] == group) /* Add the part of that vnode before `end`. */
-        seen += (double)(end << ring->vnode_bits) / 18446744073709551616.0;
-    /* If all keys have the same tag, they cover almost nothing of the ring, and show no density. */
+    if (map->owners[end_vnode] == group) /* Add the part of that vnode before `end`. */
+        seen += (double)(end << map->vnode_bits) / 18446744073709551616.0;
+    /* If all keys have the same tag, they cover almost nothing of the map, and show no density. */
     return seen * (double)found < 1e-9 ? found : (uint64_t)((double)found * owned / seen + 0.5);
 }
 
@@ -123,15 +125,14 @@ struct admin_size admin_size_ask(const struct admin_status *status, uint32_t gro
     TORC_ASSERT(status->map != NULL);
     struct admin_size size = {.known = false};
     struct sample sample = {.group = group};
-    uint32_t node;
     double mean = 0;
-    sample.address = admin_read_leader(status, status->map, group, &node);
+    sample.address = admin_status_leader(status, group).address;
     if (sample.address == NULL)
         return size;
     sample.caller = admin_caller_new(&status->cluster);
     size.known = keys_ask(&sample) && (sample.key_count == 0 || mean_ask(&sample, &mean));
     if (size.known) {
-        size.keys = admin_size_keys(status->map->ring, group, sample.found, sample.end);
+        size.keys = admin_size_keys(status->map, group, sample.found, sample.end);
         size.bytes = (uint64_t)((double)size.keys * mean);
     }
     admin_caller_free(sample.caller);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
+#include "ring/cluster/map.h"
 
 struct admin_size {
     bool known; /* False: the shard has no leader, or its leader did not answer. */
@@ -20,7 +21,7 @@ struct admin_size {
 
 /* Estimates the number of keys of a group. `found` of them have tokens before `end`, and all others
  * from `end` on. `end` is 0 if there are no others. */
-uint64_t admin_size_keys(const Torc__Wire__Ring *ring, uint32_t group, uint64_t found,
+uint64_t admin_size_keys(const struct cluster_map *map, uint32_t group, uint64_t found,
                          uint64_t end);
 
 /* Asks the leader of the group. `status` must have a map. */

@@ -1,15 +1,14 @@
 #include "admin/client/status.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
 
-enum { ROLE_LEADER = 3, OUTDATED_MS = ADMIN_STATUS_TIMEOUT_MS / 2 };
+enum { OUTDATED_MS = ADMIN_STATUS_TIMEOUT_MS / 2 };
 
 /* ---- Gathering ---- */
 
@@ -127,38 +126,36 @@ static bool is_of(const struct admin_status_node *node, const struct admin_birth
     return (node->reply != NULL || node->younger) && node->birth.hash == birth->hash;
 }
 
-/* Writes "made ..., birth ... (node 1, node 2)", with the nodes of that cluster. */
-static void cluster_text(const struct admin_status *status, const struct admin_birth *birth,
-                         char *text, size_t text_size)
+/* Returns "made ..., birth ... (node 1, node 2)", with the nodes of that cluster. */
+static struct admin_text cluster_text(const struct admin_status *status,
+                                      const struct admin_birth *birth)
 {
-    char born[ADMIN_BIRTH_TEXT_SIZE];
-    snprintf(text, text_size, "%s (", admin_birth_text(birth->made_ms, birth->hash, born));
+    struct admin_text text = admin_text("%s (", admin_birth_text(birth->made_ms, birth->hash).text);
     const char *before = "node ";
     for (size_t i = 0; i < status->count; i++) {
         if (!is_of(&status->nodes[i], birth))
             continue;
-        admin_text_add(text, text_size, "%s%u", before, admin_status_node_id(&status->nodes[i]));
+        admin_text_add(&text, "%s%u", before, admin_status_node_id(&status->nodes[i]));
         before = ", node ";
     }
-    admin_text_add(text, text_size, ")");
+    admin_text_add(&text, ")");
+    return text;
 }
 
 bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE])
 {
-    char older[ADMIN_BIRTHS_TEXT_SIZE / 4], younger[ADMIN_BIRTHS_TEXT_SIZE / 4];
     size_t at = 0;
     while (at < status->count && !status->nodes[at].younger)
         at++;
     if (at == status->count)
         return false;
-    cluster_text(status, &status->birth, older, sizeof(older));
-    cluster_text(status, &status->nodes[at].birth, younger, sizeof(younger));
-    snprintf(
+    struct admin_text older = cluster_text(status, &status->birth);
+    admin_store(
         ret_text, ADMIN_BIRTHS_TEXT_SIZE,
         "two clusters have the same id: the one shown here, %s, and a younger one, %s. Clients "
         "may have written to the younger one: copy what is needed from it, then stop its "
         "nodes for good, and start routers again that refuse to serve. " ADMIN_BIRTH_HELP,
-        older, younger);
+        older.text, cluster_text(status, &status->nodes[at].birth).text);
     return true;
 }
 
@@ -171,17 +168,18 @@ static bool births_ask(struct admin_caller *caller, struct admin_status *status,
 {
     for (size_t i = first; i < status->count; i++) {
         struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL && node->reply->initialised && node->reply->trouble[0] == '\0')
+        if (admin_node_is_up(node->reply))
             node->birth = admin_birth_ask(caller, node->address, ADMIN_STATUS_TIMEOUT_MS);
     }
     return admin_births_part(status);
 }
 
-static const Torc__Wire__Node *map_node_at(const Torc__Wire__Map *map, const char *address)
+static const struct cluster_map_node *map_node_at(const struct cluster_map *map,
+                                                  const char *address)
 {
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        if (strcmp(map->nodes[i]->address, address) == 0)
-            return map->nodes[i];
+    for (size_t i = 0; map != NULL && i < map->node_count; i++) {
+        if (strcmp(map->nodes[i].address, address) == 0)
+            return &map->nodes[i];
     }
     return NULL;
 }
@@ -191,15 +189,14 @@ static const Torc__Wire__Node *map_node_at(const Torc__Wire__Map *map, const cha
 static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *status)
 {
     size_t first = status->count;
-    for (size_t i = 0; i < status->map->n_nodes; i++) {
-        const char *address = status->map->nodes[i]->address;
+    for (size_t i = 0; i < status->map->node_count; i++) {
+        const char *address = status->map->nodes[i].address;
         size_t at = 0;
         while (at < status->count && strcmp(status->nodes[at].address, address) != 0)
             at++;
-        if (at < status->count || at == ADMIN_TARGET_NODES_MAX ||
-            strlen(address) >= ADMIN_TARGET_ADDRESS_SIZE)
+        if (at < status->count || at == ADMIN_TARGET_NODES_MAX)
             continue;
-        snprintf(status->map_addresses[at], ADMIN_TARGET_ADDRESS_SIZE, "%s", address);
+        admin_store(status->map_addresses[at], ADMIN_TARGET_ADDRESS_SIZE, "%s", address);
         status->nodes[at] = (struct admin_status_node){.address = status->map_addresses[at]};
         status->count++;
     }
@@ -207,9 +204,10 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
     return births_ask(caller, status, first);
 }
 
-static bool answers_at_its_address(const Torc__Wire__Map *map, const struct admin_status_node *node)
+static bool answers_at_its_address(const struct cluster_map *map,
+                                   const struct admin_status_node *node)
 {
-    const Torc__Wire__Node *known = map_node_at(map, node->address);
+    const struct cluster_map_node *known = map_node_at(map, node->address);
     return node->reply != NULL && known != NULL && known->id == node->reply->node;
 }
 
@@ -220,7 +218,7 @@ static void hidden_nodes_ask(struct admin_status *status)
     size_t first = status->count;
     for (size_t i = 0; i < first && status->count < ADMIN_TARGET_NODES_MAX; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        const Torc__Wire__Node *known = map_node_at(status->map, node->address);
+        const struct cluster_map_node *known = map_node_at(status->map, node->address);
         if (node->reply != NULL && known != NULL && known->id != node->reply->node)
             status->nodes[status->count++] =
                 (struct admin_status_node){.address = node->address, .id = known->id};
@@ -229,19 +227,16 @@ static void hidden_nodes_ask(struct admin_status *status)
 }
 
 /* Nodes that a recovery has left out may elect leaders among themselves, also at the addresses of present nodes. */
-static bool has_left(const Torc__Wire__Map *map, const struct admin_status_node *node)
+static bool has_left(const struct cluster_map *map, const struct admin_status_node *node)
 {
-    bool is_from_before = map != NULL && map->recovery != NULL && node->reply != NULL &&
-                          node->reply->map_version < cluster_recovery_base(map->recovery->begun);
-    for (size_t i = 0; is_from_before && i < map->n_nodes; i++) {
-        if (map->nodes[i]->id == node->reply->node)
-            return map->nodes[i]->lost;
-    }
-    for (size_t i = 0; map != NULL && i < map->n_former_nodes; i++) {
-        if (map->former_nodes[i] == admin_status_node_id(node))
-            return is_from_before || map_node_at(map, node->address) == NULL;
-    }
-    return false;
+    bool is_from_before = map != NULL && map->recovery.begun != 0 && node->reply != NULL &&
+                          node->reply->map_version < cluster_recovery_base(map->recovery.begun);
+    const uint32_t id = admin_status_node_id(node);
+    const struct cluster_map_node *known = admin_map_node(map, id);
+    if (known != NULL)
+        return is_from_before && known->lost;
+    return map != NULL && cluster_map_had_node(map, id) &&
+           (is_from_before || map_node_at(map, node->address) == NULL);
 }
 
 /* Removes nodes that have left the cluster. Also removes a node that is listed twice, because it was also
@@ -275,16 +270,6 @@ static void surplus_nodes_drop(struct admin_status *status)
     status->count = kept;
 }
 
-static bool lacks_a_leader(const struct admin_status *status)
-{
-    size_t node;
-    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
-        if (admin_status_leader(status, status->map->groups[i]->id, &node) == NULL)
-            return true;
-    }
-    return false;
-}
-
 /* Replaces a node's answer by a newer one, if the same node gives one. */
 static void node_ask_again(struct admin_caller *caller, size_t index, void *context)
 {
@@ -316,14 +301,13 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         uint64_t version = ret_status->map == NULL ? 0 : ret_status->map->version;
         if (reply == NULL || reply->map_version <= version)
             continue;
-        Torc__Wire__Map *map = admin_target_map_of(caller, ret_status->nodes[i].address);
+        struct cluster_map *map = admin_target_map_of(caller, ret_status->nodes[i].address);
         if (map == NULL)
             continue;
-        if (ret_status->map != NULL)
-            torc__wire__map__free_unpacked(ret_status->map, NULL);
+        admin_map_free(ret_status->map);
         ret_status->map = map;
         if (map_nodes_ask(caller, ret_status)) { /* The map is of a younger cluster: start again. */
-            torc__wire__map__free_unpacked(ret_status->map, NULL);
+            admin_map_free(ret_status->map);
             ret_status->map = NULL;
             i = SIZE_MAX;
         }
@@ -333,11 +317,11 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
     surplus_nodes_drop(ret_status);
     /* The wait for a node that has just died is longer than the election of its successor. The other nodes
      * have answered before that wait, so their answers would show an outage that is over. */
-    if (admin_now_ms() - began_ms >= OUTDATED_MS && lacks_a_leader(ret_status))
+    if (admin_now_ms() - began_ms >= OUTDATED_MS && admin_status_leaderless(ret_status) != NULL)
         admin_ask_each(&ret_status->cluster, ret_status->count, node_ask_again, ret_status);
     for (size_t i = 0; i < ret_status->count; i++) {
         struct admin_status_node *node = &ret_status->nodes[i];
-        const Torc__Wire__Node *known = map_node_at(ret_status->map, node->address);
+        const struct cluster_map_node *known = map_node_at(ret_status->map, node->address);
         if (known != NULL)
             node->id = known->id;
         if (known != NULL && known->lost)
@@ -375,13 +359,12 @@ const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *sta
     return node == NULL ? NULL : node->reply;
 }
 
-const char *admin_status_missing(const struct admin_status *status, uint32_t group,
-                                 const Torc__Wire__Replica *replica)
+const char *admin_status_missing(const struct admin_status *status, uint32_t group, uint32_t id)
 {
     const char *reason = "is not known";
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (admin_status_node_id(node) != replica->node)
+        if (admin_status_node_id(node) != id)
             continue;
         for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
             if (node->reply->replicas[j]->group == group)
@@ -394,25 +377,19 @@ const char *admin_status_missing(const struct admin_status *status, uint32_t gro
     return reason;
 }
 
-const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group)
-{
-    return admin_lookup_group(status->map, group);
-}
-
 uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group)
 {
     uint32_t next = status->map == NULL ? group + 1 : UINT32_MAX;
-    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
-        if (status->map->groups[i]->id > group && status->map->groups[i]->id < next)
-            next = status->map->groups[i]->id;
+    for (size_t i = 0; status->map != NULL && i < status->map->group_count; i++) {
+        if (status->map->groups[i].id > group && status->map->groups[i].id < next)
+            next = status->map->groups[i].id;
     }
     return next;
 }
 
 void admin_status_free(struct admin_status *status)
 {
-    if (status->map != NULL)
-        torc__wire__map__free_unpacked(status->map, NULL);
+    admin_map_free(status->map);
     for (size_t i = 0; i < status->count; i++) {
         if (status->nodes[i].reply != NULL)
             torc__wire__status_reply__free_unpacked(status->nodes[i].reply, NULL);
@@ -422,50 +399,65 @@ void admin_status_free(struct admin_status *status)
 
 /* ---- Judging ---- */
 
-bool admin_status_leads(const Torc__Wire__ReplicaStatus *replica)
+struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group)
 {
-    return replica->role == ROLE_LEADER && replica->serving;
-}
-
-const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
-                                                     uint32_t group, size_t *ret_node)
-{
-    const Torc__Wire__ReplicaStatus *leader = NULL;
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->group != group || !admin_status_leads(replica))
-                continue;
-            /* A replaced leader may not have noticed yet. The higher generation leads. */
-            if (leader == NULL || (replica->generation != NULL && leader->generation != NULL &&
-                                   replica->generation->round > leader->generation->round)) {
-                leader = replica;
-                *ret_node = i;
-            }
+    struct admin_leader leader = {NULL};
+    for (const struct admin_status_node *node = status->nodes; node < status->nodes + status->count;
+         node++) {
+        for (size_t i = 0; node->reply != NULL && i < node->reply->n_replicas; i++) {
+            const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
+            if (replica->group == group && admin_replica_leads(replica) &&
+                (leader.replica == NULL ||
+                 base_generation_compare(admin_replica_generation(replica),
+                                         admin_replica_generation(leader.replica)) > 0))
+                leader = (struct admin_leader){
+                    .replica = replica, .reply = node->reply, .node = node->reply->node};
         }
     }
+    const struct cluster_map_node *known =
+        leader.replica == NULL ? NULL : admin_map_node(status->map, leader.node);
+    leader.address = known == NULL ? NULL : known->address;
     return leader;
+}
+
+bool admin_status_is_led(const struct admin_status *status, uint32_t group)
+{
+    return admin_status_leader(status, group).replica != NULL;
+}
+
+const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status)
+{
+    for (uint32_t g = 0; status->map != NULL && g < status->map->group_count; g++) {
+        if (!admin_status_is_led(status, status->map->groups[g].id))
+            return &status->map->groups[g];
+    }
+    return NULL;
+}
+
+const Torc__Wire__StatusReply *admin_status_up(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (admin_node_is_up(status->nodes[i].reply) && status->nodes[i].reply->node == id)
+            return status->nodes[i].reply;
+    }
+    return NULL;
 }
 
 bool admin_status_has_unfinished_recovery(const struct admin_status *status)
 {
-    const Torc__Wire__MapRecovery *recovery = status->map == NULL ? NULL : status->map->recovery;
-    uint32_t ended = recovery == NULL ? 0 : recovery->ended;
+    const uint32_t ended = status->map == NULL ? 0 : status->map->recovery.ended;
     for (size_t i = 0; i < status->count; i++) {
         if (status->nodes[i].reply != NULL && status->nodes[i].reply->hold > ended)
             return true;
     }
-    return recovery != NULL && recovery->begun > ended;
+    return status->map != NULL && status->map->recovery.begun > ended;
 }
 
 uint32_t admin_status_group_max(const struct admin_status *status)
 {
     uint32_t group_max = 0;
-    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
-        if (status->map->groups[i]->id > group_max)
-            group_max = status->map->groups[i]->id;
-    }
+    for (uint32_t g = 0; status->map != NULL && g < status->map->group_count; g++)
+        group_max = status->map->groups[g].id; /* The ids ascend. */
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
@@ -477,47 +469,41 @@ uint32_t admin_status_group_max(const struct admin_status *status)
 }
 
 /* Appends the troubles of all nodes, since they may explain the flaw. */
-static void troubles_append(const struct admin_status *status, char *buffer, size_t buffer_size)
+static void troubles_append(const struct admin_status *status, struct admin_text *buffer)
 {
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         if (node->reply == NULL)
-            admin_text_add(buffer, buffer_size, "; the node at %s %s", node->address, node->reason);
+            admin_text_add(buffer, "; the node at %s %s", node->address, node->reason);
         else if (!node->reply->initialised)
-            admin_text_add(buffer, buffer_size, "; the node at %s has no map yet", node->address);
+            admin_text_add(buffer, "; the node at %s has no map yet", node->address);
         for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[j];
             if (replica->trouble[0] != '\0')
-                admin_text_add(buffer, buffer_size, "; node %u, group %u: %s", node->reply->node,
-                               replica->group, replica->trouble);
+                admin_text_add(buffer, "; node %u, group %u: %s", node->reply->node, replica->group,
+                               replica->trouble);
         }
     }
 }
 
-const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
-                              size_t buffer_size)
+struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t shard_count)
 {
     for (uint32_t group = 0; group <= shard_count;
          group = admin_status_group_after(status, group)) {
-        size_t node;
-        if (admin_status_leader(status, group, &node) != NULL)
+        if (admin_status_is_led(status, group))
             continue;
-        snprintf(buffer, buffer_size, "group %u has no leader that serves", group);
-        troubles_append(status, buffer, buffer_size);
+        struct admin_text buffer = admin_text("group %u has no leader that serves", group);
+        troubles_append(status, &buffer);
         return buffer;
     }
-    return NULL;
+    return admin_text("");
 }
 
-const char *admin_status_version(const Torc__Wire__StatusReply *reply,
-                                 char buffer[ADMIN_VERSION_SIZE])
+struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply)
 {
     if (reply->version[0] == '\0' || strcmp(reply->version, "0.1.0") == 0)
-        snprintf(buffer, ADMIN_VERSION_SIZE, "0.%u.0",
-                 reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max);
-    else
-        snprintf(buffer, ADMIN_VERSION_SIZE, "%s", reply->version);
-    return buffer;
+        return admin_text("0.%u.0", reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max);
+    return admin_text("%s", reply->version);
 }
 
 uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id)

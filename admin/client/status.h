@@ -10,14 +10,19 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/births.h"
+#include "admin/client/leader.h"
 #include "admin/client/target.h"
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
-enum { ADMIN_STATUS_TIMEOUT_MS = 1000, ADMIN_VERSION_SIZE = 32 };
+enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
 
 /* A node has reached its peers so long after its start. */
 enum { ADMIN_STARTED_MS = 3000 };
+
+#define ADMIN_NO_MORE_ANSWERS "the nodes do not answer any more; `torc-admin status` may say more"
 
 struct admin_status_node {
     const char *address;            /* Borrowed from the target or map_addresses. */
@@ -34,7 +39,7 @@ struct admin_status {
     size_t count;
     struct wire_id cluster;   /* All zero: unknown, since no node answered. */
     struct admin_birth birth; /* The birth of the oldest cluster with this id that answered. */
-    Torc__Wire__Map *map;     /* NULL: no node that answered has one, or it was not asked for. */
+    struct cluster_map *map;  /* NULL: no node that answered has one, or it was not asked for. */
     uint32_t former_node;     /* A node that has left the cluster, and still answers. 0: none. */
     /* The addresses of nodes that are in the map and not in the target. */
     char map_addresses[ADMIN_TARGET_NODES_MAX][ADMIN_TARGET_ADDRESS_SIZE];
@@ -68,34 +73,36 @@ const struct admin_status_node *admin_status_listed(const struct admin_status *s
 const struct admin_status_node *admin_status_answering(const struct admin_status *status,
                                                        uint32_t id);
 const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id);
-/* Why the node of a replica in the map does not report it (static memory). NULL: it does. */
-const char *admin_status_missing(const struct admin_status *status, uint32_t group,
-                                 const Torc__Wire__Replica *replica);
+/* Why the node `id` does not report its replica of the group (static memory). NULL: it does. */
+const char *admin_status_missing(const struct admin_status *status, uint32_t group, uint32_t id);
 /* The cluster's next group, or UINT32_MAX. Removed groups leave gaps in the ids, and a recovery leaves
  * large ones. Without a map every group may exist. */
 uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group);
-/* The map's group; NULL when there is no map or no such group. */
-const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group);
 
 /* Whether a node with the cluster id `said` belongs to `cluster`. If that is still unknown, sets it
  * to `said`. */
 bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said);
 
-/* Whether the replica says that it leads and serves. */
-bool admin_status_leads(const Torc__Wire__ReplicaStatus *replica);
-/* The replica of `group` that leads and serves; NULL when there is none. */
-const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
-                                                     uint32_t group, size_t *ret_node);
+struct admin_leader { /* All zero if no replica leads and serves. */
+    const Torc__Wire__ReplicaStatus *replica;
+    const Torc__Wire__StatusReply *reply; /* Its node's answer. */
+    uint32_t node;
+    const char *address; /* NULL also if there is no map, or it lacks the node. */
+};
+struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group);
+bool admin_status_is_led(const struct admin_status *status, uint32_t group);
+/* Returns the map's first group without a leader, or NULL. */
+const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status);
+/* Returns the node's answer if it is up (admin_node_is_up), or NULL. */
+const Torc__Wire__StatusReply *admin_status_up(const struct admin_status *status, uint32_t id);
 
-/* Writes to `buffer` why a group from 0 to shard_count is not served, and returns it. NULL: all
+/* Says why a group from 0 to shard_count is not served. Empty: all
  * groups are served, even if some nodes do not answer. */
-const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
-                              size_t buffer_size);
+struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t shard_count);
 
-/* Writes the node's version to `buffer`, and returns it. Releases before 0.14.0 all report 0.1.0 or nothing, so
+/* Returns the node's version. Releases before 0.14.0 all report 0.1.0 or nothing, so
  * their version is 0.LEVEL.0 with the highest feature level that they run. */
-const char *admin_status_version(const Torc__Wire__StatusReply *reply,
-                                 char buffer[ADMIN_VERSION_SIZE]);
+struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply);
 /* Returns for how long no node has heard node `id`, as far as the node of this reply knows. If that one leads shard 0,
  * this is the time that counts for replace_after. 0: some node has heard it in the last seconds. */
 uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id);

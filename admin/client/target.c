@@ -1,7 +1,5 @@
 #include "admin/client/target.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/frame.h"
@@ -10,11 +8,10 @@
 #include "admin/client/dev_file.h"
 #include "admin/client/discover.h"
 #include "admin/client/level.h"
+#include "admin/client/map.h"
 #include "admin/client/name_wait.h"
-#include "lib/base/assert.h"
 #include "lib/base/hex.h"
 #include "ring/cluster/addresses.h"
-#include "ring/cluster/codec.h"
 
 enum { MAP_TIMEOUT_MS = 2000 };
 
@@ -28,10 +25,10 @@ int admin_command_line_read(const struct admin_usage *usage, const char *json_he
     *ret_line = (struct admin_command_line){.json = false};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(ret_line->where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, json_help == NULL ? "for programs" : json_help,
-         &ret_line->json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", json_help == NULL ? "for programs" : json_help,
+                          &ret_line->json),
     };
-    return admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+    return admin_options_read(usage, ADMIN_OPTIONS(options), argc, argv,
                               &ret_line->positional_count);
 }
 
@@ -42,9 +39,11 @@ bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id)
            base_hex_read(digits, WIRE_ID_SIZE, ret_id->bytes);
 }
 
-const char *admin_id_text(const uint8_t *bytes, size_t size, char buffer[33])
+struct admin_text admin_id_text(const uint8_t *bytes, size_t size)
 {
-    return base_hex_write(bytes, size < WIRE_ID_SIZE ? size : WIRE_ID_SIZE, buffer);
+    struct admin_text id;
+    base_hex_write(bytes, size < WIRE_ID_SIZE ? size : WIRE_ID_SIZE, id.text);
+    return id;
 }
 
 static int addresses_read(const char *text, struct admin_target *target)
@@ -91,7 +90,8 @@ static int target_find(const struct admin_target_options *options, struct admin_
     bool good = admin_id_read(dev.cluster, strlen(dev.cluster), &ret_target->cluster);
     for (uint32_t i = 0; i < dev.node_count; i++) {
         ret_target->ids[i] = admin_dev_node_id(&dev, i);
-        admin_dev_address(&dev, i, ret_target->addresses[ret_target->count++]);
+        ADMIN_STORE(ret_target->addresses[ret_target->count++], "%s",
+                    admin_dev_address(&dev, i).text);
     }
     return good ? 0
                 : admin_refuse("%s/cluster.json: the cluster's id must be 32 hexadecimal digits",
@@ -115,8 +115,8 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     return 0;
 }
 
-struct found_map {        /* The answer of a node. */
-    Torc__Wire__Map *map; /* NULL: the node has no valid one, or does not answer. */
+struct found_map {           /* The answer of a node. */
+    struct cluster_map *map; /* NULL: the node has no valid one, or does not answer. */
     const char *address;
     uint64_t made_ms, birth;
     const char *failure; /* Why the node does not answer. NULL: it does. */
@@ -126,45 +126,6 @@ struct found_map {        /* The answer of a node. */
 bool admin_address_is_lost(const char *address)
 {
     return strncmp(address, CLUSTER_MOVING_ADDRESS, strlen(CLUSTER_MOVING_ADDRESS)) == 0;
-}
-
-bool admin_map_is_valid(const Torc__Wire__Map *message)
-{
-    struct cluster_map map;
-    cluster_map_init(&map, base_allocator_system());
-    enum torc_status status = cluster_map_read_routes(message, &map);
-    cluster_map_fini(&map);
-    return status == TORC_OK;
-}
-
-uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring)
-{
-    uint32_t count = 0;
-    for (size_t v = 0; ring != NULL && v < ring->n_targets && v < ring->n_owners; v++)
-        count += ring->targets[v] != ring->owners[v];
-    return count;
-}
-
-/* Writes the addresses that nodes have announced into the map of the reply, which must be valid. So all
- * commands find these nodes before the map has their addresses. */
-static void addresses_apply(Torc__Wire__MapReply *reply)
-{
-    struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
-    Torc__Wire__Map *map = reply->map;
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (i == CLUSTER_MAP_NODES_MAX || !cluster_node_read(map->nodes[i], &nodes[i]))
-            return;
-    }
-    struct cluster_addresses known = {.allocator = base_allocator_system()};
-    cluster_addresses_merge(&known, reply->addresses, reply->n_addresses, NULL /* any node */);
-    cluster_addresses_apply(&known, nodes, map->n_nodes, map->version);
-    cluster_addresses_fini(&known);
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (map->nodes[i]->address != protobuf_c_empty_string)
-            free(map->nodes[i]->address);
-        map->nodes[i]->address = strdup(nodes[i].address);
-        TORC_ASSERT(map->nodes[i]->address != NULL);
-    }
 }
 
 static struct found_map map_ask(struct admin_caller *caller, const char *address)
@@ -179,18 +140,21 @@ static struct found_map map_ask(struct admin_caller *caller, const char *address
     }
     found.made_ms = reply->made_ms;
     found.birth = reply->first_entry_hash;
-    found.damaged = reply->map != NULL && !admin_map_is_valid(reply->map);
-    if (reply->map != NULL && !found.damaged) {
-        if (reply->n_addresses > 0)
-            addresses_apply(reply);
-        found.map = reply->map;
-        reply->map = NULL;
+    found.map = admin_map_read(reply->map);
+    found.damaged = reply->map != NULL && found.map == NULL;
+    if (found.map != NULL) {
+        /* With the addresses that nodes have announced, all commands find these nodes before the map has them. */
+        struct cluster_addresses known = {.allocator = base_allocator_system()};
+        cluster_addresses_merge(&known, reply->addresses, reply->n_addresses, NULL /* any node */);
+        cluster_addresses_apply(&known, found.map->nodes, found.map->node_count,
+                                found.map->version);
+        cluster_addresses_fini(&known);
     }
     torc__wire__map_reply__free_unpacked(reply, NULL);
     return found;
 }
 
-Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address)
+struct cluster_map *admin_target_map_of(struct admin_caller *caller, const char *address)
 {
     return map_ask(caller, address).map;
 }
@@ -199,7 +163,7 @@ Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *ad
  * the same id. Then it also warns. */
 static bool is_better(const struct found_map *found, const struct found_map *best)
 {
-    char births[2][ADMIN_BIRTH_TEXT_SIZE];
+
     if (found->map == NULL || best->map == NULL)
         return found->map != NULL;
     if (found->birth == 0 || best->birth == 0 || found->birth == best->birth)
@@ -208,21 +172,21 @@ static bool is_better(const struct found_map *found, const struct found_map *bes
     const struct found_map *shown = older ? found : best, *other = older ? best : found;
     admin_fail("two clusters have this id: that of the node at %s (%s), which is the older one and "
                "is meant here, and that of the node at %s (%s). " ADMIN_BIRTH_HELP,
-               shown->address, admin_birth_text(shown->made_ms, shown->birth, births[0]),
-               other->address, admin_birth_text(other->made_ms, other->birth, births[1]));
+               shown->address, admin_birth_text(shown->made_ms, shown->birth).text, other->address,
+               admin_birth_text(other->made_ms, other->birth).text);
     return older;
 }
 
 /* Adds the map's nodes that the target does not have. */
-static void nodes_add(struct admin_target *target, const Torc__Wire__Map *map)
+static void nodes_add(struct admin_target *target, const struct cluster_map *map)
 {
-    for (size_t i = 0; i < map->n_nodes; i++) {
+    for (size_t i = 0; i < map->node_count; i++) {
         size_t j = 0;
-        while (j < target->count && strcmp(target->addresses[j], map->nodes[i]->address) != 0)
+        while (j < target->count && strcmp(target->addresses[j], map->nodes[i].address) != 0)
             j++;
-        if (j == target->count && j < ADMIN_TARGET_NODES_MAX &&
-            strlen(map->nodes[i]->address) < ADMIN_TARGET_ADDRESS_SIZE) {
-            snprintf(target->addresses[j], ADMIN_TARGET_ADDRESS_SIZE, "%s", map->nodes[i]->address);
+        if (j == target->count && j < ADMIN_TARGET_NODES_MAX) {
+            admin_store(target->addresses[j], ADMIN_TARGET_ADDRESS_SIZE, "%s",
+                        map->nodes[i].address);
             target->count++;
         }
     }
@@ -256,7 +220,7 @@ static void maps_find(const struct admin_target *target, struct found_map *all)
     } while (admin_wait_next(&wait));
 }
 
-int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
+int admin_target_map(struct admin_target *target, struct cluster_map **ret_map)
 {
     struct found_map best = {.map = NULL};
     const char *mapless = NULL; /* The first node that answers and has no map. */
@@ -274,10 +238,9 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
             best = found;
             found = before;
         }
-        if (found.map != NULL)
-            torc__wire__map__free_unpacked(found.map, NULL);
+        admin_map_free(found.map);
     }
-    Torc__Wire__Map *newest = best.map;
+    struct cluster_map *newest = best.map;
     if (newest == NULL && damaged != NULL)
         return admin_fail("the node at %s sent a damaged map; ask another one with --nodes",
                           damaged);
@@ -298,12 +261,13 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
                           target->addresses[0], target->count > 1 ? ", ..." : "",
                           target->dev ? "`torc-admin dev ps` shows what runs here"
                                       : ADMIN_SILENT_HELP);
-    if (admin_level_check(newest) != 0) {
-        torc__wire__map__free_unpacked(newest, NULL);
+    if ((admin_map_is_whole(newest) ? admin_level_check(newest)
+                                    : admin_fail(ADMIN_MAP_UNREADABLE)) != 0) {
+        admin_map_free(newest);
         return 1;
     }
     nodes_add(target, newest);
-    memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
+    memcpy(target->cluster.bytes, newest->cluster.bytes, WIRE_ID_SIZE);
     admin_agree_name_cluster(NULL /* where */, target->cluster.bytes);
     *ret_map = newest;
     return 0;

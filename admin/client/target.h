@@ -6,10 +6,13 @@
 #define TORC_ADMIN_CLIENT_TARGET_H
 
 #include "admin/cli/options.h"
+#include "admin/cli/text.h"
 #include "admin/client/call.h"
 #include "admin/client/keys.h"
+#include "admin/client/map.h"
 #include "lib/base/advice.h"
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
 enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 256 };
 
@@ -30,20 +33,10 @@ struct admin_target_options {
     const char *dir;
 };
 #define ADMIN_TARGET_OPTIONS(options)                                                              \
-    {"--nodes",                                                                                    \
-     ADMIN_OPTION_CLUSTER,                                                                         \
-     "ADDRESSES",                                                                                  \
-     "nodes to ask, such as db1,db2:7402 or tcp://127.0.0.1:7380",                                 \
-     &(options).nodes,                                                                             \
-     0,                                                                                            \
-     0},                                                                                           \
-        {"--dir",                                                                                  \
-         ADMIN_OPTION_CLUSTER,                                                                     \
-         "DIR",                                                                                    \
-         "a dev cluster's directory (.torc)",                                                      \
-         &(options).dir,                                                                           \
-         0,                                                                                        \
-         0},                                                                                       \
+    ADMIN_CLUSTER_OPTION("--nodes", "ADDRESSES",                                                   \
+                         "nodes to ask, such as db1,db2:7402 or tcp://127.0.0.1:7380",             \
+                         &(options).nodes),                                                        \
+        ADMIN_CLUSTER_OPTION("--dir", "DIR", "a dev cluster's directory (.torc)", &(options).dir), \
         ADMIN_KEY_OPTIONS
 
 /* The command line of a command whose only options are --nodes, --dir and --json. */
@@ -75,28 +68,23 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     "lost: do not run `init` for it. " ADMIN_LOST_HELP
 
 /*
- * Gets the newest map of any of the nodes. Free it with torc__wire__map__free_unpacked. Returns 0,
+ * Gets the newest map of any of the nodes. Free it with admin_map_free. Returns 0,
  * or 1 after it has printed that no node answers or has a valid map, or that the cluster is too old
  * (admin/client/level.h). Afterwards, the target has the cluster's id and every node of the map.
  */
-int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
+int admin_target_map(struct admin_target *target, struct cluster_map **ret_map);
 
 /* Gets the map of the node at this address. Free it as above. Returns NULL if the node does not
- * answer or has no valid map (admin_map_is_valid). */
-Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address);
+ * answer or has no valid map. */
+struct cluster_map *admin_target_map_of(struct admin_caller *caller, const char *address);
 
 /* In the maps of these two functions, nodes have the addresses that they have announced
  * (ring/cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
 bool admin_address_is_lost(const char *address);
 
-/* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
-bool admin_map_is_valid(const Torc__Wire__Map *message);
-/* Counts the vnodes that should move. NULL has none. */
-uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring);
-
 /* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32
  * hexadecimal digits. */
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id);
-const char *admin_id_text(const uint8_t *bytes, size_t size, char buffer[33]);
+struct admin_text admin_id_text(const uint8_t *bytes, size_t size);
 
 #endif /* TORC_ADMIN_CLIENT_TARGET_H */

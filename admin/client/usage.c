@@ -2,8 +2,9 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
+#include "admin/client/map.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
@@ -77,12 +78,12 @@ static void gap_explain(const struct answers *answers, uint32_t vnode,
                         struct admin_ring_usage *usage)
 {
     char *text = usage->why_no_bytes;
-    uint32_t group = answers->status->map->ring->owners[vnode];
+    uint32_t group = answers->status->map->owners[vnode];
     if (is_told(answers, group))
-        snprintf(text, ADMIN_USAGE_TEXT_SIZE, "vnode %u is on its way from shard %u to another",
-                 vnode, group);
+        admin_store(text, ADMIN_USAGE_TEXT_SIZE, "vnode %u is on its way from shard %u to another",
+                    vnode, group);
     else
-        snprintf(text, ADMIN_USAGE_TEXT_SIZE, "shard %u has no leader that answers", group);
+        admin_store(text, ADMIN_USAGE_TEXT_SIZE, "shard %u has no leader that answers", group);
     memcpy(usage->why_no_load, text, ADMIN_USAGE_TEXT_SIZE);
 }
 
@@ -99,13 +100,14 @@ static void table_judge(const struct answers *answers, const struct source *sour
             return;
         }
         if (!vnode->knows_bytes && usage->why_no_bytes[0] == '\0')
-            snprintf(usage->why_no_bytes, ADMIN_USAGE_TEXT_SIZE,
-                     "node %u, which leads shard %u, has not counted the shard's bytes yet",
-                     sources[v].node, vnode->group);
+            admin_store(usage->why_no_bytes, ADMIN_USAGE_TEXT_SIZE,
+                        "node %u, which leads shard %u, has not counted the shard's bytes yet",
+                        sources[v].node, vnode->group);
         if (vnode->load_span_ms < ADMIN_USAGE_SPAN_MIN_MS && usage->why_no_load[0] == '\0')
-            snprintf(usage->why_no_load, ADMIN_USAGE_TEXT_SIZE,
-                     "node %u, which leads shard %u, has seen the load of vnode %u for only %u ms",
-                     sources[v].node, vnode->group, v, vnode->load_span_ms);
+            admin_store(
+                usage->why_no_load, ADMIN_USAGE_TEXT_SIZE,
+                "node %u, which leads shard %u, has seen the load of vnode %u for only %u ms",
+                sources[v].node, vnode->group, v, vnode->load_span_ms);
     }
     usage->knows_bytes = usage->why_no_bytes[0] == '\0';
     usage->knows_load = usage->why_no_load[0] == '\0';
@@ -136,7 +138,7 @@ void admin_usage_from_replies(const struct admin_status *status,
     TORC_ASSERT(status->map != NULL);
     const struct base_allocator *allocator = base_allocator_system();
     struct answers answers = {.status = status, .replies = replies};
-    size_t count = status->map->ring->n_owners;
+    size_t count = admin_map_vnode_count(status->map);
     *ret_usage = (struct admin_ring_usage){
         .vnode_count = (uint32_t)count,
         .vnodes = base_alloc_zero(allocator, count * sizeof(*ret_usage->vnodes))};
@@ -158,11 +160,11 @@ void admin_usage_free(struct admin_ring_usage *usage)
 }
 
 struct ring_usage admin_usage_of_shard(const struct admin_ring_usage *usage,
-                                       const Torc__Wire__Ring *ring, uint32_t group)
+                                       const struct cluster_map *map, uint32_t group)
 {
     struct ring_usage sum = {0};
-    for (uint32_t v = 0; v < usage->vnode_count && v < ring->n_owners; v++) {
-        if (ring->owners[v] == group)
+    for (uint32_t v = 0; v < usage->vnode_count && v < admin_map_vnode_count(map); v++) {
+        if (map->owners[v] == group)
             ring_usage_add(&sum, &usage->vnodes[v].usage);
     }
     return sum;

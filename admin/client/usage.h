@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
+#include "ring/cluster/map.h"
 #include "ring/cluster/usage.h"
 
 enum {
@@ -38,7 +39,7 @@ void admin_usage_free(struct admin_ring_usage *usage); /* All zero is a no-op. *
 
 /* Returns the sum over the vnodes that `ring` gives to the shard. */
 struct ring_usage admin_usage_of_shard(const struct admin_ring_usage *usage,
-                                       const Torc__Wire__Ring *ring, uint32_t group);
+                                       const struct cluster_map *map, uint32_t group);
 
 /* Makes the table from `replies`, one for each node of `status` and NULL where a node did not answer. A load
  * that was seen for too short a time comes from the `earlier` table, which may be NULL. */

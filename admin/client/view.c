@@ -9,8 +9,8 @@
 #include "admin/client/call.h"
 #include "admin/client/level.h"
 #include "admin/client/look.h"
+#include "admin/client/map.h"
 #include "admin/client/names.h"
-#include "ring/cluster/codec.h"
 
 enum { STALL_MS = 10000, STALL_PAUSE_MS = 50 };
 
@@ -19,22 +19,24 @@ enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply)
     return reply == NULL ? CLUSTER_SILENT : reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
 }
 
+/* A plan needs all rules of the map, so a view does not take one of a higher level than this program knows. */
+static bool is_readable(const struct cluster_map *map)
+{
+    return admin_map_is_whole(map) && map->feature_level <= TORC_LEVEL_MAX;
+}
+
 static void take_status(struct admin_view *view)
 {
-    const Torc__Wire__Map *map = view->status.map;
-    if (map != NULL && map->version > view->map.version &&
-        cluster_map_read(map, &view->map) != TORC_OK)
-        admin_fail("the cluster's map cannot be read; use the torc-admin of the nodes' version");
+    const struct cluster_map *map = view->status.map;
+    if (map != NULL && map->version > view->map.version) {
+        if (is_readable(map))
+            cluster_map_copy(&view->map, map);
+        else
+            admin_fail(ADMIN_MAP_UNREADABLE);
+    }
     for (uint32_t at = 0; at < view->map.node_count; at++) {
-        const Torc__Wire__StatusReply *found = NULL;
-        for (size_t i = 0; i < view->status.count; i++) {
-            const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
-            if (reply != NULL && reply->node == view->map.nodes[at].id && reply->initialised &&
-                reply->trouble[0] == '\0')
-                found = reply;
-        }
-        view->replies[at] = found;
-        view->liveness[at] = admin_view_liveness(found);
+        view->replies[at] = admin_status_up(&view->status, view->map.nodes[at].id);
+        view->liveness[at] = admin_view_liveness(view->replies[at]);
     }
 }
 
@@ -141,8 +143,9 @@ bool admin_view_borrow(struct admin_view *view, const struct admin_status *statu
 {
     view->status = *status;
     cluster_map_init(&view->map, base_allocator_system());
-    if (status->map == NULL || cluster_map_read(status->map, &view->map) != TORC_OK)
+    if (status->map == NULL || !is_readable(status->map))
         return false;
+    cluster_map_copy(&view->map, status->map);
     take_status(view);
     return true;
 }
@@ -183,11 +186,8 @@ bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)
 const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
                                                     const struct cluster_map_group *group)
 {
-    size_t at;
-    if (admin_status_leader(&view->status, group->id, &at) == NULL)
-        return NULL;
     const struct cluster_map_replica *leader =
-        cluster_map_replica_on(group, view->status.nodes[at].reply->node);
+        cluster_map_replica_on(group, admin_status_leader(&view->status, group->id).node);
     return leader != NULL && admin_view_replica(view, leader) != NULL ? leader : NULL;
 }
 

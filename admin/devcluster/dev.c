@@ -4,12 +4,13 @@
 #include <jansson.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/cli/wait.h"
 #include "admin/client/dev_file.h"
 #include "admin/client/keys.h"
@@ -38,8 +39,7 @@ static int dev_open(const struct admin_usage *usage, int argc, char **argv,
 {
     const char *dir = dir_default;
     const struct admin_option options[] = {DIR_OPTION(dir)};
-    size_t count;
-    int code = admin_options_read(usage, options, 1, argc, argv, &count);
+    int code = admin_options_read(usage, options, 1, argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_dev_need(dir, ret_dev);
@@ -57,55 +57,48 @@ static const char *role_of(const struct admin_dev *dev, size_t index, const char
 
 static json_t *process_json(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
-    char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX], log[PATH_MAX];
+    struct admin_text dir;
     bool router = admin_dev_is_router(dev, index), alive = admin_run_alive(dev, run, index);
-    admin_dev_path(dev, index, ".log", log);
+    struct admin_text log = admin_dev_path(dev, index, ".log");
     json_t *json =
-        json_pack("{s:s, s:s, s:s, s:o, s:s}", "role", role_of(dev, index, "shard"), "id",
-                  admin_dev_name(dev, index, name), "state", alive ? "running" : "down", "pid",
-                  alive ? json_integer(run->processes[index].pid) : json_null(), "log", log);
+        ADMIN_JSON("role", role_of(dev, index, "shard"), "id", admin_dev_name(dev, index).text,
+                   "state", alive ? "running" : "down", "pid",
+                   alive ? json_integer(run->processes[index].pid) : json_null(), "log", log.text);
     if (router) {
-        json_object_set_new(json, "resp", json_sprintf("127.0.0.1:%u", dev->port));
-        json_object_set_new(json, "dir", json_string(dev->dir));
+        ADMIN_JSON_SET(json, "resp", json_sprintf("127.0.0.1:%u", dev->port), "dir", dev->dir);
     } else if (admin_dev_is_recorder(dev, index)) {
-        admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE, dir);
-        json_object_set_new(json, "dir", json_string(dir));
+        dir = admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE);
+        ADMIN_JSON_SET(json, "dir", dir.text);
     } else {
-        admin_dev_path(dev, index, "", dir);
-        json_object_set_new(json, "addr", json_string(admin_dev_address(dev, index, address)));
-        json_object_set_new(json, "dir", json_string(dir));
+        dir = admin_dev_path(dev, index, "");
+        ADMIN_JSON_SET(json, "addr", admin_dev_address(dev, index).text, "dir", dir.text);
     }
-    char zone[ADMIN_DEV_NAME_SIZE];
-    json_object_set_new(json, "zone", json_pack("s?", admin_dev_zone(dev, index, zone)));
+    ADMIN_JSON_SET(json, "zone", admin_json_label(admin_dev_zone(dev, index).text));
     uint16_t http = run->http_ports[index];
-    json_object_set_new(json, "http", http == 0 ? json_null() : json_sprintf("127.0.0.1:%u", http));
+    ADMIN_JSON_SET(json, "http", http == 0 ? json_null() : json_sprintf("127.0.0.1:%u", http));
     return json;
 }
 
 static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
 {
-    printf("%-4s %-8s %-8s %8s  %-24s %-16s %slog\n", "id", "role", "state", "pid", "address",
-           "http", dev->zone_count > 0 ? "zone " : "");
+    struct admin_table table = admin_table("id\trole\tstate\t>pid\taddress\thttp\t?zone\tlog");
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE] = "-", log[PATH_MAX],
-                                        pid[16];
+        struct admin_text address = {"-"};
         bool router = admin_dev_is_router(dev, i), alive = admin_run_alive(dev, run, i);
         if (router)
-            snprintf(address, sizeof(address), "127.0.0.1:%u (%s)", dev->port,
-                     dev->secure ? "TLS" : "RESP");
+            address = admin_text("127.0.0.1:%u (%s)", dev->port, dev->secure ? "TLS" : "RESP");
         else if (i < dev->node_count)
-            admin_dev_address(dev, i, address);
-        char http[16] = "-";
+            address = admin_dev_address(dev, i);
+        struct admin_text http = {"-"};
         if (run->http_ports[i] != 0)
-            snprintf(http, sizeof(http), "127.0.0.1:%u", run->http_ports[i]);
-        snprintf(pid, sizeof(pid), alive ? "%d" : "-", (int)run->processes[i].pid);
-        admin_dev_path(dev, i, ".log", log);
-        printf("%-4s %-8s %-8s %8s  %-24s %-16s ", admin_dev_name(dev, i, name),
-               role_of(dev, i, "node"), alive ? "running" : "down", pid, address, http);
-        if (dev->zone_count > 0)
-            printf("%-4s ", i >= dev->node_count ? "-" : admin_dev_zone(dev, i, name));
-        printf("%s\n", log);
+            http = admin_text("127.0.0.1:%u", run->http_ports[i]);
+        struct admin_text pid = admin_text(alive ? "%d" : "-", (int)run->processes[i].pid);
+        admin_table_row(&table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", admin_dev_name(dev, i).text,
+                        role_of(dev, i, "node"), alive ? "running" : "down", pid.text, address.text,
+                        http.text, admin_dev_zone(dev, i).text,
+                        admin_dev_path(dev, i, ".log").text);
     }
+    admin_table_print(&table, stdout);
     if (!admin_process_runs(run->supervisor, NULL))
         printf("no supervisor runs\n");
 }
@@ -116,7 +109,7 @@ int admin_dev_ps_main(int argc, char **argv)
     bool json = false;
     const struct admin_option options[] = {
         DIR_OPTION(dir),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     static const struct admin_usage usage = {
         "torc-admin dev ps [--dir DIR] [--json]",
@@ -125,9 +118,7 @@ int admin_dev_ps_main(int argc, char **argv)
         "  torc-admin dev ps\n"
         "  torc-admin dev ps --json | jq -r '.[] | select(.state == \"down\") | .id'\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     struct admin_dev dev;
     struct admin_run run;
     if (code >= 0)
@@ -163,20 +154,20 @@ int admin_dev_restart_main(int argc, char **argv)
     int code = dev_open(&usage, argc, argv, &dev);
     if (code >= 0)
         return code;
-    char request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
     size_t index = admin_dev_find(&dev, argv[1]);
     if (index == SIZE_MAX)
         return admin_refuse("there is no process '%s' in %s; the nodes are s1 to s%u, the router "
                             "is r1%s",
                             argv[1], dev.dir, dev.node_count,
                             dev.history ? ", the recorder is h1" : "");
-    snprintf(request, sizeof(request), "restart %s", argv[1]);
+    struct admin_text request = admin_text("restart %s", argv[1]);
     code = admin_keys_load(dev.dir);
     if (code == 0 && !admin_dev_is_recorder(&dev, index))
         code = admin_dev_check_settings(&dev, index);
     if (code != 0)
         return code;
-    if (admin_supervisor_ask(&dev, request, ASK_RESTART_MS, reason) != 0) {
+    if (admin_supervisor_ask(&dev, request.text, ASK_RESTART_MS, reason) != 0) {
         if (reason[0] == '\0')
             return admin_fail(
                 "no supervisor runs in %s, so nothing can be restarted; `torc-admin dev up` "

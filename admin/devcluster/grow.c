@@ -74,18 +74,17 @@ static int plan(struct growth *job)
     admin_view_close(&view);
     json_t *nodes = json_array();
     for (uint32_t i = 0; i < job->joiner_count && code == 0; i++) {
-        char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE];
         uint32_t index = job->joiners[i];
-        fprintf(admin_out(), "%s at %s %s.\n", admin_dev_name(&job->dev, index, name),
-                admin_dev_address(&job->dev, index, address),
+        struct admin_text name = admin_dev_name(&job->dev, index);
+        struct admin_text address = admin_dev_address(&job->dev, index);
+        fprintf(admin_out(), "%s at %s %s.\n", name.text, address.text,
                 index < job->first_new
                     ? "gets the rest of its share: an earlier command has not finished"
                     : "starts as a new node, and gets its share");
-        json_array_append_new(nodes, json_pack("{s:s, s:I, s:s}", "process", name, "node",
-                                               (json_int_t)admin_dev_node_id(&job->dev, index),
-                                               "address", address));
+        ADMIN_JSON_APPEND(nodes, "process", name.text, "node", admin_dev_node_id(&job->dev, index),
+                          "address", address.text);
     }
-    admin_json_plan(json_pack("{s:o}", "nodes", nodes));
+    admin_json_plan(ADMIN_JSON("nodes", nodes));
     return code;
 }
 
@@ -124,7 +123,7 @@ static int start_node(const struct admin_dev *dev, uint32_t index)
 
 static int give_shares(const struct growth *job)
 {
-    char addresses[ADMIN_DEV_NODES_MAX][ADMIN_DEV_ADDRESS_SIZE];
+    struct admin_text addresses[ADMIN_DEV_NODES_MAX];
     const char *words[OPTION_WORDS_MAX + ADMIN_DEV_NODES_MAX] = {"grow", "--dir", job->dir,
                                                                  "--yes"};
     int count = 4;
@@ -134,8 +133,10 @@ static int give_shares(const struct growth *job)
         words[count++] = "--throttle";
         words[count++] = job->throttle;
     }
-    for (uint32_t i = 0; i < job->joiner_count; i++)
-        words[count++] = admin_dev_address(&job->dev, job->joiners[i], addresses[i]);
+    for (uint32_t i = 0; i < job->joiner_count; i++) {
+        addresses[i] = admin_dev_address(&job->dev, job->joiners[i]);
+        words[count++] = addresses[i].text;
+    }
     return admin_grow_main(count, (char **)(uintptr_t)words);
 }
 
@@ -167,9 +168,10 @@ int admin_dev_grow_main(int argc, char **argv)
     const struct admin_option options[] = {
         {"--count", ADMIN_OPTION_NUMBER, "N", "how many nodes to add (1)", &job.count, 1,
          ADMIN_DEV_NODES_MAX - 1},
-        {"--throttle", ADMIN_OPTION_TEXT, "RATE",
-         "for the vnodes, as in `grow`; it stays until it is changed", &job.throttle, 0, 0},
-        {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's directory (.torc)", &job.dir, 0, 0},
+        ADMIN_TEXT_OPTION("--throttle", "RATE",
+                          "for the vnodes, as in `grow`; it stays until it is changed",
+                          &job.throttle),
+        ADMIN_CLUSTER_OPTION("--dir", "DIR", "the cluster's directory (.torc)", &job.dir),
     };
     static const struct admin_usage usage = {
         "torc-admin dev grow [--count N] [OPTIONS]",
@@ -182,10 +184,8 @@ int admin_dev_grow_main(int argc, char **argv)
         "  torc-admin dev grow\n"
         "  torc-admin dev grow --count 3 --throttle 1MiB\n",
         0, 0};
-    size_t none;
     uint64_t rate;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if ((job.throttle != NULL && admin_rate_read(job.throttle, &rate) != 0) ||

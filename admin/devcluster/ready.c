@@ -9,7 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/level.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
 #include "admin/install/init/init.h"
@@ -45,10 +45,9 @@ static void spec_make(const struct admin_dev *dev, struct admin_map_spec *ret_sp
     ret_spec->protocols = dev->protocols;
     ret_spec->just_formatted = true;
     for (uint32_t i = 0; i < dev->node_count; i++) {
-        char address[ADMIN_DEV_ADDRESS_SIZE];
         struct cluster_map_node *node = &ret_spec->nodes[i];
         node->id = i + 1;
-        snprintf(node->address, sizeof(node->address), "%s", admin_dev_address(dev, i, address));
+        ADMIN_STORE(node->address, "%s", admin_dev_address(dev, i).text);
         TORC_ASSERT(admin_id_read(dev->storage[i], strlen(dev->storage[i]), &node->storage));
     }
 }
@@ -57,39 +56,32 @@ static void spec_make(const struct admin_dev *dev, struct admin_map_spec *ret_sp
 static bool process_ended(const struct admin_dev *dev, size_t index)
 {
     struct admin_run run;
-    char name[ADMIN_DEV_NAME_SIZE], log[PATH_MAX];
     admin_run_load(dev, &run);
     if (admin_run_alive(dev, &run, index))
         return false;
-    admin_dev_path(dev, index, ".log", log);
-    admin_fail("%s has exited; the last lines of %s:", admin_dev_name(dev, index, name), log);
-    admin_process_print_tail(log, TAIL_LINES, "    ", stderr);
+    struct admin_text log = admin_dev_path(dev, index, ".log");
+    admin_fail("%s has exited; the last lines of %s:", admin_dev_name(dev, index).text, log.text);
+    admin_process_print_tail(log.text, TAIL_LINES, "    ", stderr);
     return true;
 }
 
 /* A node that `recover` has declared lost counts too. `map` may be NULL. */
-static bool has_left(const Torc__Wire__Map *map, uint32_t id)
+static bool has_left(const struct cluster_map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = admin_lookup_node(map, id);
-    if (node != NULL)
-        return node->lost;
-    for (size_t i = 0; map != NULL && i < map->n_former_nodes; i++) {
-        if (map->former_nodes[i] == id)
-            return true;
-    }
-    return false;
+    const struct cluster_map_node *node = admin_map_node(map, id);
+    return node != NULL ? node->lost : map != NULL && cluster_map_had_node(map, id);
 }
 
 /* The user may have deleted the data of a node that has left the cluster, or that was declared dead. */
-static bool is_needed(const Torc__Wire__Map *map, uint32_t id)
+static bool is_needed(const struct cluster_map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = admin_lookup_node(map, id);
+    const struct cluster_map_node *node = admin_map_node(map, id);
     return !has_left(map, id) && (node == NULL || node->state != CLUSTER_NODE_REMOVED);
 }
 
 /* Returns true if a process that the cluster needs does not run, after it has printed why. While `map` is NULL, it
  * is unknown whether a node without data is needed. */
-static bool any_ended(const struct admin_dev *dev, const Torc__Wire__Map *map, bool with_router)
+static bool any_ended(const struct admin_dev *dev, const struct cluster_map *map, bool with_router)
 {
     for (uint32_t i = 0; i < dev->node_count; i++) {
         if (!is_needed(map, admin_dev_node_id(dev, i)))
@@ -143,21 +135,19 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms)
 static bool has_foreign_node(const struct admin_dev *dev, const struct admin_status *status)
 {
     for (size_t i = 0; i < dev->node_count; i++) {
-        char storage[33], dir[PATH_MAX], address[ADMIN_DEV_ADDRESS_SIZE];
         const Torc__Wire__StatusReply *reply = NULL;
         for (size_t j = 0; j < status->count; j++) {
-            if (strcmp(status->nodes[j].address, admin_dev_address(dev, i, address)) == 0)
+            if (strcmp(status->nodes[j].address, admin_dev_address(dev, i).text) == 0)
                 reply = status->nodes[j].reply;
         }
         if (reply == NULL)
             continue;
-        admin_id_text(reply->storage.data, reply->storage.len, storage);
-        if (strcmp(storage, dev->storage[i]) == 0)
+        struct admin_text storage = admin_id_text(reply->storage.data, reply->storage.len);
+        if (strcmp(storage.text, dev->storage[i]) == 0)
             continue;
-        admin_dev_path(dev, i, "", dir);
         admin_fail("%s holds the data of another node: its storage id is %s, expected is %s; put "
                    "the right directory back",
-                   dir, storage, dev->storage[i]);
+                   admin_dev_path(dev, i, "").text, storage.text, dev->storage[i]);
         return true;
     }
     return false;
@@ -168,7 +158,8 @@ static void target_make(const struct admin_dev *dev, struct admin_target *ret_ta
     memset(ret_target, 0, sizeof(*ret_target));
     TORC_ASSERT(admin_id_read(dev->cluster, strlen(dev->cluster), &ret_target->cluster));
     for (uint32_t i = 0; i < dev->node_count; i++)
-        admin_dev_address(dev, i, ret_target->addresses[ret_target->count++]);
+        ADMIN_STORE(ret_target->addresses[ret_target->count++], "%s",
+                    admin_dev_address(dev, i).text);
 }
 
 static bool router_answers(const struct admin_dev *dev)
@@ -180,9 +171,9 @@ static bool router_answers(const struct admin_dev *dev)
 static bool was_killed(pid_t pid)
 {
     static const char field[] = "ShdPnd:";
-    char path[64], line[256];
-    snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-    FILE *in = fopen(path, "re");
+    char line[256];
+    struct admin_text path = admin_text("/proc/%d/status", (int)pid);
+    FILE *in = fopen(path.text, "re");
     if (in == NULL)
         return true;
     uint64_t pending = 0;
@@ -196,14 +187,14 @@ static bool was_killed(pid_t pid)
 
 int admin_dev_ensure_process(const struct admin_dev *dev, size_t index)
 {
-    char name[ADMIN_DEV_NAME_SIZE], request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
     struct admin_run run;
     admin_run_load(dev, &run);
     if (admin_run_alive(dev, &run, index) && !was_killed(run.processes[index].pid))
         return 0;
-    snprintf(request, sizeof(request), "restart %s", admin_dev_name(dev, index, name));
-    if (admin_supervisor_ask(dev, request, ASK_MS, reason) != 0)
-        return admin_fail("the supervisor does not start %s: %s", name, reason);
+    struct admin_text name = admin_dev_name(dev, index);
+    if (admin_supervisor_ask(dev, admin_text("restart %s", name.text).text, ASK_MS, reason) != 0)
+        return admin_fail("the supervisor does not start %s: %s", name.text, reason);
     return 0;
 }
 
@@ -215,17 +206,17 @@ static int secure_router_start(const struct admin_dev *dev)
 }
 
 /* Only the running cluster knows which nodes have left it, so they are started with the others. */
-static void former_nodes_stop(const struct admin_dev *dev, const Torc__Wire__Map *map)
+static void former_nodes_stop(const struct admin_dev *dev, const struct cluster_map *map)
 {
     struct admin_run run;
     admin_run_load(dev, &run);
     for (uint32_t i = 0; i < dev->node_count; i++) {
-        char name[ADMIN_DEV_NAME_SIZE], request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
+        char reason[ADMIN_CONTROL_TEXT_SIZE];
         if (!has_left(map, admin_dev_node_id(dev, i)) || !admin_run_alive(dev, &run, i))
             continue;
-        snprintf(request, sizeof(request), "stop %s", admin_dev_name(dev, i, name));
-        if (admin_supervisor_ask(dev, request, ASK_MS, reason) == 0)
-            printf("%s has left the cluster, and stays down\n", name);
+        struct admin_text name = admin_dev_name(dev, i);
+        if (admin_supervisor_ask(dev, admin_text("stop %s", name.text).text, ASK_MS, reason) == 0)
+            printf("%s has left the cluster, and stays down\n", name.text);
     }
 }
 
@@ -236,9 +227,10 @@ static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
                        char text[FLAW_SIZE])
 {
     struct admin_upgrade_options options = {.deadline_ms = deadline_ms};
-    const Torc__Wire__Map *map = status->map;
-    for (size_t i = 0; i < map->n_nodes && options.without_count < ADMIN_UPGRADE_WITHOUT_MAX; i++) {
-        const uint32_t id = map->nodes[i]->id;
+    const struct cluster_map *map = status->map;
+    for (size_t i = 0; i < map->node_count && options.without_count < ADMIN_UPGRADE_WITHOUT_MAX;
+         i++) {
+        const uint32_t id = map->nodes[i].id;
         const Torc__Wire__StatusReply *reply = admin_status_reply(status, id);
         if (!is_needed(map, id) || (reply != NULL && reply->trouble[0] != '\0'))
             options.without[options.without_count++] = id;
@@ -274,14 +266,14 @@ int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t d
     target_make(dev, &target);
     struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (bool has_router = !dev->secure;;) {
-        char flaw[FLAW_SIZE];
         /* Shards may have been added or removed since the cluster was made, so the map counts. */
         admin_status_discover(&target, &status);
         bool failed = any_ended(dev, status.map, has_router) || has_foreign_node(dev, &status);
         uint32_t shards = status.map == NULL ? dev->shard_count : admin_status_group_max(&status);
-        bool served = admin_status_flaw(&status, shards, flaw, sizeof(flaw)) == NULL;
+        struct admin_text flaw = admin_status_flaw(&status, shards);
+        bool served = flaw.text[0] == '\0';
         if (!failed && admin_level_is_old(status.map)) {
-            failed = old_level_leave(&status, keeps_level, deadline_ms, flaw) != 0;
+            failed = old_level_leave(&status, keeps_level, deadline_ms, flaw.text) != 0;
             served = false;
         }
         if (served && !failed)
@@ -298,7 +290,7 @@ int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t d
             return admin_fail("interrupted before the cluster served");
         if (!admin_wait_next(&wait))
             return admin_fail("the cluster does not serve in time: %s",
-                              served ? "the router does not answer PING" : flaw);
+                              served ? "the router does not answer PING" : flaw.text);
     }
 }
 
@@ -352,7 +344,6 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
 {
     static struct admin_target target;
     static struct admin_status status;
-    char name[ADMIN_DEV_NAME_SIZE];
     if (admin_dev_is_recorder(dev, index))
         return recorder_wait(dev, index, deadline_ms);
     target_make(dev, &target);
@@ -375,6 +366,6 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
         if (answers)
             return 0;
         if (!admin_wait_next(&wait))
-            return admin_fail("%s runs and does not answer", admin_dev_name(dev, index, name));
+            return admin_fail("%s runs and does not answer", admin_dev_name(dev, index).text);
     }
 }

@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 #include <ftw.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -34,10 +33,9 @@ static int find_process(struct replacement *job, const char *text)
 {
     job->index = admin_dev_find(&job->dev, text);
     for (uint32_t i = 0; i < job->dev.node_count; i++) {
-        char number[ADMIN_NUMBER_SIZE];
         uint32_t id = admin_dev_node_id(&job->dev, i);
-        snprintf(number, sizeof(number), "%u", id);
-        job->index = strcmp(number, text) == 0 ? i : job->index;
+        struct admin_text number = admin_text("%u", id);
+        job->index = strcmp(number.text, text) == 0 ? i : job->index;
         job->new_id = id >= job->new_id ? id + 1 : job->new_id;
     }
     if (job->index >= job->dev.node_count)
@@ -46,8 +44,8 @@ static int find_process(struct replacement *job, const char *text)
     if (admin_dev_replica_count(&job->dev) == 1)
         return admin_fail(
             "this cluster keeps one copy of each key, so no other node could fill a new one");
-    admin_dev_name(&job->dev, job->index, job->name);
-    admin_dev_address(&job->dev, job->index, job->address);
+    ADMIN_STORE(job->name, "%s", admin_dev_name(&job->dev, job->index).text);
+    ADMIN_STORE(job->address, "%s", admin_dev_address(&job->dev, job->index).text);
     return 0;
 }
 
@@ -83,23 +81,22 @@ static int check_cluster(struct replacement *job)
 
 static int tell_supervisor(const struct replacement *job, const char *verb)
 {
-    char request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
-    snprintf(request, sizeof(request), "%s %s", verb, job->name);
-    return admin_supervisor_ask(&job->dev, request, ASK_MS, reason) == 0
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text request = admin_text("%s %s", verb, job->name);
+    return admin_supervisor_ask(&job->dev, request.text, ASK_MS, reason) == 0
                ? 0
-               : admin_fail("%s: %s", request, reason);
+               : admin_fail("%s: %s", request.text, reason);
 }
 
 static int format_anew(struct replacement *job, const struct admin_binaries *binaries)
 {
-    char dir[PATH_MAX];
-    admin_dev_path(&job->dev, job->index, "", dir);
-    snprintf(job->old_dir, sizeof(job->old_dir), "%s.node%u", dir,
-             admin_dev_node_id(&job->dev, job->index));
-    if (rename(dir, job->old_dir) == 0)
+    struct admin_text dir = admin_dev_path(&job->dev, job->index, "");
+    ADMIN_STORE(job->old_dir, "%s.node%u", dir.text, admin_dev_node_id(&job->dev, job->index));
+    if (rename(dir.text, job->old_dir) == 0)
         fprintf(stderr, "The old data stays in %s until the new node votes.\n", job->old_dir);
     else if (errno != ENOENT)
-        return admin_fail("%s cannot be renamed to %s: %s", dir, job->old_dir, strerror(errno));
+        return admin_fail("%s cannot be renamed to %s: %s", dir.text, job->old_dir,
+                          strerror(errno));
     job->dev.new_ids[job->index] = job->new_id;
     return admin_dev_format_node(&job->dev, binaries, (uint32_t)job->index) != 0 ||
            admin_dev_store(&job->dev) != 0 || admin_dev_write_settings(&job->dev) != 0;
@@ -139,16 +136,14 @@ static int ask(struct replacement *job)
     admin_run_load(&job->dev, &run);
     if (admin_process_runs(run.supervisor, NULL) && check_cluster(job) != 0)
         return 1;
-    char dir[PATH_MAX];
-    admin_dev_path(&job->dev, job->index, "", dir);
-    if (access(dir, F_OK) == 0) /* Otherwise the node has lost its replicas already. */
+    if (access(admin_dev_path(&job->dev, job->index, "").text, F_OK) ==
+        0) /* Otherwise the node has lost its replicas already. */
         admin_harm(
             ADMIN_ENDS_PROTECTION,
             "%s becomes the empty node %u, and its shards have one replica less until the other "
             "nodes have filled it. Its old data is then deleted.",
             job->name, job->new_id);
-    admin_json_plan(
-        json_pack("{s:s, s:I}", "process", job->name, "node_then", (json_int_t)job->new_id));
+    admin_json_plan(ADMIN_JSON("process", job->name, "node_then", job->new_id));
     return !admin_agree("Replace the node?");
 }
 
@@ -165,7 +160,7 @@ int admin_dev_replace_main(int argc, char **argv)
     static struct replacement job;
     const char *dir = ".torc";
     const struct admin_option options[] = {
-        {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's directory (.torc)", &dir, 0, 0},
+        ADMIN_CLUSTER_OPTION("--dir", "DIR", "the cluster's directory (.torc)", &dir),
     };
     static const struct admin_usage usage = {
         "torc-admin dev replace ID [--dir DIR]",
@@ -174,9 +169,7 @@ int admin_dev_replace_main(int argc, char **argv)
         "A cluster that does not run is started. With --json, the last line is that of `node "
         "replace`.\n",
         "  torc-admin dev replace s2\n", 1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_dev_need(dir, &job.dev);
@@ -189,10 +182,10 @@ int admin_dev_replace_main(int argc, char **argv)
         code = start_new_node(&job, dir);
     if (code != 0)
         return code;
-    char old[ADMIN_NUMBER_SIZE];
-    snprintf(old, sizeof(old), "%u", job.old_id);
-    const char *replace[] = {
-        "replace", old, "--with", job.address, "--dir", dir, "--yes", json ? "--json" : NULL, NULL};
+    struct admin_text old = admin_text("%u", job.old_id);
+    const char *replace[] = {"replace", old.text, "--with", job.address,
+                             "--dir",   dir,      "--yes",  json ? "--json" : NULL,
+                             NULL};
     const char *add[] = {"add", job.address, "--dir", dir, "--yes", json ? "--json" : NULL, NULL};
     code = job.old_id != 0 ? run_command(admin_node_replace_main, replace)
                            : run_command(admin_node_add_main, add);

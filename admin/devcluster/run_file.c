@@ -3,10 +3,11 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
+
 static json_t *process_pack(struct admin_process process)
 {
-    return json_pack("{s:i, s:I}", "pid", (int)process.pid, "start_time",
-                     (json_int_t)process.start_time);
+    return ADMIN_JSON("pid", json_integer(process.pid), "start_time", process.start_time);
 }
 
 static struct admin_process process_unpack(json_t *json)
@@ -20,12 +21,11 @@ static struct admin_process process_unpack(json_t *json)
 
 int admin_run_store(const struct admin_dev *dev, const struct admin_run *run)
 {
-    json_t *json = json_pack("{s:o}", "supervisor", process_pack(run->supervisor));
+    json_t *json = ADMIN_JSON("supervisor", process_pack(run->supervisor));
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE];
         json_t *process = process_pack(run->processes[i]);
-        json_object_set_new(process, "http_port", json_integer(run->http_ports[i]));
-        json_object_set_new(json, admin_dev_name(dev, i, name), process);
+        ADMIN_JSON_SET(process, "http_port", run->http_ports[i]);
+        ADMIN_JSON_SET(json, admin_dev_name(dev, i).text, process);
     }
     int code = admin_dev_store_json(dev, "run.json", json, false);
     json_decref(json);
@@ -34,30 +34,27 @@ int admin_run_store(const struct admin_dev *dev, const struct admin_run *run)
 
 void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
 {
-    char path[PATH_MAX];
     json_error_t error;
     memset(ret_run, 0, sizeof(*ret_run));
-    admin_dev_file_path(dev, "run.json", path);
-    json_t *json = json_load_file(path, 0, &error);
+    struct admin_text path = admin_dev_file_path(dev, "run.json");
+    json_t *json = json_load_file(path.text, 0, &error);
     if (json == NULL)
         return;
     ret_run->supervisor = process_unpack(json_object_get(json, "supervisor"));
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE];
-        json_t *process = json_object_get(json, admin_dev_name(dev, i, name));
+        json_t *process = json_object_get(json, admin_dev_name(dev, i).text);
         ret_run->processes[i] = process_unpack(process);
-        ret_run->http_ports[i] =
-            (uint16_t)json_integer_value(json_object_get(process, "http_port"));
+        ret_run->http_ports[i] = (uint16_t)admin_json_get_number(process, "http_port");
     }
     json_decref(json);
 }
 
 bool admin_run_alive(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
-    char mark[PATH_MAX];
+    struct admin_text mark;
     if (admin_dev_is_recorder(dev, index))
-        admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE, mark);
+        mark = admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE);
     else
-        admin_dev_path(dev, index, ".yaml", mark);
-    return admin_process_runs(run->processes[index], mark);
+        mark = admin_dev_path(dev, index, ".yaml");
+    return admin_process_runs(run->processes[index], mark.text);
 }

@@ -1,11 +1,11 @@
 #include "admin/devcluster/secure.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/client/map.h"
 #include "lib/base/slice.h"
 #include "router/acl/user.h"
 #include "admin/configure/access/admission.h"
@@ -18,7 +18,7 @@
 #include "router/tls/issue.h"
 #include "router/tls/probe.h"
 
-enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365, NAME_SIZE = 64 };
+enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365 };
 
 /* ---- Files ---- */
 
@@ -26,43 +26,45 @@ static int make_keys(const struct admin_dev *dev)
 {
     static struct admin_cluster_files files;
     struct wire_id id;
-    char dir[PATH_MAX];
     bool is_id = admin_id_read(dev->cluster, strlen(dev->cluster), &id);
     TORC_ASSERT(is_id);
     memset(&files, 0, sizeof(files));
     memcpy(files.cluster.cluster, id.bytes, WIRE_ID_SIZE);
     for (uint32_t i = 0; i < dev->node_count; i++)
-        admin_dev_address(dev, i, files.cluster.seeds[files.cluster.seed_count++]);
-    admin_dev_file_path(dev, "keys", dir);
-    return admin_cluster_files_make(dir, &files);
+        ADMIN_STORE(files.cluster.seeds[files.cluster.seed_count++], "%s",
+                    admin_dev_address(dev, i).text);
+    return admin_cluster_files_make(admin_dev_file_path(dev, "keys").text, &files);
 }
 
 static int make_certificates(const struct admin_dev *dev)
 {
     static const char *const hosts[] = {"localhost", "127.0.0.1", "::1", NULL};
-    char ca_cert[PATH_MAX], ca_key[PATH_MAX], cert[PATH_MAX], key[PATH_MAX];
-    char name[NAME_SIZE], text[TLS_TEXT_SIZE];
-    const struct tls_issue_files authority = {ca_cert, ca_key}, router = {cert, key};
-    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
-    admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY, ca_key);
-    admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT, cert);
-    admin_dev_file_path(dev, ADMIN_SECURE_TLS_KEY, key);
-    (void)snprintf(name, sizeof(name), "torc dev %s", dev->cluster);
-    if ((access(ca_cert, F_OK) != 0 || access(ca_key, F_OK) != 0) &&
-        tls_issue_authority(&authority, name, AUTHORITY_DAYS, text) != TORC_OK)
+    struct admin_text key;
+    struct admin_text cert;
+    struct admin_text ca_key;
+    struct admin_text ca_cert;
+    char text[TLS_TEXT_SIZE];
+    const struct tls_issue_files authority = {ca_cert.text, ca_key.text},
+                                 router = {cert.text, key.text};
+    ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
+    ca_key = admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY);
+    cert = admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT);
+    key = admin_dev_file_path(dev, ADMIN_SECURE_TLS_KEY);
+    if ((access(ca_cert.text, F_OK) != 0 || access(ca_key.text, F_OK) != 0) &&
+        tls_issue_authority(&authority, admin_text("torc dev %s", dev->cluster).text,
+                            AUTHORITY_DAYS, text) != TORC_OK)
         return admin_fail("%s", text);
     enum torc_status status = tls_issue_server(&router, &authority, hosts, CERTIFICATE_DAYS, text);
     if (status == TORC_INVALID)
-        return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert);
+        return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert.text);
     return status == TORC_OK ? 0 : admin_fail("%s", text);
 }
 
 int admin_secure_make_files(const struct admin_dev *dev)
 {
     TORC_ASSERT(dev->secure);
-    char password[PATH_MAX];
-    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, password);
-    int code = admin_password_check(password);
+    struct admin_text password = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
+    int code = admin_password_check(password.text);
     if (code == 0)
         code = make_keys(dev);
     return code == 0 ? make_certificates(dev) : code;
@@ -72,17 +74,15 @@ int admin_secure_make_files(const struct admin_dev *dev)
 
 static bool password_read(const struct admin_dev *dev, char password[ADMIN_PASSWORD_SIZE])
 {
-    char path[PATH_MAX];
-    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
-    return admin_password_read(path, password);
+    return admin_password_read(admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD).text, password);
 }
 
 /* The file has no line end, so that programs can take all of it. */
 static int password_write(const struct admin_dev *dev, const char *password)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
-    enum torc_status status = net_small_file_replace(path, base_bytes_text(password),
+    char error[NET_KEY_ERROR_SIZE];
+    struct admin_text path = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
+    enum torc_status status = net_small_file_replace(path.text, base_bytes_text(password),
                                                      S_IRUSR | S_IWUSR, NULL /* owner */, error);
     return status == TORC_OK ? 0 : admin_fail("%s", error);
 }
@@ -94,13 +94,12 @@ static int plan_key(struct admin_admission *plan, const struct admin_dev *dev,
                     enum access_role role)
 {
     struct net_key public_half;
-    char name[NAME_SIZE], path[PATH_MAX];
-    (void)snprintf(name, sizeof(name), "keys/%s.key", access_role_name(role));
-    admin_dev_file_path(dev, name, path);
-    int code = admin_cluster_key_make(path, &public_half);
+    struct admin_text path =
+        admin_dev_file_path(dev, admin_text("keys/%s.key", access_role_name(role)).text);
+    int code = admin_cluster_key_make(path.text, &public_half);
     const char *added = code != 0 ? NULL : admin_admission_add_key(plan, &public_half, role);
     if (added != NULL && plan->record->version > 0)
-        printf("the cluster lacks the key in %s, and gets it as `%s`\n", path, added);
+        printf("the cluster lacks the key in %s, and gets it as `%s`\n", path.text, added);
     return code;
 }
 
@@ -118,7 +117,7 @@ static bool default_is_open(const struct access_record *record)
 
 /* A new password is written last. After a crash its file is missing, and the next start sets another. */
 static int admit(struct admin_admission *plan, const struct admin_dev *dev,
-                 const Torc__Wire__Map *map)
+                 const struct cluster_map *map)
 {
     static struct admin_access_survey survey;
     char text[ADMIN_PLACE_TEXT_SIZE], password[ADMIN_PASSWORD_SIZE];
@@ -146,7 +145,7 @@ int admin_secure_admit_router(const struct admin_dev *dev)
     char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_admission plan;
     struct access_record record;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     int code = admin_target_find(&(struct admin_target_options){.dir = dev->dir}, &target);
     if (code == 0)
         code = admin_target_map(&target, &map);
@@ -160,7 +159,7 @@ int admin_secure_admit_router(const struct admin_dev *dev)
         code = admit(&plan, dev, map);
     admin_admission_fini(&plan);
     access_record_fini(&record);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     return code;
 }
 
@@ -168,18 +167,18 @@ int admin_secure_admit_router(const struct admin_dev *dev)
 
 bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 {
-    char ca_cert[PATH_MAX], password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
+    char password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
     char text[TLS_TEXT_SIZE];
-    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
+    struct admin_text ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
     (void)password_read(dev, password);
-    (void)snprintf(question, sizeof(question),
-                   "*3\r\n$4\r\nAUTH\r\n$7\r\ndefault\r\n$%zu\r\n%s\r\n", strlen(password),
-                   password);
+    ADMIN_STORE(question, "*3\r\n$4\r\nAUTH\r\n$7\r\ndefault\r\n$%zu\r\n%s\r\n", strlen(password),
+                password);
     (void)signal(SIGPIPE, SIG_IGN);
     enum tls_probe_result result =
-        tls_probe(&(struct tls_probe){dev->port, ca_cert, question, timeout_ms}, text);
+        tls_probe(&(struct tls_probe){dev->port, ca_cert.text, question, timeout_ms}, text);
     if (result == TLS_PROBE_REFUSED)
-        printf("note: the router does not take a client that has only %s: %s\n", ca_cert, text);
+        printf("note: the router does not take a client that has only %s: %s\n", ca_cert.text,
+               text);
     else if (base_starts_with(text, "-WRONGPASS"))
         printf("note: %s/" ADMIN_SECURE_PASSWORD
                " no longer admits the user default; if you delete "
@@ -191,9 +190,8 @@ bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 
 void admin_secure_print_client(const struct admin_dev *dev, FILE *out)
 {
-    char password[PATH_MAX], ca_cert[PATH_MAX];
-    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, password);
-    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
-    admin_admission_print_client(password, ca_cert, out);
+    struct admin_text password = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
+    admin_admission_print_client(password.text, admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT).text,
+                                 out);
     (void)fprintf(out, " -p %u", dev->port);
 }

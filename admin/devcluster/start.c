@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -61,10 +60,10 @@ static int program_run(char *const *argv, char output[PROGRAM_OUTPUT_SIZE_MAX])
 static int settings_check(const struct admin_dev *dev, const char *binary, size_t index,
                           const struct admin_texts *sets, char output[PROGRAM_OUTPUT_SIZE_MAX])
 {
-    char config[PATH_MAX];
-    const char *argv[3 + 2 * ADMIN_TEXTS_MAX + 2] = {binary, "--config", config};
+    struct admin_text config;
+    const char *argv[3 + 2 * ADMIN_TEXTS_MAX + 2] = {binary, "--config", config.text};
     size_t count = 3;
-    admin_dev_path(dev, index, ".yaml", config);
+    config = admin_dev_path(dev, index, ".yaml");
     for (size_t i = 0; i < sets->count; i++) {
         argv[count++] = "--set";
         argv[count++] = sets->items[i];
@@ -148,7 +147,6 @@ int admin_dev_sort_sets(const struct admin_dev *dev, const struct admin_binaries
 
 static int port_check(const struct admin_dev *dev, size_t index, uint16_t port)
 {
-    char name[ADMIN_DEV_NAME_SIZE];
     struct sockaddr_in address = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int one = 1;
@@ -164,7 +162,7 @@ static int port_check(const struct admin_dev *dev, size_t index, uint16_t port)
         return 0;
     return admin_fail("port %u, which %s (%s) needs, cannot be used: %s; stop what uses it, or "
                       "make a cluster elsewhere with --dir DIR --port P",
-                      (unsigned)port, admin_dev_name(dev, index, name),
+                      (unsigned)port, admin_dev_name(dev, index).text,
                       admin_dev_is_router(dev, index) ? "RESP" : "node", strerror(error));
 }
 
@@ -199,19 +197,20 @@ static void id_make(char ret_text[ADMIN_ID_TEXT_SIZE])
 int admin_dev_format_node(struct admin_dev *dev, const struct admin_binaries *binaries,
                           uint32_t index)
 {
-    char dir[PATH_MAX], node[16], size[24], output[PROGRAM_OUTPUT_SIZE_MAX];
-    snprintf(node, sizeof(node), "%u", admin_dev_node_id(dev, index));
-    snprintf(size, sizeof(size), "%lu", (unsigned long)dev->segment_size);
-    admin_dev_path(dev, index, "", dir);
-    const char *argv[] = {binaries->shard,  "format",     "--dir",  dir,
-                          "--cluster",      dev->cluster, "--node", node,
-                          "--segment-size", size,         NULL};
+    char output[PROGRAM_OUTPUT_SIZE_MAX];
+    struct admin_text node = admin_text("%u", admin_dev_node_id(dev, index));
+    struct admin_text size = admin_text("%lu", (unsigned long)dev->segment_size);
+    struct admin_text dir = admin_dev_path(dev, index, "");
+    const char *argv[] = {binaries->shard,  "format",     "--dir",  dir.text,
+                          "--cluster",      dev->cluster, "--node", node.text,
+                          "--segment-size", size.text,    NULL};
     if (dev->segment_size == 0)
         argv[8] = NULL;
     int code = program_run((char *const *)(uintptr_t)argv, output);
     const char *storage = strstr(output, "storage=");
     if (code != 0 || storage == NULL || !id_text_valid(storage + strlen("storage=")))
-        return admin_fail("torc-shard format --dir %s failed (status %d): %s", dir, code, output);
+        return admin_fail("torc-shard format --dir %s failed (status %d): %s", dir.text, code,
+                          output);
     memcpy(dev->storage[index], storage + strlen("storage="), ADMIN_ID_TEXT_SIZE - 1);
     return 0;
 }
@@ -231,21 +230,18 @@ int admin_dev_format(struct admin_dev *dev, const struct admin_binaries *binarie
 
 bool admin_dev_has_data(const struct admin_dev *dev, size_t index)
 {
-    char superblocks[2][PATH_MAX];
-    admin_dev_path(dev, index, "/superblock.0", superblocks[0]);
-    admin_dev_path(dev, index, "/superblock.1", superblocks[1]);
-    return access(superblocks[0], F_OK) == 0 || access(superblocks[1], F_OK) == 0;
+    return access(admin_dev_path(dev, index, "/superblock.0").text, F_OK) == 0 ||
+           access(admin_dev_path(dev, index, "/superblock.1").text, F_OK) == 0;
 }
 
 int admin_dev_lost_data_fail(const struct admin_dev *dev, uint32_t index)
 {
-    char dir[PATH_MAX];
-    admin_dev_path(dev, index, "", dir);
+    struct admin_text dir = admin_dev_path(dev, index, "");
     return admin_fail("%s must hold the data of node %u (storage id %s), but %s; put it back, "
                       "or let the other nodes fill a new one with `torc-admin dev replace "
                       "s%u`, or remove %s to lose this cluster and begin a new one",
-                      dir, admin_dev_node_id(dev, index), dev->storage[index],
-                      access(dir, F_OK) == 0 ? "it holds no superblock" : "it is missing",
+                      dir.text, admin_dev_node_id(dev, index), dev->storage[index],
+                      access(dir.text, F_OK) == 0 ? "it holds no superblock" : "it is missing",
                       index + 1, dev->dir);
 }
 
@@ -276,16 +272,13 @@ static void seeds_write(const struct admin_dev *dev, FILE *out)
 {
     fputs("seeds:\n", out);
     for (uint32_t i = 0; i < dev->node_count; i++) {
-        char address[ADMIN_DEV_ADDRESS_SIZE];
-        fprintf(out, "  - '%s'\n", admin_dev_address(dev, i, address));
+        fprintf(out, "  - '%s'\n", admin_dev_address(dev, i).text);
     }
 }
 
 static void path_write(const struct admin_dev *dev, FILE *out, const char *name, const char *file)
 {
-    char path[PATH_MAX];
-    admin_dev_file_path(dev, file, path);
-    quoted_write(out, name, path);
+    quoted_write(out, name, admin_dev_file_path(dev, file).text);
 }
 
 static void security_write(const struct admin_dev *dev, bool router, FILE *out)
@@ -311,13 +304,12 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
                       dev->secure ? "tls_listen" : "listen", dev->port);
         seeds_write(dev, out);
     } else {
-        char address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX], zone[ADMIN_DEV_NAME_SIZE];
         fprintf(out, "node: %u\n", admin_dev_node_id(dev, index));
-        quoted_write(out, "listen", admin_dev_address(dev, index, address));
-        admin_dev_path(dev, index, "", dir);
-        quoted_write(out, "dir", dir);
-        if (admin_dev_zone(dev, index, zone) != NULL)
-            quoted_write(out, "zone", zone);
+        quoted_write(out, "listen", admin_dev_address(dev, index).text);
+        quoted_write(out, "dir", admin_dev_path(dev, index, "").text);
+        struct admin_text zone = admin_dev_zone(dev, index);
+        if (zone.text[0] != '\0')
+            quoted_write(out, "zone", zone.text);
     }
     if (dev->secure)
         security_write(dev, admin_dev_is_router(dev, index), out);
@@ -326,16 +318,15 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
 int admin_dev_write_settings(const struct admin_dev *dev)
 {
     for (size_t i = 0; i <= dev->node_count; i++) { /* The nodes and the router. */
-        char path[PATH_MAX];
-        admin_dev_path(dev, i, ".yaml", path);
-        FILE *out = fopen(path, "we");
+        struct admin_text path = admin_dev_path(dev, i, ".yaml");
+        FILE *out = fopen(path.text, "we");
         bool good = out != NULL;
         if (good)
             settings_write(dev, i, out);
         if (good && (ferror(out) | fclose(out)) != 0)
             good = false;
         if (!good)
-            return admin_fail("%s: %s", path, strerror(errno));
+            return admin_fail("%s: %s", path.text, strerror(errno));
     }
     return 0;
 }

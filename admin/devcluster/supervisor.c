@@ -4,8 +4,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/signalfd.h>
@@ -37,9 +35,8 @@ struct supervisor {
 
 int admin_supervisor_lock(const struct admin_dev *dev)
 {
-    char path[PATH_MAX];
-    admin_dev_file_path(dev, "lock", path);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    struct admin_text path = admin_dev_file_path(dev, "lock");
+    int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
     int error = errno;
@@ -47,7 +44,7 @@ int admin_supervisor_lock(const struct admin_dev *dev)
         close(fd);
     if (fd >= 0 && error == EWOULDBLOCK)
         return -1;
-    admin_fail("%s: %s", path, strerror(error));
+    admin_fail("%s: %s", path.text, strerror(error));
     return -2;
 }
 
@@ -83,10 +80,9 @@ static void stop_range(const struct admin_dev *dev, struct admin_run *run, size_
             }
             waiting = true;
             if (kills) {
-                char name[ADMIN_DEV_NAME_SIZE];
                 fprintf(out,
                         "torc-admin: %s (pid %d) did not exit within %d s of SIGTERM: killing it\n",
-                        admin_dev_name(dev, i, name), (int)run->processes[i].pid,
+                        admin_dev_name(dev, i).text, (int)run->processes[i].pid,
                         ADMIN_STOP_MS_MAX / 1000);
                 kill(run->processes[i].pid, SIGKILL);
             }
@@ -115,22 +111,18 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     char stamp[16], text[ADMIN_SAID_SIZE];
     struct tm local;
     struct timespec now;
-    va_list arguments;
     clock_gettime(CLOCK_REALTIME, &now);
     localtime_r(&now.tv_sec, &local);
     strftime(stamp, sizeof(stamp), "%H:%M:%S", &local);
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(text, format);
     admin_print(stderr, "%s %s\n", stamp, text);
 }
 
 static struct admin_process recorder_start(const struct admin_supervisor_plan *plan,
                                            const char *log, char *ret_error, size_t error_size)
 {
-    char archive[PATH_MAX];
-    admin_dev_file_path(plan->dev, ADMIN_DEV_ARCHIVE, archive);
-    const char *argv[] = {plan->admin_binary, "history", "record", archive,        "--every", "1s",
+    struct admin_text archive = admin_dev_file_path(plan->dev, ADMIN_DEV_ARCHIVE);
+    const char *argv[] = {plan->admin_binary, "history", "record", archive.text,   "--every", "1s",
                           "--keep",           "1d",      "--dir",  plan->dev->dir, NULL};
     return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error, error_size);
 }
@@ -141,22 +133,21 @@ static struct admin_process server_start(struct supervisor *supervisor, size_t i
     const struct admin_supervisor_plan *plan = supervisor->plan;
     bool router = admin_dev_is_router(supervisor->dev, index);
     const struct admin_texts *sets = router ? &plan->router_sets : &plan->shard_sets;
-    char config[PATH_MAX], http[32];
     char *argv[6 + 2 * ADMIN_TEXTS_MAX];
     size_t argc = 0;
-    admin_dev_path(supervisor->dev, index, ".yaml", config);
+    struct admin_text config = admin_dev_path(supervisor->dev, index, ".yaml");
     argv[argc++] = (char *)(uintptr_t)(router ? plan->router_binary : plan->shard_binary);
     argv[argc++] = (char *)(uintptr_t) "--config";
-    argv[argc++] = config;
+    argv[argc++] = config.text;
     for (size_t i = 0; i < sets->count; i++) {
         argv[argc++] = (char *)(uintptr_t) "--set";
         argv[argc++] = (char *)(uintptr_t)sets->items[i];
     }
     uint16_t port = supervisor->http_ports[index];
+    struct admin_text http = admin_text("http.listen=127.0.0.1:%u", port);
     if (port != 0) {
-        snprintf(http, sizeof(http), "http.listen=127.0.0.1:%u", port);
         argv[argc++] = (char *)(uintptr_t) "--set";
-        argv[argc++] = http;
+        argv[argc++] = http.text;
     }
     argv[argc] = NULL;
     supervisor->run.http_ports[index] = port;
@@ -167,14 +158,13 @@ static struct admin_process server_start(struct supervisor *supervisor, size_t i
 static bool process_start(struct supervisor *supervisor, size_t index, char *ret_error,
                           size_t error_size)
 {
-    char log[PATH_MAX];
-    admin_dev_path(supervisor->dev, index, ".log", log);
+    struct admin_text log = admin_dev_path(supervisor->dev, index, ".log");
     supervisor->has_run[index] = true;
     supervisor->respawn_at_ms[index] = BASE_NEVER;
     supervisor->run.processes[index] =
         admin_dev_is_recorder(supervisor->dev, index)
-            ? recorder_start(supervisor->plan, log, ret_error, error_size)
-            : server_start(supervisor, index, log, ret_error, error_size);
+            ? recorder_start(supervisor->plan, log.text, ret_error, error_size)
+            : server_start(supervisor, index, log.text, ret_error, error_size);
     admin_run_store(supervisor->dev, &supervisor->run);
     return supervisor->run.processes[index].pid != 0;
 }
@@ -182,21 +172,21 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
 /* Logs which process ended and how. Plans its next start if --respawn was given. */
 static void process_ended(struct supervisor *supervisor, size_t index, int wait_status)
 {
-    char name[ADMIN_DEV_NAME_SIZE], how[96], log[PATH_MAX];
-    admin_dev_name(supervisor->dev, index, name);
-    admin_dev_path(supervisor->dev, index, ".log", log);
-    say("%s (pid %d) %s; the last lines of %s:", name, (int)supervisor->run.processes[index].pid,
-        admin_process_describe(wait_status, how, sizeof(how)), log);
-    admin_process_print_tail(log, TAIL_LINES, "    ", stderr);
+    struct admin_text name = admin_dev_name(supervisor->dev, index);
+    struct admin_text log = admin_dev_path(supervisor->dev, index, ".log");
+    say("%s (pid %d) %s; the last lines of %s:", name.text,
+        (int)supervisor->run.processes[index].pid, admin_process_describe(wait_status).text,
+        log.text);
+    admin_process_print_tail(log.text, TAIL_LINES, "    ", stderr);
     supervisor->run.processes[index] = (struct admin_process){0, 0};
     admin_run_store(supervisor->dev, &supervisor->run);
     /* The recorder exits with 0 after `history stop`. A new one would turn the history on again. */
     bool is_done = admin_dev_is_recorder(supervisor->dev, index) && wait_status == 0;
     if (supervisor->plan->respawn && !is_done) {
         supervisor->respawn_at_ms[index] = admin_now_ms() + RESPAWN_PAUSE_MS;
-        say("%s is started again in %d s", name, RESPAWN_PAUSE_MS / 1000);
+        say("%s is started again in %d s", name.text, RESPAWN_PAUSE_MS / 1000);
     } else {
-        say("%s stays down; `torc-admin dev restart %s` starts it", name, name);
+        say("%s stays down; `torc-admin dev restart %s` starts it", name.text, name.text);
     }
 }
 
@@ -227,13 +217,13 @@ static size_t stop(struct supervisor *supervisor, const char *name, char *answer
 {
     size_t index = admin_dev_find(supervisor->dev, name);
     if (index == SIZE_MAX) {
-        snprintf(answer, answer_size, "there is no process %.40s; `torc-admin dev ps` lists them",
-                 name);
+        admin_store(answer, answer_size,
+                    "there is no process %.40s; `torc-admin dev ps` lists them", name);
         return index;
     }
     admin_supervisor_stop(supervisor->dev, &supervisor->run, index, stderr);
     supervisor->respawn_at_ms[index] = BASE_NEVER;
-    snprintf(answer, answer_size, "ok");
+    admin_store(answer, answer_size, "ok");
     return index;
 }
 
@@ -246,7 +236,7 @@ static void restart(struct supervisor *supervisor, const char *name, char *answe
     if (index != SIZE_MAX && process_start(supervisor, index, answer, answer_size)) {
         if (again)
             say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
-        snprintf(answer, answer_size, "ok");
+        admin_store(answer, answer_size, "ok");
     }
 }
 
@@ -298,16 +288,16 @@ static bool control_serve(struct supervisor *supervisor)
     bool down = strcmp(request, "down") == 0;
     if (down) {
         admin_supervisor_stop(supervisor->dev, &supervisor->run, SIZE_MAX, stderr);
-        snprintf(answer, sizeof(answer), "ok");
+        ADMIN_STORE(answer, "ok");
     } else if (strncmp(request, "restart ", 8) == 0) {
         restart(supervisor, request + 8, answer, sizeof(answer));
     } else if (strcmp(request, "reload") == 0) {
-        snprintf(answer, sizeof(answer), "%s", reload(supervisor));
+        ADMIN_STORE(answer, "%s", reload(supervisor));
     } else if (strncmp(request, "stop ", 5) == 0) {
         stop(supervisor, request + 5, answer, sizeof(answer));
     } else {
-        snprintf(answer, sizeof(answer),
-                 "the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
+        ADMIN_STORE(answer,
+                    "the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
     }
     admin_run_store(supervisor->dev, &supervisor->run);
     send(fd, answer, strlen(answer), MSG_NOSIGNAL);
@@ -408,7 +398,7 @@ static int control_open(const struct admin_dev *dev, bool listening)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (dir_fd < 0 || fd < 0)
         goto fail;
-    snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d/control", dir_fd);
+    ADMIN_STORE(address.sun_path, "/proc/self/fd/%d/control", dir_fd);
     const struct sockaddr *at = (const struct sockaddr *)&address;
     if (listening) {
         unlink(address.sun_path);
@@ -431,9 +421,8 @@ fail:
 /* Sends the messages of a detached supervisor to its log. */
 static void output_detach(const struct admin_dev *dev)
 {
-    char path[PATH_MAX];
-    admin_dev_file_path(dev, "supervisor.log", path);
-    int log_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    struct admin_text path = admin_dev_file_path(dev, "supervisor.log");
+    int log_fd = open(path.text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
     if (log_fd >= 0 && null_fd >= 0) {
         dup2(null_fd, STDIN_FILENO);
@@ -499,7 +488,7 @@ int admin_supervisor_ask(const struct admin_dev *dev, const char *request, unsig
     if (size > 0)
         ret_reason[size] = '\0';
     else
-        snprintf(ret_reason, ADMIN_CONTROL_TEXT_SIZE, "the supervisor did not answer%s%s",
-                 size < 0 ? ": " : "", size < 0 ? strerror(error) : "");
+        admin_store(ret_reason, ADMIN_CONTROL_TEXT_SIZE, "the supervisor did not answer%s%s",
+                    size < 0 ? ": " : "", size < 0 ? strerror(error) : "");
     return strcmp(ret_reason, "ok") == 0 ? 0 : 1;
 }

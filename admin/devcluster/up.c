@@ -10,6 +10,7 @@
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
+#include "admin/client/map.h"
 #include "admin/client/target.h"
 #include "admin/install/init/map.h"
 #include "admin/devcluster/data/dataset.h"
@@ -66,9 +67,9 @@ static int addition_refuse(const struct admin_dev *dev, const char *option)
 
 static int option_keep(const char *option, uint64_t given, uint64_t made_with)
 {
-    char number[ADMIN_NUMBER_SIZE];
-    snprintf(number, sizeof(number), "%lu", (unsigned long)made_with);
-    return given == 0 || given == made_with ? 0 : change_refuse(option, number);
+    return given == 0 || given == made_with
+               ? 0
+               : change_refuse(option, admin_text("%lu", (unsigned long)made_with).text);
 }
 
 static int name_keep(const char *option, const char *given, const char *made_with)
@@ -134,11 +135,10 @@ static int orphans_refuse(const struct admin_dev *dev)
     struct admin_run run;
     admin_run_load(dev, &run);
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE];
         if (admin_run_alive(dev, &run, i))
             return admin_fail("%s (pid %d) of %s still runs although its supervisor has exited; "
                               "`torc-admin dev down` stops it",
-                              admin_dev_name(dev, i, name), (int)run.processes[i].pid, dev->dir);
+                              admin_dev_name(dev, i).text, (int)run.processes[i].pid, dev->dir);
     }
     return 0;
 }
@@ -182,8 +182,7 @@ static int cluster_port_set(const struct up *up, struct admin_texts *router_sets
     static char set[64];
     if (router_sets->count == ADMIN_TEXTS_MAX)
         return admin_refuse("--cluster-port counts as a --set, and there are too many");
-    (void)snprintf(set, sizeof(set), "resp.cluster_listen=127.0.0.1:%u",
-                   (unsigned)up->cluster_port);
+    ADMIN_STORE(set, "resp.cluster_listen=127.0.0.1:%u", (unsigned)up->cluster_port);
     router_sets->items[router_sets->count++] = set;
     return 0;
 }
@@ -258,36 +257,37 @@ static void spread_print(const struct admin_dev *dev, const struct admin_dataset
     static struct admin_target target;
     struct admin_target_options where = {NULL, dev->dir};
     uint64_t counts[ADMIN_DEV_SHARDS_MAX + 1] = {0};
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     if (admin_target_find(&where, &target) != 0 || admin_target_map(&target, &map) != 0)
         return;
     for (size_t i = 0; i < dataset->count; i++) {
-        uint64_t token = ring_token(dataset->pairs[i].key, map->ring->vnode_bits);
-        uint32_t vnode = ring_vnode(token, map->ring->vnode_bits);
-        uint32_t group = vnode < map->ring->n_owners ? map->ring->owners[vnode] : 0;
+        uint64_t token = ring_token(dataset->pairs[i].key, map->vnode_bits);
+        uint32_t vnode = ring_vnode(token, map->vnode_bits);
+        uint32_t group = map->owners[vnode];
         counts[group <= ADMIN_DEV_SHARDS_MAX ? group : 0]++;
     }
-    for (size_t i = 0; i < map->n_groups; i++) {
-        char count[ADMIN_NUMBER_SIZE];
-        uint32_t group = map->groups[i]->id;
+    for (size_t i = 0; i < map->group_count; i++) {
+        uint32_t group = map->groups[i].id;
         if (group != 0 && group <= ADMIN_DEV_SHARDS_MAX)
-            printf("  shard %-3u %12s keys  %5.1f%%\n", group, admin_count(counts[group], count),
+            printf("  shard %-3u %12s keys  %5.1f%%\n", group, admin_count(counts[group]).text,
                    100.0 * (double)counts[group] / (double)dataset->count);
     }
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
 }
 
 /* Addresses of the nodes, for libtorc. */
 struct seeds {
-    char text[ADMIN_DEV_NODES_MAX][ADMIN_DEV_ADDRESS_SIZE];
+    struct admin_text addresses[ADMIN_DEV_NODES_MAX];
     const char *list[ADMIN_DEV_NODES_MAX];
 };
 
 /* The result points into `dev` and `seeds`. */
 static struct admin_load_target load_target(const struct admin_dev *dev, struct seeds *seeds)
 {
-    for (uint32_t i = 0; i < dev->node_count; i++)
-        seeds->list[i] = admin_dev_address(dev, i, seeds->text[i]);
+    for (uint32_t i = 0; i < dev->node_count; i++) {
+        seeds->addresses[i] = admin_dev_address(dev, i);
+        seeds->list[i] = seeds->addresses[i].text;
+    }
     return (struct admin_load_target){.cluster = dev->cluster,
                                       .seeds = seeds->list,
                                       .seed_count = dev->node_count,
@@ -299,13 +299,12 @@ static struct admin_load_target load_target(const struct admin_dev *dev, struct 
 static int dataset_load(const struct up *up, const struct admin_dataset *dataset,
                         const char *digest_path)
 {
-    char count[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE], took[ADMIN_NUMBER_SIZE],
-        rate[ADMIN_NUMBER_SIZE];
     struct admin_load_result result;
     struct seeds seeds;
     struct admin_load_target target = load_target(&up->dev, &seeds);
-    printf("loading %s keys (%s) from %s\n", admin_count(dataset->count, count),
-           admin_bytes(dataset->bytes, bytes), dataset->source);
+    struct admin_text count = admin_count(dataset->count);
+    struct admin_text bytes = admin_bytes(dataset->bytes);
+    printf("loading %s keys (%s) from %s\n", count.text, bytes.text, dataset->source);
     fflush(stdout);
     int code = admin_digest_write(digest_path, ADMIN_DIGEST_LOADING, dataset);
     if (code == 0)
@@ -314,11 +313,11 @@ static int dataset_load(const struct up *up, const struct admin_dataset *dataset
         code = admin_digest_write(digest_path, ADMIN_DIGEST_LOADED, dataset);
     if (code != 0)
         return code;
-    printf("loaded %s keys (%s) in %s: %s keys/s", count, bytes,
-           admin_duration(result.elapsed_ms, took),
-           admin_count(dataset->count * 1000 / (result.elapsed_ms + 1), rate));
+    printf("loaded %s keys (%s) in %s: %s keys/s", count.text, bytes.text,
+           admin_duration(result.elapsed_ms).text,
+           admin_count(dataset->count * 1000 / (result.elapsed_ms + 1)).text);
     if (result.retried > 0)
-        printf(" (%s sent again)", admin_count(result.retried, rate));
+        printf(" (%s sent again)", admin_count(result.retried).text);
     printf("\n");
     spread_print(&up->dev, dataset);
     return 0;
@@ -390,16 +389,15 @@ static bool takes_sample_data(const struct up *up)
 
 static int data_load(struct up *up)
 {
-    char path[PATH_MAX];
     struct admin_digest digest;
-    admin_dev_file_path(&up->dev, "load.digest", path);
-    int code = admin_digest_read(path, &digest);
+    struct admin_text path = admin_dev_file_path(&up->dev, "load.digest");
+    int code = admin_digest_read(path.text, &digest);
     if (code != 0)
         return code;
     if (digest.state == ADMIN_DIGEST_LOADED)
         code = loaded_compare(up, &digest);
     else if (digest.state == ADMIN_DIGEST_LOADING || up->load_file != NULL || takes_sample_data(up))
-        code = data_fill(up, &digest, path);
+        code = data_fill(up, &digest, path.text);
     admin_digest_free(&digest);
     return code;
 }
@@ -427,12 +425,12 @@ static struct size size_now(const struct up *up)
     const struct admin_dev *dev = &up->dev;
     static struct admin_target target;
     const struct admin_target_options where = {NULL, dev->dir};
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     if (up->fresh || admin_target_find(&where, &target) != 0 ||
         admin_target_map(&target, &map) != 0)
         return (struct size){dev->node_count, dev->shard_count};
-    const struct size size = {(uint32_t)map->n_nodes, (uint32_t)map->n_groups - 1};
-    torc__wire__map__free_unpacked(map, NULL);
+    const struct size size = {map->node_count, map->group_count - 1};
+    admin_map_free(map);
     return size;
 }
 
@@ -650,13 +648,15 @@ int admin_dev_up_main(int argc, char **argv)
 {
     static struct up up = {.dir = ".torc"};
     const struct admin_option options[] = {
-        {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "where the cluster lives (.torc); made when missing",
-         &up.dir, 0, 0},
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the cluster serves", &up.detach, 0, 0},
-        {"--secure", ADMIN_OPTION_FLAG, NULL,
-         "make the cluster with keys, TLS and a password; it keeps them", &up.secure, 0, 0},
-        {"--history", ADMIN_OPTION_FLAG, NULL,
-         "record a history into DIR/history; it stays on until `history stop`", &up.history, 0, 0},
+        ADMIN_CLUSTER_OPTION("--dir", "DIR", "where the cluster lives (.torc); made when missing",
+                             &up.dir),
+        ADMIN_FLAG_OPTION("--detach", "return when the cluster serves", &up.detach),
+        ADMIN_FLAG_OPTION("--secure",
+                          "make the cluster with keys, TLS and a password; it keeps them",
+                          &up.secure),
+        ADMIN_FLAG_OPTION("--history",
+                          "record a history into DIR/history; it stays on until `history stop`",
+                          &up.history),
         {"--port", ADMIN_OPTION_NUMBER, "P", "RESP port (7379); node i has port P + i", &up.port,
          1024, 65535 - ADMIN_DEV_NODES_MAX},
         {"--cluster-port", ADMIN_OPTION_NUMBER, "P",
@@ -673,20 +673,21 @@ int admin_dev_up_main(int argc, char **argv)
         ADMIN_PROTOCOL_OPTIONS(up.protocol_options),
         {"--segment-size", ADMIN_OPTION_SIZE, "SIZE", "size of the logs' files (64MiB)",
          &up.segment_size, 20 << 20, 1 << 30},
-        {"--load", ADMIN_OPTION_TEXT, "FILE", "load \"key<TAB>value\" lines or stanzas",
-         &up.load_file, 0, 0},
-        {"--verbatim", ADMIN_OPTION_FLAG, NULL,
-         "with --load: quotes, # and further TABs belong to keys and values", &up.verbatim, 0, 0},
-        {"--no-load", ADMIN_OPTION_FLAG, NULL, "load nothing, and do not look at what was loaded",
-         &up.no_load, 0, 0},
-        {"--set", ADMIN_OPTION_TEXTS, "NAME=VALUE",
-         "a setting of torc-shard or torc-router, for "
-         "this start",
-         &up.sets, 0, 0},
-        {"--respawn", ADMIN_OPTION_FLAG, NULL, "restart a process that exits", &up.respawn, 0, 0},
-        {"--keep-level", ADMIN_OPTION_FLAG, NULL,
-         "leave data of the previous release so that it can start on it again", &up.keep_level, 0,
-         0},
+        ADMIN_TEXT_OPTION("--load", "FILE", "load \"key<TAB>value\" lines or stanzas",
+                          &up.load_file),
+        ADMIN_FLAG_OPTION("--verbatim",
+                          "with --load: quotes, # and further TABs belong to keys and values",
+                          &up.verbatim),
+        ADMIN_FLAG_OPTION("--no-load", "load nothing, and do not look at what was loaded",
+                          &up.no_load),
+        ADMIN_TEXTS_OPTION("--set", "NAME=VALUE",
+                           "a setting of torc-shard or torc-router, for "
+                           "this start",
+                           &up.sets),
+        ADMIN_FLAG_OPTION("--respawn", "restart a process that exits", &up.respawn),
+        ADMIN_FLAG_OPTION("--keep-level",
+                          "leave data of the previous release so that it can start on it again",
+                          &up.keep_level),
     };
     static const struct admin_usage usage = {
         "torc-admin dev up [OPTIONS]",
@@ -706,9 +707,7 @@ int admin_dev_up_main(int argc, char **argv)
         "  torc-admin dev up --consensus raft --dir ../raft --port 8379\n"
         "  torc-admin dev up --set log.level=debug\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (admin_protocol_options(&up.protocol_options, &up.protocols) != 0)

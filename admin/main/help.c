@@ -117,13 +117,13 @@ static int unknown_refuse(int argc, char **argv)
 {
     if (argv[0][0] == '-')
         return option_refuse(argv[0]);
-    char typed[BASE_NEAREST_SIZE_MAX + 1];
-    struct base_nearest nearest = {.word = typed}, first = {.word = argv[0]};
+    struct admin_text typed;
+    struct base_nearest nearest = {.word = typed.text}, first = {.word = argv[0]};
     const char *completed = NULL; /* "node drain" for "drain". */
     bool two = argc >= 2 && argv[1][0] != '-';
     if (!two && list_print(argv[0], stderr))
         return admin_refuse("'%s' names several commands; choose one of them", argv[0]);
-    snprintf(typed, sizeof(typed), "%s%s%s", argv[0], two ? " " : "", two ? argv[1] : "");
+    typed = admin_text("%s%s%s", argv[0], two ? " " : "", two ? argv[1] : "");
     for (size_t i = 0; i < admin_main_command_count; i++) {
         const char *words = admin_main_commands[i].words, *space = strchr(words, ' ');
         base_nearest_offer(&nearest, words);
@@ -137,9 +137,9 @@ static int unknown_refuse(int argc, char **argv)
     if (completed != NULL)
         meant = completed;
     if (meant == NULL)
-        return admin_refuse("there is no command '%s'; `help --all` lists them", typed);
+        return admin_refuse("there is no command '%s'; `help --all` lists them", typed.text);
     return admin_refuse("there is no command '%s'; did you mean '%s'? (`help --all` lists them)",
-                        typed, meant);
+                        typed.text, meant);
 }
 
 static bool asks_help(const char *word)

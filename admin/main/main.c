@@ -89,10 +89,9 @@ static int dev_admin_main(int argc, char **argv)
         0, 0};
     char *dir = dir_default;
     const struct admin_option options[] = {
-        {dir_option, ADMIN_OPTION_TEXT, "DIR", "the cluster's directory (.torc)", &dir, 0, 0}};
-    size_t none;
+        ADMIN_TEXT_OPTION(dir_option, "DIR", "the cluster's directory (.torc)", &dir)};
     if (argc == 2 && base_program_asks_help(argv[1]))
-        return admin_options_read(&usage, options, 1, argc, argv, &none);
+        return admin_options_read(&usage, options, 1, argc, argv, NULL);
     int i = 1;
     if (i < argc && strncmp(argv[i], "--dir=", 6) == 0) {
         dir = argv[i++] + 6;
@@ -103,7 +102,7 @@ static int dev_admin_main(int argc, char **argv)
     if (i < argc && strcmp(argv[i], "--") == 0)
         i++;
     else if (i < argc && argv[i][0] == '-')
-        return admin_options_read(&usage, options, 1, argc - i + 1, argv + i - 1, &none);
+        return admin_options_read(&usage, options, 1, argc - i + 1, argv + i - 1, NULL);
     return command_run(argc - i, argv + i, dir);
 }
 

@@ -44,8 +44,7 @@ int main(int argc, char **argv)
         {"--seconds", ADMIN_OPTION_NUMBER, "N", "length of the series (10)", &seconds, 1, 86400},
     };
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &where);

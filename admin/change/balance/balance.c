@@ -26,21 +26,20 @@ struct options {
 static void settings_print(const struct cluster_map *map, const struct cluster_balancing *balancing,
                            FILE *out)
 {
-    char after[ADMIN_NUMBER_SIZE], rate[ADMIN_RATE_TEXT_SIZE], text[ADMIN_WINDOW_TEXT_SIZE];
     const struct cluster_auto_balance settings = balancer_settings(balancing);
-    const char *window = admin_window_text(&settings, text);
+    const struct admin_text window = admin_window_text(&settings);
     fprintf(out, "mode       %s\n", cluster_auto_mode_name(settings.mode));
     fprintf(out, "by         %s\n", cluster_measure_name(balancer_measure(balancing)));
     fprintf(out, "tolerance  %u %% above the share\n", settings.tolerance_percent);
-    fprintf(out, "after      %s\n", admin_duration(settings.after_ms, after));
-    fprintf(out, "throttle   %s\n", admin_rate_text(settings.bytes_max, rate));
-    fprintf(out, "window     %s%s\n", window == NULL ? "always" : window,
-            window == NULL ? "" : " UTC");
+    fprintf(out, "after      %s\n", admin_duration(settings.after_ms).text);
+    fprintf(out, "throttle   %s\n", admin_rate_text(settings.bytes_max).text);
+    fprintf(out, window.text[0] == '\0' ? "window     always\n" : "window     %s UTC\n",
+            window.text);
     if (map->moves.bytes_max != MOVE_PACE_AUTO)
         admin_print(out,
                     "The throttle of `rebalance` wins over this one: %s.\n"
                     "`torc-admin rebalance --watch --throttle auto` removes that throttle.\n",
-                    admin_rate_text(map->moves.bytes_max, rate));
+                    admin_rate_text(map->moves.bytes_max).text);
 }
 
 /* Returns the position of the first decision that is listed. */
@@ -51,7 +50,6 @@ static uint32_t first_listed(const struct cluster_balancing *balancing, uint64_t
 
 static void show(const struct admin_view *view, uint64_t limit)
 {
-    char text[ADMIN_DECISION_TEXT_SIZE];
     const struct cluster_balancing *balancing = &view->map.balancing;
     settings_print(&view->map, balancing, stdout);
     putchar('\n');
@@ -67,7 +65,7 @@ static void show(const struct admin_view *view, uint64_t limit)
         printf("the map keeps %u earlier %s; --limit lists more\n", first,
                first == 1 ? "decision" : "decisions");
     for (uint32_t i = first; i < balancing->decision_count; i++)
-        puts(admin_decision_text(&balancing->decisions[i], text));
+        puts(admin_decision_text(&balancing->decisions[i]).text);
 }
 
 static void show_json(const struct admin_view *view, const struct options *options)
@@ -76,11 +74,11 @@ static void show_json(const struct admin_view *view, const struct options *optio
     json_t *json = admin_balancer_json(&view->status), *decisions = json_array();
     for (uint32_t i = first_listed(balancing, options->limit); i < balancing->decision_count; i++)
         json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
-    json_object_set_new(json, "decisions", decisions);
+    ADMIN_JSON_SET(json, "decisions", decisions);
     if (admin_is_dry_run) {
         struct cluster_balancing wanted = *balancing;
         admin_balance_wish_apply(&options->wish, &wanted);
-        json_object_set_new(json, "plan", admin_balancer_settings_json(&wanted));
+        ADMIN_JSON_SET(json, "plan", admin_balancer_settings_json(&wanted));
     }
     admin_json_print(json);
 }
@@ -88,7 +86,6 @@ static void show_json(const struct admin_view *view, const struct options *optio
 /* Says what becomes of the orders that the balancer has given already. */
 static void leftovers_print(const struct admin_view *view, FILE *out)
 {
-    char text[ADMIN_NUMBER_SIZE];
     const struct cluster_map *map = &view->map;
     const struct cluster_balancing *balancing = &map->balancing;
     bool is_last =
@@ -101,10 +98,10 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
         replicas += cluster_repair_is_under_way(map, &map->groups[g]);
     if (balancer_moves_are_automatic(map))
         admin_print(out,
-                    "The moves of %s %s are ordered already. They continue, within the throttle "
+                    "The moves of %s are ordered already. They continue, within the throttle "
                     "and the window.\n`torc-admin rebalance --cancel` leaves the vnodes where they "
                     "are.\n",
-                    admin_count(vnodes, text), vnodes == 1 ? "vnode" : "vnodes");
+                    admin_counted(vnodes, "vnode").text);
     else if (is_last && replicas > 0)
         admin_print(out,
                     "Replicas that are on their way still arrive; `torc-admin replica list` shows "
@@ -127,16 +124,21 @@ static int place_send(const struct admin_view *view, Torc__Wire__Place *place, c
 /* A choice replaces the weights too, so this sends those of the map again. */
 static int measure_send(const struct admin_view *view, enum cluster_measure measure)
 {
-    const Torc__Wire__Balancing *now = view->status.map->balancing;
+    static uint32_t groups[CLUSTER_GROUPS_MAX], weights[CLUSTER_GROUPS_MAX];
     Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
     Torc__Wire__SetTargets targets = TORC__WIRE__SET_TARGETS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    if (now != NULL && now->choice != NULL)
-        choice = *now->choice;
+    for (const struct cluster_map_group *group = view->map.groups;
+         group < view->map.groups + view->map.group_count; group++) {
+        if (!group->has_weight)
+            continue;
+        groups[choice.n_groups++] = group->id;
+        weights[choice.n_weights++] = group->weight;
+    }
+    choice.groups = groups;
+    choice.weights = weights;
     choice.by = measure;
     targets.choice = &choice;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
-    place.set_targets = &targets;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_TARGETS, set_targets, &targets);
     return place_send(view, &place, "");
 }
 
@@ -161,9 +163,7 @@ static int wish_send(struct admin_view *view, const struct admin_balance_wish *w
     struct cluster_balancing wanted = view->map.balancing;
     admin_balance_wish_apply(wish, &wanted);
     Torc__Wire__AutoBalance message = cluster_auto_balance_message(&wanted.automatic);
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE;
-    place.set_auto_balance = &message;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_AUTO_BALANCE, set_auto_balance, &message);
     code = place_send(view, &place, wish->by != NULL ? "; --by has taken effect" : "");
     return code != 0 ? code : refresh(view, "the settings are changed, but ");
 }
@@ -244,29 +244,31 @@ int admin_balance_main(int argc, char **argv)
     struct options given = {.limit = DECISIONS_SHOWN};
     struct admin_balance_wish *wish = &given.wish;
     const struct admin_option options[] = {
-        {"--by", ADMIN_OPTION_TEXT, "MEASURE",
-         "size, load or vnodes. `rebalance` has the same setting (size, if none was chosen)",
-         &wish->by, 0, 0},
+        ADMIN_TEXT_OPTION(
+            "--by", "MEASURE",
+            "size, load or vnodes. `rebalance` has the same setting (size, if none was chosen)",
+            &wish->by),
         {"--tolerance", ADMIN_OPTION_NUMBER, "PERCENT",
          "a shard or node that is at most so far above its share is balanced (15)",
          &wish->tolerance_percent, 1, CLUSTER_TOLERANCE_PERCENT_MAX},
         {"--after", ADMIN_OPTION_DURATION, "DURATION",
          "an imbalance must have lasted so long (30m)", &wish->after_ms, BASE_SECOND_MS,
          7 * BASE_DAY_MS},
-        {"--throttle", ADMIN_OPTION_TEXT, "RATE",
-         "as that of `rebalance`, but only for automatic moves: auto, gentle, off, or bytes per "
-         "second and shard, such as 20MiB (auto)",
-         &wish->throttle, 0, 0},
-        {"--window", ADMIN_OPTION_TEXT, "FROM-TO",
-         "moves begin only in this time of the day, in UTC, such as 22:00-06:00 (always)",
-         &wish->window, 0, 0},
+        ADMIN_TEXT_OPTION(
+            "--throttle", "RATE",
+            "as that of `rebalance`, but only for automatic moves: auto, gentle, off, or bytes per "
+            "second and shard, such as 20MiB (auto)",
+            &wish->throttle),
+        ADMIN_TEXT_OPTION(
+            "--window", "FROM-TO",
+            "moves begin only in this time of the day, in UTC, such as 22:00-06:00 (always)",
+            &wish->window),
         {"--limit", ADMIN_OPTION_NUMBER, "N", "list so many decisions (10)", &given.limit, 1,
          CLUSTER_DECISIONS_MAX},
         ADMIN_TARGET_OPTIONS(given.where),
     };
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     wish->action = count > 0 ? argv[1] : NULL;

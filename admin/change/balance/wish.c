@@ -5,7 +5,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/change/rebalance/pace.h"
-#include "lib/base/settings.h"
 #include "ring/cluster/decision.h"
 
 /* Finds the value up to `last` that has this name. */

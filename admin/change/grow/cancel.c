@@ -68,12 +68,12 @@ static int describe_cancel(struct admin_resize *run, const char *title)
 int admin_resize_cancel(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
-    char title[ADMIN_ORDER_TITLE_SIZE];
     run->order = view->map.order;
     if (!cluster_order_is_under_way(&run->order))
         return report_no_order(run);
     const bool is_repeated = run->order.state == CLUSTER_ORDER_CANCELLING && !run->force;
-    int code = check_meaning(run, admin_status_order_title(view->status.map, &run->order, title));
+    struct admin_text title = admin_status_order_title(view->status.map, &run->order);
+    int code = check_meaning(run, title.text);
     if (code != 0)
         return code;
     Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
@@ -81,12 +81,12 @@ int admin_resize_cancel(struct admin_resize *run)
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "The order \"%s\" ends as it stands. Moves that are under way continue, and "
                    "nothing is taken back.",
-                   title);
+                   title.text);
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_STOP;
         change.stop = run->order.number;
         run->order.state = CLUSTER_ORDER_STOPPED;
     } else {
-        code = describe_cancel(run, title);
+        code = describe_cancel(run, title.text);
         if (code == 0 && !is_repeated)
             admin_harm_of_moves();
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;

@@ -24,7 +24,7 @@ enum {
 
 struct follower {
     struct admin_order_progress progress;
-    char said[ADMIN_ORDER_LINE_SIZE], said_step[ADMIN_NUMBER_SIZE];
+    char said[ADMIN_ORDER_LINE_SIZE], said_step[ADMIN_ORDER_WORD_SIZE];
     uint64_t line_ms;
     uint64_t free_ms;                 /* When last the order was not blocked. */
     uint64_t bytes_left, advanced_ms; /* The former has not changed since the latter. */
@@ -75,7 +75,7 @@ static void look(struct admin_resize *run, struct follower *follower)
     admin_goal_rest(view, &goal, &rest);
     progress->is_blocked = rest.groups > 0 && rest.blocked == rest.groups;
     if (progress->is_blocked)
-        snprintf(progress->text, sizeof(progress->text), "%s", rest.text);
+        ADMIN_STORE(progress->text, "%s", rest.text);
 }
 
 /* ---- Showing ---- */
@@ -104,7 +104,6 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
     const struct admin_order_progress *progress = &follower->progress;
     const struct admin_status *status = &run->command.view.status;
     FILE *out = admin_out();
-    char line[ADMIN_ORDER_LINE_SIZE];
     clear_line(follower, out);
     if (progress->bytes_left != follower->bytes_left || progress->wait != ORDER_WAIT_VNODES) {
         follower->bytes_left = progress->bytes_left;
@@ -116,18 +115,18 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
     if (progress->is_blocked ? now_ms - follower->free_ms < BLOCKER_AGE_MS
                              : progress->wait == ORDER_WAIT_NONE)
         return;
-    admin_status_order_line(progress, line);
+    struct admin_text line = admin_status_order_line(progress);
     const bool redraws = isatty(fileno(out)) && !progress->is_blocked;
     if (strcmp(progress->step, follower->said_step) != 0 ||
         (!redraws && now_ms - follower->line_ms >= LINE_INTERVAL_MS &&
-         strcmp(line, follower->said) != 0)) {
-        admin_print(out, "%s\n", line);
-        snprintf(follower->said, sizeof(follower->said), "%s", line);
-        snprintf(follower->said_step, sizeof(follower->said_step), "%s", progress->step);
+         strcmp(line.text, follower->said) != 0)) {
+        admin_print(out, "%s\n", line.text);
+        ADMIN_STORE(follower->said, "%s", line.text);
+        ADMIN_STORE(follower->said_step, "%s", progress->step);
         follower->line_ms = now_ms;
     } else if (redraws) {
-        admin_status_progress_redraw(status, progress, line);
-        fprintf(out, "%.*s", LINE_COLUMNS, line);
+        admin_status_progress_redraw(status, progress, line.text);
+        fprintf(out, "%.*s", LINE_COLUMNS, line.text);
         follower->is_drawn = true;
     }
     fflush(out);
@@ -138,14 +137,14 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
 static int leave_running(const struct admin_resize *run,
                          const struct admin_order_progress *progress)
 {
-    char text[ADMIN_SAID_SIZE] = "", hint[ADMIN_ORDER_TITLE_SIZE];
+    struct admin_text text = {""};
     if (admin_is_interrupted())
-        admin_text_add(text, sizeof(text), "interrupted");
+        admin_text_add(&text, "interrupted");
     else
-        admin_text_add(text, sizeof(text), "blocked: %s", progress->text);
-    admin_fail("%s. The cluster continues %s: %s", text,
+        admin_text_add(&text, "blocked: %s", progress->text);
+    admin_fail("%s. The cluster continues %s: %s", text.text,
                admin_is_interrupted() ? "without this command" : "as soon as it can",
-               admin_status_order_hint(&run->order, hint));
+               admin_status_order_hint(&run->order).text);
     return ADMIN_EXIT_BLOCKED;
 }
 
@@ -157,7 +156,6 @@ static int report_end(struct admin_resize *run, uint64_t elapsed_ms)
 {
     const struct cluster_order *order = &run->order;
     FILE *out = admin_out();
-    char took[ADMIN_NUMBER_SIZE];
     if (order->state == CLUSTER_ORDER_STOPPED && !run->force)
         return admin_fail("an operator or a recovery has ended the order halfway. " STOPPED_ADVICE);
     run->is_done = true;
@@ -167,7 +165,7 @@ static int report_end(struct admin_resize *run, uint64_t elapsed_ms)
     }
     fprintf(out, "%s in %s. The leaders even out within a minute or two.\n",
             order->state == CLUSTER_ORDER_DONE ? "Done" : "Taken back",
-            admin_duration(elapsed_ms, took));
+            admin_duration(elapsed_ms).text);
     admin_resize_forget_routers(run); /* A machine may have died just before the order. */
     bool has_removed = false;
     for (uint32_t i = 0; i < order->node_count; i++)
@@ -188,13 +186,12 @@ static bool is_reversed(const struct cluster_order *order)
 int admin_resize_follow(struct admin_resize *run)
 {
     FILE *out = admin_out();
-    char hint[ADMIN_ORDER_TITLE_SIZE];
     const uint64_t began_ms = admin_now_ms();
     const bool was_reversed = is_reversed(&run->order);
     if (!cluster_order_is_under_way(&run->order))
         return report_end(run, 0 /* elapsed_ms */);
     admin_print(out, "The cluster does the work, also without this command: %s.\n",
-                admin_status_order_hint(&run->order, hint));
+                admin_status_order_hint(&run->order).text);
     admin_resize_forget_routers(run);
     if (run->command.detach)
         return 0;

@@ -17,12 +17,11 @@ static int watch(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     FILE *out = admin_out();
-    char title[ADMIN_ORDER_TITLE_SIZE];
     run->order = view->map.order;
     run->is_done = !cluster_order_is_under_way(&run->order);
     if (run->order.number != 0)
         fprintf(out, "The order \"%s\" is %s.\n",
-                admin_status_order_title(view->status.map, &run->order, title),
+                admin_status_order_title(view->status.map, &run->order).text,
                 cluster_order_state_name(run->order.state));
     if (run->is_done) {
         fputs("No order is under way.\n", out);
@@ -65,11 +64,10 @@ static int open_and_act(struct admin_resize *run, const struct admin_target_opti
         code = act(run);
     admin_interrupt_release();
     if (is_open && admin_is_json)
-        admin_json_print(json_pack("{s:b, s:O?, s:o, s:I, s:o, s:i}", "done", run->is_done, "plan",
-                                   run->plan_json, "order",
-                                   admin_status_order_json(&run->command.view.status), "elapsed_ms",
-                                   (json_int_t)(admin_now_ms() - began_ms), "error",
-                                   admin_json_error(code), "exit_status", code));
+        admin_json_print(ADMIN_JSON("done", run->is_done, "plan", admin_json_shared(run->plan_json),
+                                    "order", admin_status_order_json(&run->command.view.status),
+                                    "elapsed_ms", admin_now_ms() - began_ms, "error",
+                                    admin_json_error(code), "exit_status", json_integer(code)));
     json_decref(run->plan_json);
     order_plan_clear(&run->plan);
     admin_plan_free(&run->vnodes);
@@ -133,14 +131,10 @@ static int run_command(const struct admin_usage *usage, enum cluster_order_kind 
          "for the vnodes, as in `rebalance`: auto, gentle, off, or such as 50MiB. It stays until "
          "it is changed",
          &run.throttle, 0, 0},
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the cluster has the order",
-         &run.command.detach, 0, 0},
-        {"--watch", ADMIN_OPTION_FLAG, NULL, "show the order that is under way, until it ends",
-         &run.watch, 0, 0},
-        {"--cancel", ADMIN_OPTION_FLAG, NULL, "take that order back, unless it is done",
-         &run.cancel, 0, 0},
-        {"--force", ADMIN_OPTION_FLAG, NULL, "with --cancel: end the order as it stands",
-         &run.force, 0, 0},
+        ADMIN_FLAG_OPTION("--detach", "return when the cluster has the order", &run.command.detach),
+        ADMIN_FLAG_OPTION("--watch", "show the order that is under way, until it ends", &run.watch),
+        ADMIN_FLAG_OPTION("--cancel", "take that order back, unless it is done", &run.cancel),
+        ADMIN_FLAG_OPTION("--force", "with --cancel: end the order as it stands", &run.force),
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_PATIENCE_OPTION(run.command),
     };

@@ -33,8 +33,8 @@ static int split(const char *const *words, size_t count, struct names *ret_names
             if (size >= CLUSTER_ADDRESS_SIZE || ret_names->count == CLUSTER_MAP_NODES_MAX)
                 return admin_refuse("the command takes at most %d names of at most %d bytes",
                                     CLUSTER_MAP_NODES_MAX, CLUSTER_ADDRESS_SIZE - 1);
-            snprintf(ret_names->items[ret_names->count++], CLUSTER_ADDRESS_SIZE, "%.*s", (int)size,
-                     name);
+            admin_store(ret_names->items[ret_names->count++], CLUSTER_ADDRESS_SIZE, "%.*s",
+                        (int)size, name);
             name += size;
             if (*name == '\0')
                 break;
@@ -103,8 +103,8 @@ static enum meaning look_up(const struct cluster_map *map, char name[CLUSTER_ADD
                   : cluster_map_find_node(map, found->node.id) == NULL ? FORMER
                                                                        : WRONG;
         if (node != NULL)
-            snprintf(name, CLUSTER_ADDRESS_SIZE, "%s",
-                     has_port || node->host[0] == '\0' ? node->address : node->host);
+            admin_store(name, CLUSTER_ADDRESS_SIZE, "%s",
+                        has_port || node->host[0] == '\0' ? node->address : node->host);
     }
     admin_discovery_free(&discovery);
     return meaning;

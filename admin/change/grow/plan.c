@@ -10,9 +10,9 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/facts.h"
+#include "admin/client/map.h"
 #include "admin/client/size.h"
 #include "lib/base/assert.h"
-#include "ring/cluster/codec.h"
 #include "ring/order/rehearsal.h"
 
 enum {
@@ -27,16 +27,16 @@ enum {
  * So each vnode gets an equal part of its shard's estimated size. */
 static void estimate_sizes(const struct admin_view *view, struct admin_ring_usage *usage)
 {
-    const Torc__Wire__Map *map = view->status.map;
+    const struct cluster_map *map = view->status.map;
     usage->knows_bytes = true;
-    for (size_t g = 1; g < map->n_groups; g++) {
-        uint32_t shard = map->groups[g]->id, owned = admin_shard_vnodes_of(map, shard).owned;
+    for (size_t g = 1; g < map->group_count; g++) {
+        uint32_t shard = map->groups[g].id, owned = admin_shard_vnodes_of(map, shard).owned;
         if (owned == 0)
             continue;
         const struct admin_size size = admin_size_ask(&view->status, shard);
         usage->knows_bytes &= size.known;
         for (uint32_t vnode = 0; vnode < usage->vnode_count; vnode++) {
-            if (map->ring->owners[vnode] != shard)
+            if (map->owners[vnode] != shard)
                 continue;
             usage->vnodes[vnode].usage.bytes = size.bytes / owned;
             usage->vnodes[vnode].usage.keys = size.keys / owned;
@@ -160,26 +160,19 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
 /* ---- The forecast ---- */
 
 /* Returns the present map with the plan's new nodes and shards. */
-static Torc__Wire__Map *map_before_moves(const struct cluster_map *present,
-                                         const struct order_plan *plan)
+static struct cluster_map *map_before_moves(const struct cluster_map *present,
+                                            const struct order_plan *plan)
 {
     const struct cluster_map *later = &plan->later;
-    struct cluster_map map;
-    struct base_bytes bytes;
-    cluster_map_init(&map, present->allocator);
-    cluster_map_copy(&map, present);
+    struct cluster_map *map = admin_map_new();
+    cluster_map_copy(map, present);
     for (uint32_t at = 0; at < later->node_count; at++) {
-        if (!cluster_map_had_node(&map, later->nodes[at].id))
-            cluster_map_add_node(&map, &later->nodes[at]);
+        if (!cluster_map_had_node(map, later->nodes[at].id))
+            cluster_map_add_node(map, &later->nodes[at]);
     }
     for (uint32_t g = later->group_count - plan->added_count; g < later->group_count; g++)
-        cluster_map_add_group(&map, &later->groups[g]);
-    cluster_map_encode(&map, map.allocator, &bytes);
-    Torc__Wire__Map *message = torc__wire__map__unpack(NULL, bytes.size, bytes.data);
-    TORC_ASSERT(message != NULL);
-    base_free(map.allocator, (void *)(uintptr_t)bytes.data, bytes.size);
-    cluster_map_fini(&map);
-    return message;
+        cluster_map_add_group(map, &later->groups[g]);
+    return map;
 }
 
 void admin_resize_forecast(struct admin_resize *run)
@@ -189,9 +182,9 @@ void admin_resize_forecast(struct admin_resize *run)
     (void)order_rehearse(admin_resize_facts(run), &run->plan);
     if (!run->plan.vnodes.is_due)
         return;
-    Torc__Wire__Map *map = map_before_moves(&view->map, &run->plan);
+    struct cluster_map *map = map_before_moves(&view->map, &run->plan);
     admin_plan_between(map, &run->plan.later, run->order.by, &run->usage, &run->vnodes);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     run->vnodes.balance = run->plan.vnodes.balance;
     if (run->vnodes.moves == 0)
         return;

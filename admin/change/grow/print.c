@@ -9,6 +9,8 @@
 #include "admin/change/grow/run.h"
 #include "admin/change/rebalance/ring_plan.h"
 #include "admin/change/shards/shard.h"
+#include "admin/cli/table.h"
+#include "admin/client/map.h"
 #include "ring/cluster/decision.h"
 
 static bool joins(const struct admin_resize *run, const struct cluster_map_node *node)
@@ -69,7 +71,7 @@ static uint64_t steps_ms(const struct admin_resize *run)
 /* Counts the vnodes that were ordered to move before this plan, and still will. */
 static uint32_t vnodes_on_their_way(const struct admin_resize *run)
 {
-    uint32_t count = admin_ring_moves_left(run->command.view.status.map->ring);
+    uint32_t count = admin_map_moves_left(run->command.view.status.map);
     return count > run->plan.kept_vnodes ? count - run->plan.kept_vnodes : 0;
 }
 
@@ -87,35 +89,31 @@ static struct admin_plan_forecast total_of(const struct admin_resize *run)
 
 /* ---- For people ---- */
 
-static const char *about(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
+static struct admin_text about(uint64_t ms)
 {
-    return admin_duration(ms < 100 ? 100 : ms, buffer);
+    return admin_duration(ms < 100 ? 100 : ms);
 }
 
 static void print_nodes(const struct admin_resize *run, FILE *out)
 {
     const struct order_plan *plan = &run->plan;
     const struct cluster_map *map = &plan->later;
-    char now[ADMIN_NUMBER_SIZE], then[ADMIN_NUMBER_SIZE];
-    int width = (int)strlen("address");
-    for (uint32_t at = 0; at < map->node_count; at++) {
-        int size = (int)strlen(map->nodes[at].address);
-        width = size > width ? size : width;
-    }
-    fprintf(out, "node  %-*s  replicas  then    data now        then\n", width, "address");
+    struct admin_table table = admin_table(">node\taddress\t>replicas\t>then\t>data now\t>then\t");
     for (uint32_t at = 0; at < map->node_count; at++) {
         const struct cluster_map_node *node = &map->nodes[at];
-        fprintf(out, "%4u  %-*s  %8u  %4u  %10s  %10s", node->id, width, node->address,
-                plan->now[at].replicas, plan->then[at].replicas,
-                admin_bytes(plan->now[at].bytes, now), admin_bytes(plan->then[at].bytes, then));
+        admin_table_row(&table, "%u\t%s\t%u\t%u\t%s\t%s\t", node->id, node->address,
+                        plan->now[at].replicas, plan->then[at].replicas,
+                        admin_bytes(plan->now[at].bytes).text,
+                        admin_bytes(plan->then[at].bytes).text);
         if (joins(run, node))
-            fprintf(out, "  joins%s%s", node->zone[0] == '\0' ? "" : " in zone ", node->zone);
+            admin_table_add(&table, "joins%s%s  ", node->zone[0] == '\0' ? "" : " in zone ",
+                            node->zone);
         if (cluster_order_role(&run->order, node->id) == CLUSTER_ROLE_DEAD)
-            fputs("  is dead, and leaves for good", out);
+            admin_table_add(&table, "is dead, and leaves for good");
         else if (leaves(run, node))
-            fputs(run->with.count > 0 ? "  STILL RUNS, and leaves" : "  leaves", out);
-        fputc('\n', out);
+            admin_table_add(&table, run->with.count > 0 ? "STILL RUNS, and leaves" : "leaves");
     }
+    admin_table_print(&table, out);
 }
 
 static void print_shards(const struct admin_resize *run, FILE *out)
@@ -147,31 +145,27 @@ static void print_measure(const struct admin_resize *run, FILE *out)
 static void print_copies(const struct admin_resize *run, const struct order_copies *copies,
                          const char *when, FILE *out)
 {
-    char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
     if (copies->count > 0)
         fprintf(out, "%u %s%s: about %s, in about %s at the rate of busy nodes.\n", copies->count,
                 copies->count == 1 ? "replica moves" : "replicas move", when,
-                admin_bytes(copies->bytes, bytes), about(copies_ms(run, copies), time));
+                admin_bytes(copies->bytes).text, about(copies_ms(run, copies)).text);
 }
 
 static void print_total(const struct admin_resize *run, FILE *out)
 {
-    char bytes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
     const struct admin_plan_forecast total = total_of(run);
     fputs("The leaders even out at the end.", out);
     if (total.size_known)
-        fprintf(out, " In all, about %s move%s%s.", admin_bytes(total.bytes, bytes),
-                total.time_known ? " in about " : "",
-                total.time_known ? about(total.ms, time) : "");
+        fprintf(out, " In all, about %s move%s%s.", admin_bytes(total.bytes).text,
+                total.time_known ? " in about " : "", total.time_known ? about(total.ms).text : "");
     fputs("\nClients continue reading and writing, and no request fails.\n", out);
 }
 
 static void print_plan(const struct admin_resize *run, FILE *out)
 {
     const struct order_plan *plan = &run->plan;
-    const Torc__Wire__Map *map = run->command.view.status.map;
+    const struct cluster_map *map = run->command.view.status.map;
     bool has_vnodes = run->vnodes.moves > 0;
-    char count[ADMIN_NUMBER_SIZE];
     print_nodes(run, out);
     fputc('\n', out);
     print_shards(run, out);
@@ -180,13 +174,13 @@ static void print_plan(const struct admin_resize *run, FILE *out)
     print_measure(run, out);
     fputc('\n', out);
     if (plan->kept_vnodes > 0)
-        fprintf(out, "The cluster gives up the moves of %s %s.\n",
-                admin_count(plan->kept_vnodes, count), plan->kept_vnodes == 1 ? "vnode" : "vnodes");
+        fprintf(out, "The cluster gives up the moves of %s.\n",
+                admin_counted(plan->kept_vnodes, "vnode").text);
     if (has_vnodes)
         admin_plan_print(&run->vnodes, &run->forecast, out);
     else if (vnodes_on_their_way(run) > 0)
         fprintf(out, "%s vnodes are on their way already.\n",
-                admin_count(vnodes_on_their_way(run), count));
+                admin_count(vnodes_on_their_way(run)).text);
     print_copies(run, &plan->early, has_vnodes ? " before the vnodes" : "", out);
     print_copies(run, &plan->late, has_vnodes ? " after the vnodes" : "", out);
     if (plan->replicas.lacks_room)
@@ -205,14 +199,10 @@ static json_t *nodes_json(const struct admin_resize *run)
     json_t *nodes = json_array();
     for (uint32_t at = 0; at < plan->later.node_count; at++) {
         const struct cluster_map_node *node = &plan->later.nodes[at];
-        json_array_append_new(nodes,
-                              json_pack("{s:I, s:s, s:b, s:b, s:I, s:I, s:I, s:I}", "node",
-                                        (json_int_t)node->id, "address", node->address, "joins",
-                                        joins(run, node), "leaves", leaves(run, node), "replicas",
-                                        (json_int_t)plan->now[at].replicas, "replicas_then",
-                                        (json_int_t)plan->then[at].replicas, "bytes",
-                                        (json_int_t)plan->now[at].bytes, "bytes_then",
-                                        (json_int_t)plan->then[at].bytes));
+        ADMIN_JSON_APPEND(nodes, "node", node->id, "address", node->address, "joins",
+                          joins(run, node), "leaves", leaves(run, node), "replicas",
+                          plan->now[at].replicas, "replicas_then", plan->then[at].replicas, "bytes",
+                          plan->now[at].bytes, "bytes_then", plan->then[at].bytes);
     }
     return nodes;
 }
@@ -225,8 +215,7 @@ static json_t *added_json(const struct order_plan *plan)
         json_t *nodes = json_array();
         for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
             json_array_append_new(nodes, json_integer(map->groups[g].replicas[i].node));
-        json_array_append_new(
-            added, json_pack("{s:I, s:o}", "shard", (json_int_t)map->groups[g].id, "nodes", nodes));
+        ADMIN_JSON_APPEND(added, "shard", map->groups[g].id, "nodes", nodes);
     }
     return added;
 }
@@ -235,10 +224,8 @@ static void append_copies(json_t *list, const struct order_copies *copies, bool 
 {
     for (const struct cluster_replica_move *move = copies->moves;
          move < copies->moves + copies->count; move++)
-        json_array_append_new(list,
-                              json_pack("{s:I, s:I, s:I, s:b}", "group", (json_int_t)move->group,
-                                        "from", (json_int_t)move->from, "to", (json_int_t)move->to,
-                                        "before_vnodes", is_early));
+        ADMIN_JSON_APPEND(list, "group", move->group, "from", move->from, "to", move->to,
+                          "before_vnodes", is_early);
 }
 
 static json_t *plan_json(const struct admin_resize *run)
@@ -252,12 +239,11 @@ static json_t *plan_json(const struct admin_resize *run)
     append_copies(replicas, &plan->late, false /* is_early */);
     json_t *vnodes =
         plan->vnodes.is_due ? admin_plan_json(&run->vnodes, &run->forecast) : json_null();
-    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "by",
-                     cluster_measure_name(run->order.by), "nodes", nodes_json(run), "shards",
-                     (json_int_t)plan->shards_now, "shards_then", (json_int_t)plan->shards_then,
-                     "added", added_json(plan), "removed", removed, "vnodes", vnodes, "replicas",
-                     replicas, "bytes", admin_json_number(total.size_known, total.bytes), "ms",
-                     admin_json_number(total.time_known, total.ms));
+    return ADMIN_JSON("by", cluster_measure_name(run->order.by), "nodes", nodes_json(run), "shards",
+                      plan->shards_now, "shards_then", plan->shards_then, "added", added_json(plan),
+                      "removed", removed, "vnodes", vnodes, "replicas", replicas, "bytes",
+                      admin_json_number(total.size_known, total.bytes), "ms",
+                      admin_json_number(total.time_known, total.ms));
 }
 
 void admin_resize_show(struct admin_resize *run)

@@ -6,9 +6,7 @@
 
 int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER;
-    place.change_order = change;
+    Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ORDER, change_order, change);
     return admin_order_place(&run->command, &place);
 }
 

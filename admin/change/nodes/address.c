@@ -16,10 +16,7 @@ enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };
 static enum torc_status tell(struct admin_caller *caller, const char *address, uint32_t node,
                              Torc__Wire__AnnounceAddresses *message)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES;
-    place.announce_addresses = message;
+    Torc__Wire__Place place = ADMIN_PLACE(ANNOUNCE_ADDRESSES, announce_addresses, message);
     const struct admin_question question = {.address = address,
                                             .node = node,
                                             .type = WIRE_TYPE_PLACE,
@@ -55,7 +52,7 @@ static void collect(struct admin_caller *caller, const char *address,
 
 static bool takes_part(const struct admin_status_node *node)
 {
-    return node->reply != NULL && node->reply->initialised && node->reply->trouble[0] == '\0';
+    return admin_node_is_up(node->reply);
 }
 
 /* Tells each node that answers all that any of them knows, since they may not reach each other. A node
@@ -84,7 +81,8 @@ static void spread(struct admin_caller *caller, const struct admin_status *statu
     cluster_addresses_fini(&known);
 }
 
-static bool answers_at_its_address(const struct admin_status *status, const Torc__Wire__Node *node)
+static bool answers_at_its_address(const struct admin_status *status,
+                                   const struct cluster_map_node *node)
 {
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *asked = &status->nodes[i];
@@ -105,8 +103,8 @@ static bool map_can_change(const struct admin_view *view)
     for (uint32_t i = 0; i < group->replica_count; i++)
         voters += group->replicas[i].voter;
     admin_status_discover(&view->target, &status);
-    for (size_t i = 0; status.map != NULL && i < status.map->n_nodes; i++) {
-        const Torc__Wire__Node *node = status.map->nodes[i];
+    for (size_t i = 0; status.map != NULL && i < status.map->node_count; i++) {
+        const struct cluster_map_node *node = &status.map->nodes[i];
         const struct cluster_map_replica *replica = cluster_map_replica_on(group, node->id);
         found += replica != NULL && replica->voter && answers_at_its_address(&status, node);
         displaced += admin_address_is_lost(node->address);
@@ -158,11 +156,9 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
 static int change_map(struct admin_order *order, struct cluster_map_node *node)
 {
     Torc__Wire__SetNodeAddress set = TORC__WIRE__SET_NODE_ADDRESS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     set.node = node->id;
     set.address = node->address;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_ADDRESS;
-    place.set_node_address = &set;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_NODE_ADDRESS, set_node_address, &set);
     int code = admin_order_place(order, &place);
     return code != 0 ? code
                      : admin_order_finish(order, &(struct admin_goal){.joiner = node->id},

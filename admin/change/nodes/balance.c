@@ -70,11 +70,10 @@ static void plan_make(const struct cluster_facts *facts, enum cluster_measure by
 
 static void print_moves(FILE *out, const struct cluster_replica_plan *plan)
 {
-    char bytes[ADMIN_NUMBER_SIZE];
     uint32_t count = plan->figures.count;
     fprintf(out, "%u %s to move", count, count == 1 ? "replica is" : "replicas are");
     if (plan->figures.bytes > 0)
-        fprintf(out, ", with %s", admin_bytes(plan->figures.bytes, bytes));
+        fprintf(out, ", with %s", admin_bytes(plan->figures.bytes).text);
     fputs(":\n", out);
     for (uint32_t i = 0; i < count && i < PRINTED_MOVES_MAX; i++)
         fprintf(out, "  shard %u: from node %u to node %u\n", plan->moves[i].group,
@@ -127,14 +126,10 @@ static void print_json(const struct admin_order *order, const struct cluster_rep
     json_t *moves = json_array();
     for (const struct cluster_replica_move *move = plan->moves;
          move < plan->moves + plan->figures.count; move++)
-        json_array_append_new(moves,
-                              json_pack("{s:I, s:I, s:I}", "group", (json_int_t)move->group, "from",
-                                        (json_int_t)move->from, "to", (json_int_t)move->to));
-    json_t *json =
-        json_pack("{s:b, s:I, s:o, s:I, s:I, s:b}", "done", is_done, "elapsed_ms",
-                  (json_int_t)(admin_now_ms() - order->began_ms), "moves", moves, "violations",
-                  (json_int_t)admin_rule_violations(&order->view.map), "bytes",
-                  (json_int_t)plan->figures.bytes, "lacks_room", plan->lacks_room);
+        ADMIN_JSON_APPEND(moves, "group", move->group, "from", move->from, "to", move->to);
+    json_t *json = ADMIN_JSON("done", is_done, "elapsed_ms", admin_now_ms() - order->began_ms,
+                              "moves", moves, "violations", admin_rule_violations(&order->view.map),
+                              "bytes", plan->figures.bytes, "lacks_room", plan->lacks_room);
     json_object_update(json, fields);
     admin_json_print(json);
 }

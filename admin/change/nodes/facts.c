@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "ring/cluster/decision.h"
 
 enum { USAGE_WAIT_MS = 15000 };
@@ -40,7 +42,7 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
         return 0;
     }
     if (view->status.map == NULL)
-        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+        return admin_fail(ADMIN_NO_MORE_ANSWERS);
     /* A shard without a leader tells no usage, and must not keep the others from being balanced. */
     bool waits = all_are_led(view), by_load = by == CLUSTER_BY_LOAD;
     if (waits)
@@ -59,11 +61,9 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
 
 /* ---- Showing ---- */
 
-static const char *amount_text(enum cluster_measure by, uint64_t amount,
-                               char buffer[ADMIN_NUMBER_SIZE])
+static struct admin_text amount_text(enum cluster_measure by, uint64_t amount)
 {
-    return by == CLUSTER_BY_SIZE ? admin_bytes(amount, buffer)
-                                 : admin_count((amount + 30) / 60, buffer);
+    return by == CLUSTER_BY_SIZE ? admin_bytes(amount) : admin_count((amount + 30) / 60);
 }
 
 void admin_facts_print(FILE *out, const struct cluster_map *map,
@@ -71,25 +71,26 @@ void admin_facts_print(FILE *out, const struct cluster_map *map,
                        const char *things)
 {
     enum cluster_measure by = figures->by;
-    char before[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE], share[ADMIN_NUMBER_SIZE];
     if (by != asked)
         fprintf(out, "The shards are nearly %s, so the plan goes by the numbers of %s.\n",
                 asked == CLUSTER_BY_SIZE ? "empty" : "idle", things);
+    struct admin_table table = admin_table(">node");
     if (by == CLUSTER_BY_VNODES)
-        fprintf(out, "node  %8s  afterwards\n", things);
+        admin_table_add(&table, "\t>%s\t>afterwards", things);
     else
-        fprintf(out, "node  %10s  afterwards       share\n",
-                by == CLUSTER_BY_SIZE ? "data" : "load");
+        admin_table_add(&table, "\t>%s\t>afterwards\t>share",
+                        by == CLUSTER_BY_SIZE ? "data" : "load");
     for (uint32_t at = 0; at < map->node_count; at++) {
         const struct cluster_node_figures *node = &figures->nodes[at];
         if (by == CLUSTER_BY_VNODES)
-            fprintf(out, "%4u  %8u  %10u\n", map->nodes[at].id, (unsigned)node->before,
-                    (unsigned)node->after);
+            admin_table_row(&table, "%u\t%u\t%u", map->nodes[at].id, (unsigned)node->before,
+                            (unsigned)node->after);
         else
-            fprintf(out, "%4u  %10s  %10s  %10s\n", map->nodes[at].id,
-                    amount_text(by, node->before, before), amount_text(by, node->after, after),
-                    amount_text(by, node->share, share));
+            admin_table_row(&table, "%u\t%s\t%s\t%s", map->nodes[at].id,
+                            amount_text(by, node->before).text, amount_text(by, node->after).text,
+                            amount_text(by, node->share).text);
     }
+    admin_table_print(&table, out);
     if (by == CLUSTER_BY_LOAD)
         fputs("Load is in reads per second; writes and large values count as several.\n", out);
 }
@@ -108,10 +109,8 @@ json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_pla
     json_t *nodes = json_array();
     for (uint32_t at = 0; at < map->node_count; at++) {
         const struct cluster_node_figures *node = &figures->nodes[at];
-        json_array_append_new(
-            nodes, json_pack("{s:I, s:I, s:I, s:I}", "node", (json_int_t)map->nodes[at].id,
-                             "before", (json_int_t)node->before, "after", (json_int_t)node->after,
-                             "share", (json_int_t)node->share));
+        ADMIN_JSON_APPEND(nodes, "node", map->nodes[at].id, "before", node->before, "after",
+                          node->after, "share", node->share);
     }
-    return json_pack("{s:s, s:o}", "by", cluster_measure_name(figures->by), "nodes", nodes);
+    return ADMIN_JSON("by", cluster_measure_name(figures->by), "nodes", nodes);
 }

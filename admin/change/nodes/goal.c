@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/room.h"
 
@@ -72,7 +72,6 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
                      "group %u needs its replica on node %u, which is lost. `torc-admin replica "
                      "replace %u %u` rebuilds it",
                      group, id, group, id);
-    char text[ADMIN_NUMBER_SIZE];
     uint64_t missing = admin_status_counter(node, "rebuilds_missing_bytes");
     if (!node->disk_full && missing > 0 && status != NULL && status->rebuild != NULL &&
         status->rebuild->from_node == 0)
@@ -80,7 +79,7 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
                      "group %u needs node %u, on whose disk %s of room are missing. Make room "
                      "there, or choose another "
                      "node with `torc-admin replica replace %u %u --to NODE`",
-                     group, id, admin_bytes(missing, text), group, id);
+                     group, id, admin_bytes(missing).text, group, id);
     return node->disk_full && !replica->voter &&
            block(rest,
                  "group %u needs node %u, whose disk is full. Make room there, or choose another "
@@ -148,7 +147,7 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
             return;
     }
     if (rest->text[0] == '\0' && waits[0] != '\0')
-        snprintf(rest->text, sizeof(rest->text), "group %u: %s", group->id, waits);
+        ADMIN_STORE(rest->text, "group %u: %s", group->id, waits);
 }
 
 /* The cluster gives up a successor that no voter reaches, and another command may have undone the step too. */
@@ -178,7 +177,6 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
     cluster_spread_init(&spread, &view->map);
     memset(ret_rest, 0, sizeof(*ret_rest));
     struct cluster_shortfall shortfall = {.count = 0};
-    char text[ADMIN_ROOM_TEXT_SIZE];
     if (cluster_map_find_node(&view->map, goal->leaver) != NULL)
         admin_room_without(view, goal->leaver, &shortfall);
     for (uint32_t g = 0; g < view->map.group_count; g++) {
@@ -189,7 +187,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
             block(ret_rest,
                   "no node can take the replica of group %u from node %u: %s. " ADMIN_ROOM_HELP,
                   view->map.groups[g].id, goal->leaver,
-                  admin_room_text(&view->map, &shortfall, text));
+                  admin_room_text(&view->map, &shortfall).text);
         else if (!is_called_off(&view->map.groups[g], goal, ret_rest))
             find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
     }

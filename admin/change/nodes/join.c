@@ -140,8 +140,8 @@ static int add(struct admin_order *order)
 
 int admin_node_add_main(int argc, char **argv)
 {
-    static const struct admin_option empty = {
-        "--empty", ADMIN_OPTION_FLAG, NULL, "move no replicas to it", NULL, 0, 0};
+    static const struct admin_option empty =
+        ADMIN_FLAG_OPTION("--empty", "move no replicas to it", NULL);
     static const struct admin_usage usage = {
         "torc-admin node add ADDRESS [--empty] [OPTIONS]",
         "Adds the node at ADDRESS to the cluster, and moves replicas to it from the nodes that "
@@ -323,11 +323,8 @@ static int replace(struct admin_order *order)
 
 int admin_node_replace_main(int argc, char **argv)
 {
-    static const struct admin_option with = {
-        "--with",  ADMIN_OPTION_TEXT,
-        "ADDRESS", "the new node; may be the old one's address",
-        NULL,      0,
-        0};
+    static const struct admin_option with =
+        ADMIN_TEXT_OPTION("--with", "ADDRESS", "the new node; may be the old one's address", NULL);
     static const struct admin_usage usage = {
         "torc-admin node replace NODE --with ADDRESS [OPTIONS]",
         "Puts a new node in the place of NODE, which is dead or has lost its data. The new node\n"
@@ -353,9 +350,8 @@ static int set_address(struct admin_order *order)
     if (code != 0)
         return code;
     fprintf(admin_out(), "Node %u moves from %s to %s.\n", node.id, named->address, node.address);
-    admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node.id, "address",
-                              admin_json_label(named->address), "address_then",
-                              admin_json_label(node.address)));
+    admin_json_plan(ADMIN_JSON("node", node.id, "address", admin_json_label(named->address),
+                               "address_then", admin_json_label(node.address)));
     return admin_dry_run_stops() ? 1 : admin_address_change(order, &node);
 }
 

@@ -129,18 +129,17 @@ bool admin_joiner_is_outrun(const struct cluster_map *map, const struct cluster_
 static bool give_number(const struct cluster_map *map, const struct admin_found *found,
                         char ret_text[TEXT_SIZE])
 {
-    char cluster[33];
     const struct cluster_map_node *node = &found->node;
     if (found->reply->node == node->id ||
         admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS, ret_text,
                            TEXT_SIZE))
         return true;
     if (found->reply->node != 0)
-        admin_text_add(ret_text, TEXT_SIZE,
-                       ". It cannot join as node %u, which is taken. It may also start on an empty "
-                       "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
-                       found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
-                       node->id);
+        admin_append(ret_text, TEXT_SIZE,
+                     ". It cannot join as node %u, which is taken. It may also start on an empty "
+                     "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
+                     found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE).text,
+                     node->id);
     return false;
 }
 
@@ -149,7 +148,6 @@ static bool add_to_map(struct admin_order *order, struct cluster_map_node *node,
 {
     Torc__Wire__Node message = TORC__WIRE__NODE__INIT;
     Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     message.id = node->id;
     message.address = node->address;
     message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
@@ -157,8 +155,7 @@ static bool add_to_map(struct admin_order *order, struct cluster_map_node *node,
     message.zone = node->zone;
     add.node = &message;
     add.replaces = replaces;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
-    place.add_node = &add;
+    Torc__Wire__Place place = ADMIN_PLACE(ADD_NODE, add_node, &add);
     return admin_order_try_place(order, &place, ret_text) == TORC_OK;
 }
 

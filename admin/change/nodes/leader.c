@@ -9,7 +9,6 @@
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/leaders.h"
-#include "admin/change/nodes/rule.h"
 #include "ring/order/tolerance.h"
 
 enum { BALANCE_ROUNDS_MAX = 3 };
@@ -43,7 +42,7 @@ static int transfer(struct admin_view *view, char **arguments, bool json)
     bool has_moved;
     int code = admin_leaders_transfer(view, group->id, node->id, &has_moved);
     if (code == 0 && json)
-        admin_json_print(json_pack("{s:I}", "moved", (json_int_t)has_moved));
+        admin_json_print(ADMIN_JSON("moved", json_integer(has_moved)));
     else if (code == 0)
         print_done(has_moved);
     return code;
@@ -99,7 +98,7 @@ static int balance(struct admin_view *view, enum cluster_measure by, bool json)
         if (plan.figures.count > 0)
             code = admin_leaders_balance(view, &facts.facts, &plan);
     }
-    json_object_set_new(fields, "moved", json_integer(count));
+    ADMIN_JSON_SET(fields, "moved", count);
     if (code == 0 && json)
         admin_json_print(json_incref(fields));
     else if (code == 0 && admin_is_dry_run)
@@ -131,10 +130,8 @@ int admin_leader_balance_main(int argc, char **argv)
         ADMIN_FACTS_BY_OPTION(&by_text),
         ADMIN_TARGET_OPTIONS(where),
     };
-    size_t count;
     enum cluster_measure by;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &where);
@@ -151,15 +148,11 @@ int admin_leader_balance_main(int argc, char **argv)
 /* Returns 0 once the view has a map that prefers the zone. */
 static int prefer(struct admin_view *view, char *zone, FILE *out)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     Torc__Wire__PreferZone change = TORC__WIRE__PREFER_ZONE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.zone = zone;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_PREFER_ZONE;
-    place.prefer_zone = &change;
-    if (admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        return admin_fail("%s", text);
+    Torc__Wire__Place place = ADMIN_PLACE(PREFER_ZONE, prefer_zone, &change);
+    if (admin_place_or_fail(view->status.map, &place) != 0)
+        return 1;
     if (zone[0] == '\0')
         fputs("No zone is preferred.\n", out);
     else
@@ -189,13 +182,12 @@ int admin_leader_prefer_main(int argc, char **argv)
     struct admin_target_options where = {NULL, NULL};
     bool none = false, json = false;
     const struct admin_option options[] = {
-        {"--none", ADMIN_OPTION_FLAG, NULL, "prefer no zone any more", &none, 0, 0},
+        ADMIN_FLAG_OPTION("--none", "prefer no zone any more", &none),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     char *zone = count == 1 ? argv[1] : "";

@@ -32,9 +32,7 @@ static uint32_t leader_of(const struct admin_view *view, uint32_t id)
 static void tell(const struct admin_view *view, const struct cluster_map_node *node,
                  Torc__Wire__TransferLeaders *transfer)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
-    place.transfer_leaders = transfer;
+    Torc__Wire__Place place = ADMIN_PLACE(TRANSFER_LEADERS, transfer_leaders, transfer);
     const struct admin_question question = {.address = node->address,
                                             .node = node->id,
                                             .type = WIRE_TYPE_PLACE,
@@ -173,22 +171,19 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     if (!differs)
         return 0;
     if (view->status.map == NULL)
-        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+        return admin_fail(ADMIN_NO_MORE_ANSWERS);
     struct cluster_decision decision =
         cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, CLUSTER_CAUSE_OPERATOR);
     decision.time_ms = admin_unix_ms();
     Torc__Wire__Decision message = cluster_decision_message(&decision);
     Torc__Wire__WantedLeaders leaders = TORC__WIRE__WANTED_LEADERS__INIT;
     Torc__Wire__SetLeaders change = TORC__WIRE__SET_LEADERS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     leaders.groups = wanted.groups;
     leaders.nodes = wanted.nodes;
     leaders.n_groups = leaders.n_nodes = wanted.count;
     change.leaders = &leaders;
     change.decision = plan->figures.count > 0 ? &message : NULL;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
-    place.set_leaders = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_LEADERS, set_leaders, &change);
     enum torc_status status = admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
     if (status == TORC_OK)
         return 0;

@@ -15,11 +15,10 @@
 static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node)
 {
     struct cluster_shortfall shortfall;
-    char text[ADMIN_ROOM_TEXT_SIZE];
     admin_room_without(view, node, &shortfall);
     if (shortfall.count > 0)
         admin_print(out, "WARNING: %s, so %u %s will wait.\n",
-                    admin_room_text(&view->map, &shortfall, text), shortfall.count,
+                    admin_room_text(&view->map, &shortfall).text, shortfall.count,
                     shortfall.count == 1 ? "replica" : "replicas");
 }
 
@@ -66,35 +65,31 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
 
 static int drain(struct admin_order *order)
 {
-    char result[ADMIN_BLOCKER_SIZE];
+    struct admin_text result;
     const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
     if (node == NULL)
         return 2;
     if (!order->flag) {
-        snprintf(
-            result, sizeof(result),
+        result = admin_text(
             "The node has no replicas. `torc-admin node remove %u` takes it out of the cluster.",
             node->id);
-        return empty(order, node, CLUSTER_NODE_DRAINING, result);
+        return empty(order, node, CLUSTER_NODE_DRAINING, result.text);
     }
-    snprintf(result, sizeof(result),
-             "The node may get replicas again. `torc-admin node add %s` gives it its share.",
-             node->address);
+    result =
+        admin_text("The node may get replicas again. `torc-admin node add %s` gives it its share.",
+                   node->address);
     admin_preview(&order->view, (struct admin_preview){0});
     if (admin_guard_stays(&order->view.map, node->id) != 0 ||
         admin_order_stops_dry("The node may get replicas again."))
         return 1;
     int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
-    return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
+    return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result.text);
 }
 
 int admin_node_drain_main(int argc, char **argv)
 {
-    static const struct admin_option cancel = {
-        "--cancel", ADMIN_OPTION_FLAG,
-        NULL,       "end the drain; replicas that are on their way continue",
-        NULL,       0,
-        0};
+    static const struct admin_option cancel = ADMIN_FLAG_OPTION(
+        "--cancel", "end the drain; replicas that are on their way continue", NULL);
     static const struct admin_usage usage = {
         "torc-admin node drain NODE [--cancel] [OPTIONS]",
         "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
@@ -135,11 +130,8 @@ static int remove_node(struct admin_order *order)
 
 int admin_node_remove_main(int argc, char **argv)
 {
-    static const struct admin_option dead = {
-        "--dead", ADMIN_OPTION_FLAG,
-        NULL,     "the node does not answer, and will not come back",
-        NULL,     0,
-        0};
+    static const struct admin_option dead =
+        ADMIN_FLAG_OPTION("--dead", "the node does not answer, and will not come back", NULL);
     static const struct admin_usage usage = {
         "torc-admin node remove NODE [--dead] [OPTIONS]",
         "Drains NODE, and takes it out of the cluster. No node gets its number "

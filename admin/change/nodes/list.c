@@ -1,11 +1,11 @@
 /*
- * The commands `node list` and `replica list`. Each function for a row prints it, or adds it to a JSON array.
+ * The commands `node list` and `replica list`. Each function for a row adds it to a JSON array, or else to a table.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
+#include "admin/cli/table.h"
 #include "admin/client/members.h"
 #include "admin/client/view.h"
 #include "admin/change/nodes/commands.h"
@@ -14,30 +14,9 @@ struct node_load {
     uint32_t replicas, leaders;
 };
 
-/* The widths of the columns for labels. 0: no node has that label, so the column is left out. */
-struct widths {
-    int host, zone;
-};
-
-static int widen(int width, const char *label)
-{
-    int needed = (int)strlen(label);
-    needed = needed > 0 && needed < 4 ? 4 : needed; /* The heading. */
-    return needed > width ? needed : width;
-}
-
-static void print_labels(struct widths widths, const char *host, const char *zone)
-{
-    if (widths.host > 0)
-        printf("%-*s  ", widths.host, host[0] == '\0' ? "-" : host);
-    if (widths.zone > 0)
-        printf("%-*s  ", widths.zone, zone[0] == '\0' ? "-" : zone);
-}
-
 static void node_row(const struct admin_view *view, uint32_t at, struct node_load load,
-                     struct widths widths, json_t *rows)
+                     struct admin_table *table, json_t *rows)
 {
-    char free[ADMIN_NUMBER_SIZE];
     const struct cluster_map_node *node = &view->map.nodes[at];
     const Torc__Wire__StatusReply *reply = view->replies[at];
     const char *state = node->state == CLUSTER_NODE_ACTIVE    ? "active"
@@ -50,23 +29,18 @@ static void node_row(const struct admin_view *view, uint32_t at, struct node_loa
                          : reply->slow      ? "slow"
                                             : "up";
     if (rows != NULL) {
-        json_array_append_new(
-            rows,
-            json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o}", "node", (json_int_t)node->id,
-                      "address", node->address, "host", node->host, "zone", node->zone, "state",
-                      state, "health", health, "replicas", (json_int_t)load.replicas, "leaders",
-                      (json_int_t)load.leaders, "disk_free_bytes",
-                      reply == NULL ? json_null()
-                                    : json_integer((json_int_t)reply->disk_free_bytes)));
+        ADMIN_JSON_APPEND(rows, "node", node->id, "address", node->address, "host", node->host,
+                          "zone", node->zone, "state", state, "health", health, "replicas",
+                          load.replicas, "leaders", load.leaders, "disk_free_bytes",
+                          reply == NULL ? json_null()
+                                        : json_integer((json_int_t)reply->disk_free_bytes));
         return;
     }
-    printf("%4u  %-24s ", node->id, node->address);
-    print_labels(widths, node->host, node->zone);
-    printf("%-8s  %-6s  %8u  %7u", state, health, load.replicas, load.leaders);
+    admin_table_row(table, "%u\t%s\t%s\t%s\t%s\t%s\t%u\t%u\t", node->id, node->address, node->host,
+                    node->zone, state, health, load.replicas, load.leaders);
     if (reply != NULL)
-        printf("  %10s  %7u  %7u", admin_bytes(reply->disk_free_bytes, free), reply->disk_ms,
-               reply->link_ms);
-    printf("\n");
+        admin_table_add(table, "%s\t%u\t%u", admin_bytes(reply->disk_free_bytes).text,
+                        reply->disk_ms, reply->link_ms);
 }
 
 static void list_nodes(const struct admin_view *view, json_t *rows)
@@ -83,23 +57,17 @@ static void list_nodes(const struct admin_view *view, json_t *rows)
             load->leaders += leader == &group->replicas[i];
         }
     }
-    struct widths widths = {0, 0};
-    for (uint32_t at = 0; at < map->node_count; at++) {
-        widths.host = widen(widths.host, map->nodes[at].host);
-        widths.zone = widen(widths.zone, map->nodes[at].zone);
-    }
-    if (rows == NULL) {
-        printf("node  %-24s ", "address");
-        print_labels(widths, "host", "zone");
-        printf("state     health  replicas  leaders   disk free  sync ms  link ms\n");
-    }
+    struct admin_table table = admin_table(">node\taddress\t?host\t?zone\tstate\thealth\t>"
+                                           "replicas\t>leaders\t>disk free\t>sync ms\t>link ms");
     for (uint32_t at = 0; at < map->node_count; at++)
-        node_row(view, at, loads[at], widths, rows);
+        node_row(view, at, loads[at], &table, rows);
     for (size_t i = 0; rows == NULL && i < view->status.count; i++) {
         const struct admin_status_node *node = &view->status.nodes[i];
         if (node->reply != NULL && node->reply->node == 0)
-            printf("%4s  %-24s is new, and waits for `grow` or `replace`\n", "-", node->address);
+            admin_table_row(&table, "-\t%s\tis new, and waits for `grow` or `replace`",
+                            node->address);
     }
+    admin_table_print(&table, stdout);
 }
 
 static const char *replica_state(const struct admin_view *view,
@@ -117,14 +85,9 @@ static const char *replica_state(const struct admin_view *view,
     return "up";
 }
 
-/* A recovery raises the ids of replicas by billions. */
-static int id_width(const struct admin_view *view)
-{
-    return view->map.recovery.begun > 0 ? 14 : 7;
-}
-
 static void replica_row(const struct admin_view *view, const struct cluster_map_group *group,
-                        const struct cluster_map_replica *replica, json_t *rows)
+                        const struct cluster_map_replica *replica, struct admin_table *table,
+                        json_t *rows)
 {
     const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
     const char *role = admin_view_leader(view, group) == replica ? "leader"
@@ -140,32 +103,29 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
     bool leaves = replica->fate != CLUSTER_STAYS,
          copies = status != NULL && status->rebuild != NULL;
     if (rows != NULL) {
-        json_array_append_new(
-            rows,
-            json_pack("{s:I, s:I, s:I, s:s, s:s, s:b, s:o, s:s}", "group", (json_int_t)group->id,
-                      "node", (json_int_t)replica->node, "replica", (json_int_t)replica->id, "role",
-                      role, "state", state, "leaves", leaves, "copied_percent",
-                      copies ? json_integer(status->rebuild->per_mille / 10) : json_null(), "note",
-                      note));
+        ADMIN_JSON_APPEND(rows, "group", group->id, "node", replica->node, "replica", replica->id,
+                          "role", role, "state", state, "leaves", leaves, "copied_percent",
+                          copies ? json_integer(status->rebuild->per_mille / 10) : json_null(),
+                          "note", note);
         return;
     }
-    printf("%5u  %4u  %*" PRIu64 "  %-7s  %s", group->id, replica->node, id_width(view),
-           replica->id, role, state);
+    admin_table_row(table, "%u\t%u\t%" PRIu64 "\t%s\t%s", group->id, replica->node, replica->id,
+                    role, state);
     if (copies)
-        printf(", %u%%", status->rebuild->per_mille / 10);
-    if (copies && status->rebuild->catches_up)
-        printf(", catches up");
-    admin_print(stdout, "%s%s%s\n", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
+        admin_table_add(table, ", %u%%%s", status->rebuild->per_mille / 10,
+                        status->rebuild->catches_up ? ", catches up" : "");
+    admin_table_add(table, "%s%s%s", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
 }
 
 static void list_replicas(const struct admin_view *view, json_t *rows)
 {
-    if (rows == NULL)
-        printf("shard  node  %*s  role     state\n", id_width(view), "replica");
+    struct admin_table table = admin_table(">shard\t>node\t>replica\trole\tstate");
+    table.has_messages = true;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
-            replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], rows);
+            replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], &table, rows);
     }
+    admin_table_print(&table, stdout);
 }
 
 static int run(const struct admin_usage *usage, const char *field,
@@ -181,7 +141,7 @@ static int run(const struct admin_usage *usage, const char *field,
         json_t *rows = line.json ? json_array() : NULL;
         list(&view, rows);
         if (line.json)
-            admin_json_print(json_pack("{s:o}", field, rows));
+            admin_json_print(ADMIN_JSON(field, rows));
     }
     admin_view_close(&view);
     return code;

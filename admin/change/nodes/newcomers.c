@@ -48,11 +48,10 @@ static int check_way(const struct admin_found *found)
 
 static int check_newcomer(const struct cluster_map *map, const struct admin_found *found)
 {
-    char cluster[33];
     const Torc__Wire__StatusReply *reply = found->reply;
     const char *failure = failure_of(map, found);
     const struct cluster_map_node *owner = admin_newcomer_owner(map, found->reached);
-    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     if (check_way(found) != 0)
         return 1;
     if (failure != NULL && owner != NULL && owner->joined)
@@ -63,7 +62,7 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
     if (failure != NULL)
         return admin_fail("the node at %s %s. A new node must run: use `torc-setup` on its "
                           "machine, or `torc-shard format --dir DIR --cluster %s` and start it",
-                          found->reached, failure, cluster);
+                          found->reached, failure, cluster.text);
     const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);
     if (known != NULL && cluster_node_has_address(known) &&
         strcmp(known->address, found->reached) != 0)
@@ -73,14 +72,13 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
     if (reply->initialised)
         return admin_fail("the node at %s has been part of a cluster. Stop it, and start it on an "
                           "empty directory after `torc-shard format --dir DIR --cluster %s`",
-                          found->reached, cluster);
+                          found->reached, cluster.text);
     if (reply->trouble[0] != '\0')
         return admin_fail("the node at %s: %s", found->reached, reply->trouble);
-    char version[ADMIN_VERSION_SIZE];
     if (reply->level_max < map->feature_level)
         return admin_fail("the node at %s runs torc %s, which is too old for feature level %u; "
                           "install the version of the other nodes",
-                          found->reached, admin_status_version(reply, version), map->feature_level);
+                          found->reached, admin_status_version(reply).text, map->feature_level);
     return 0;
 }
 

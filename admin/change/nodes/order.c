@@ -33,7 +33,7 @@ int admin_order_refresh(struct admin_order *order)
     } while (order->view.status.map == NULL && admin_wait_next(&wait));
     if (order->view.status.map != NULL)
         return 0;
-    return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    return admin_fail(ADMIN_NO_MORE_ANSWERS);
 }
 
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
@@ -52,7 +52,7 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
         first == NULL ? (struct admin_option){0} : *first,
         second == NULL ? (struct admin_option){0} : *second,
         ADMIN_TARGET_OPTIONS(where),
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
+        ADMIN_FLAG_OPTION("--detach", "do not wait until it is done", &order.detach),
         ADMIN_PATIENCE_OPTION(order),
     };
     size_t absent = (size_t)(first == NULL) + (second == NULL);
@@ -77,8 +77,7 @@ enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Pl
 {
 
     if (order->view.status.map == NULL) {
-        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                 "the nodes do not answer any more; `torc-admin status` may say more");
+        admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, ADMIN_NO_MORE_ANSWERS);
         return TORC_TIMEOUT;
     }
     place->id = 1;
@@ -99,11 +98,9 @@ int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
 int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
 {
     Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     set.node = node;
     set.state = state;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
-    place.set_node_state = &set;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_NODE_STATE, set_node_state, &set);
     return admin_order_place(order, &place);
 }
 
@@ -115,7 +112,6 @@ static int send_steps(struct admin_order *order, const struct admin_goal *goal,
     static uint32_t nodes[CLUSTER_GROUPS_MAX];
     char text[ADMIN_PLACE_TEXT_SIZE];
     Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     for (size_t i = 0; i < goal->step_count; i++) {
         replicas[i] = goal->steps[i].replica;
         nodes[i] = goal->steps[i].node;
@@ -125,8 +121,7 @@ static int send_steps(struct admin_order *order, const struct admin_goal *goal,
     replace.n_replicas = replace.n_nodes = goal->step_count;
     replace.map_version = map_version;
     replace.decision = decision;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
-    place.replace_replicas = &replace;
+    Torc__Wire__Place place = ADMIN_PLACE(REPLACE_REPLICAS, replace_replicas, &replace);
     enum torc_status status =
         goal->step_count == 0 ? TORC_OK : admin_order_try_place(order, &place, text);
     if (status == TORC_STALE)
@@ -165,7 +160,6 @@ static void show(struct watch *watch, const struct admin_view *view,
                  const struct admin_goal_rest *rest, uint64_t now_ms)
 {
     struct admin_rebuilds rebuilds = {0};
-    char text[ADMIN_REBUILDS_TEXT_SIZE];
     for (uint32_t i = 0; i < view->map.node_count; i++)
         admin_rebuilds_add(&rebuilds, view->replies[i]);
     /* A copy that begins again and again never gets further than before. */
@@ -197,7 +191,7 @@ static void show(struct watch *watch, const struct admin_view *view,
         return;
     watch->line_ms = now_ms;
     fprintf(stderr, "shards left: %u%s%s%s", rest->groups, rebuilds.count == 0 ? "" : "; ",
-            admin_rebuilds_text(&rebuilds, text), isatty(STDERR_FILENO) ? "" : "\n");
+            admin_rebuilds_text(&rebuilds).text, isatty(STDERR_FILENO) ? "" : "\n");
 }
 
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
@@ -246,14 +240,13 @@ int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
 
 int admin_order_report(const struct admin_order *order, const char *result)
 {
-    char took[ADMIN_NUMBER_SIZE];
     uint64_t elapsed_ms = admin_now_ms() - order->began_ms;
     if (admin_is_json)
         admin_json_print(
-            json_pack("{s:b, s:I}", "done", !order->detach, "elapsed_ms", (json_int_t)elapsed_ms));
+            ADMIN_JSON("done", json_boolean(!order->detach), "elapsed_ms", elapsed_ms));
     else if (order->detach)
         admin_print(stdout, "Ordered. `torc-admin replica list` shows how far it is.\n");
     else
-        admin_print(stdout, "Done in %s. %s\n", admin_duration(elapsed_ms, took), result);
+        admin_print(stdout, "Done in %s. %s\n", admin_duration(elapsed_ms).text, result);
     return 0;
 }

@@ -46,10 +46,8 @@ static void move(struct trial *trial, struct cluster_replacement step)
             struct cluster_map_replica *replica = &map->groups[g].replicas[i];
             if (replica->id != step.replica)
                 continue;
-            json_array_append_new(trial->moves, json_pack("{s:I, s:I, s:I}", "group",
-                                                          (json_int_t)map->groups[g].id, "from",
-                                                          (json_int_t)replica->node, "to",
-                                                          (json_int_t)step.node));
+            ADMIN_JSON_APPEND(trial->moves, "group", map->groups[g].id, "from", replica->node, "to",
+                              step.node);
             trial->bytes += trial->facts.shards[g].bytes;
             replica->node = step.node;
         }
@@ -129,17 +127,14 @@ json_t *admin_preview_json(const struct admin_view *view, struct admin_preview p
          node++) {
         const struct holding now = holding_of(&trial, &view->map, node->id),
                              then = holding_of(&trial, map, node->id);
-        json_array_append_new(
-            nodes, json_pack("{s:I, s:o, s:b, s:b, s:I, s:I, s:I, s:I}", "node",
-                             (json_int_t)node->id, "address", admin_json_label(node->address),
-                             "joins", cluster_map_find_node(&view->map, node->id) == NULL, "leaves",
-                             preview.leaves && node->id == preview.emptied, "replicas",
-                             now.replicas, "replicas_then", then.replicas, "bytes", now.bytes,
-                             "bytes_then", then.bytes));
+        ADMIN_JSON_APPEND(
+            nodes, "node", node->id, "address", admin_json_label(node->address), "joins",
+            json_boolean(cluster_map_find_node(&view->map, node->id) == NULL), "leaves",
+            json_boolean(preview.leaves && node->id == preview.emptied), "replicas", now.replicas,
+            "replicas_then", then.replicas, "bytes", now.bytes, "bytes_then", then.bytes);
     }
     cluster_map_fini(map);
-    return json_pack("{s:o, s:o, s:I}", "nodes", nodes, "replicas", trial.moves, "bytes",
-                     (json_int_t)trial.bytes);
+    return ADMIN_JSON("nodes", nodes, "replicas", trial.moves, "bytes", trial.bytes);
 }
 
 void admin_preview(const struct admin_view *view, struct admin_preview preview)

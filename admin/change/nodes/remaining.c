@@ -31,7 +31,7 @@ static enum verdict examine(struct admin_view *view, uint32_t group,
 {
     enum torc_status status;
     if (!takes_part(view, voter) || view->status.map == NULL) {
-        snprintf(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "does not vote now");
+        admin_store(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "does not vote now");
         return ABSENT;
     }
     admin_print(stderr, "Node %u reads its rows of shard %u, to find damage first.\n", voter->node,
@@ -42,7 +42,7 @@ static enum verdict examine(struct admin_view *view, uint32_t group,
     } while (status != TORC_OK && status != TORC_DAMAGED && admin_wait_next(&wait));
     admin_view_refresh(view);
     if (status != TORC_DAMAGED && admin_view_is_in_trouble(view, voter->node)) {
-        snprintf(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "has found that its state is damaged");
+        admin_store(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "has found that its state is damaged");
         return DAMAGED;
     }
     return status == TORC_OK ? INTACT : status == TORC_DAMAGED ? DAMAGED : UNREAD;

@@ -109,16 +109,10 @@ static int replace(struct admin_order *order)
 
 int admin_replica_replace_main(int argc, char **argv)
 {
-    static const struct admin_option to = {
-        "--to", ADMIN_OPTION_TEXT,
-        "NODE", "where the replacement is built (on the same node)",
-        NULL,   0,
-        0};
-    static const struct admin_option force = {
-        "--force", ADMIN_OPTION_FLAG,
-        NULL,      "even if a host or zone then has too many replicas of the shard",
-        NULL,      0,
-        0};
+    static const struct admin_option to = ADMIN_TEXT_OPTION(
+        "--to", "NODE", "where the replacement is built (on the same node)", NULL);
+    static const struct admin_option force = ADMIN_FLAG_OPTION(
+        "--force", "even if a host or zone then has too many replicas of the shard", NULL);
     static const struct admin_usage usage = {
         "torc-admin replica replace GROUP NODE [--to NODE] [--force] [OPTIONS]",
         "Gives the replica of SHARD on NODE a replacement, which gets a copy from the shard's "

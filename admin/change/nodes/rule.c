@@ -89,7 +89,7 @@ void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster
     struct cluster_map later;
     cluster_map_init(&later, map->allocator);
     cluster_map_copy(&later, map);
-    snprintf(later.nodes[node - map->nodes].zone, CLUSTER_ZONE_SIZE, "%s", zone);
+    admin_store(later.nodes[node - map->nodes].zone, CLUSTER_ZONE_SIZE, "%s", zone);
     warn_of_spread(map, &later);
     cluster_map_fini(&later);
 }

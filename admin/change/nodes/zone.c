@@ -29,34 +29,31 @@ static int set_zone(struct admin_order *order)
         return admin_fail("the setting zone of node %u puts it into zone %s. Change or remove that "
                           "setting, and restart the node",
                           node->id, reply->zone);
-    admin_json_plan(json_pack("{s:I, s:o, s:o}", "node", (json_int_t)node->id, "zone",
-                              admin_json_label(node->zone), "zone_then", admin_json_label(zone)));
+    admin_json_plan(ADMIN_JSON("node", node->id, "zone", admin_json_label(node->zone), "zone_then",
+                               admin_json_label(zone)));
     admin_rule_warn_of_zone(&view->map, node, zone);
     if (admin_order_stops_dry("The cluster stores the node's zone. No replica moves.") ||
         !admin_agree("Change the zone?"))
         return 1;
     Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     label.node = node->id;
     label.sets_zone = true;
     label.zone = zone;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_LABEL_NODE;
-    place.label_node = &label;
+    Torc__Wire__Place place = ADMIN_PLACE(LABEL_NODE, label_node, &label);
     if (admin_order_place(order, &place) != 0)
         return 1;
-    char result[ADMIN_BLOCKER_SIZE];
-    snprintf(result, sizeof(result), "Node %u %s%s. No replica has moved.", label.node,
-             order->flag ? "has no zone" : "is in zone ", zone);
+    struct admin_text result = admin_text("Node %u %s%s. No replica has moved.", label.node,
+                                          order->flag ? "has no zone" : "is in zone ", zone);
     order->detach = false; /* There is nothing to wait for. */
-    admin_order_report(order, result);
+    admin_order_report(order, result.text);
     admin_rule_advise(admin_out(), &view->map);
     return 0;
 }
 
 int admin_node_zone_main(int argc, char **argv)
 {
-    static const struct admin_option none = {
-        "--none", ADMIN_OPTION_FLAG, NULL, "take the node's zone away", NULL, 0, 0};
+    static const struct admin_option none =
+        ADMIN_FLAG_OPTION("--none", "take the node's zone away", NULL);
     static const struct admin_usage usage = {
         "torc-admin node zone NODE NAME|--none [OPTIONS]",
         "Puts NODE into the zone NAME, such as a rack or a data centre. Zones count once every\n"

@@ -1,15 +1,14 @@
 #include "admin/change/rebalance/explain.h"
 
 #include <jansson.h>
-#include <string.h>
 
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/figures_show.h"
 #include "admin/client/look.h"
+#include "admin/client/map.h"
 #include "admin/client/pacing.h"
-#include "admin/client/read.h"
 #include "admin/change/rebalance/move_list.h"
 #include "lib/base/log.h"
 #include "ring/token.h"
@@ -19,33 +18,32 @@ enum { KEY_SIZE_MAX = 4096 };
 struct admin_explanation admin_explain(const struct admin_status *status,
                                        const struct admin_moves *moves, struct base_bytes key)
 {
-    const Torc__Wire__Ring *ring = status->map->ring;
-    uint32_t vnode = ring_vnode(ring_token(key, ring->vnode_bits), ring->vnode_bits);
+    const struct cluster_map *map = status->map;
+    uint32_t vnode = ring_vnode(ring_token(key, map->vnode_bits), map->vnode_bits);
     struct admin_explanation explanation = {
         .key = key,
         .move = &moves->items[vnode],
-        .owner = ring->owners[vnode],
-        .target = ring->targets[vnode],
+        .owner = map->owners[vnode],
+        .target = map->targets[vnode],
     };
     for (uint32_t v = 0; v < moves->count; v++)
-        explanation.others += v != vnode && ring->owners[v] == explanation.owner &&
-                              ring->targets[v] != explanation.owner;
+        explanation.others += v != vnode && map->owners[v] == explanation.owner &&
+                              map->targets[v] != explanation.owner;
     return explanation;
 }
 
 static void move_print(const struct admin_explanation *explanation,
                        const struct admin_reasons *reasons, FILE *out)
 {
-    char bytes[ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE], others[ADMIN_NUMBER_SIZE];
     const struct admin_move *move = explanation->move;
     fprintf(out, "move    from shard %u to %u: it %s", move->from, move->to,
             admin_move_step_text(move));
     if (reasons->count == 0 && move->step == ADMIN_MOVE_WAITS)
         fprintf(out, "; shard %u gives %s other vnodes away", explanation->owner,
-                admin_count(explanation->others, others));
+                admin_count(explanation->others).text);
     else if (reasons->count == 0 && move->since_ms != 0)
-        fprintf(out, "; %s keys, %s sent", admin_count(move->sent_rows, keys),
-                admin_bytes(move->sent_bytes, bytes));
+        fprintf(out, "; %s keys, %s sent", admin_count(move->sent_rows).text,
+                admin_bytes(move->sent_bytes).text);
     fprintf(out, "\n");
     for (size_t i = 0; i < reasons->count; i++)
         admin_print(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
@@ -55,8 +53,7 @@ static void pacing_print(const struct admin_status *status, uint32_t group, FILE
 {
     json_t *list = admin_pacing_json_of_group(status, group);
     for (size_t i = 0; i < json_array_size(list); i++)
-        admin_print(out, "pacing  %s\n",
-                    json_string_value(json_object_get(json_array_get(list, i), "text")));
+        admin_print(out, "pacing  %s\n", admin_json_get_text(json_array_get(list, i), "text"));
     json_decref(list);
 }
 
@@ -66,43 +63,41 @@ void admin_explain_print(const struct admin_explanation *explanation,
 {
     static struct admin_reasons reasons;
     char key[512];
-    uint32_t node;
     base_log_quote(key, sizeof(key), (const char *)explanation->key.data, explanation->key.size);
     fprintf(out, "key     %s\nvnode   %u\nowner   shard %u", key, explanation->move->vnode,
             explanation->owner);
-    const char *address = admin_read_leader(status, status->map, explanation->owner, &node);
-    if (address == NULL)
+    const struct admin_leader leader = admin_status_leader(status, explanation->owner);
+    if (leader.address == NULL)
         fprintf(out, ", which has no leader\n");
     else
-        fprintf(out, ", led by node %u at %s\n", node, address);
+        fprintf(out, ", led by node %u at %s\n", leader.node, leader.address);
     fprintf(out, "target  shard %u\n", explanation->target);
     admin_moves_explain_one(status, moves, explanation->move, &reasons);
     if (explanation->move->step == ADMIN_MOVE_NONE)
         fprintf(out, "move    none: the key is where it should be\n");
     else
         move_print(explanation, &reasons, out);
-    struct cluster_decision decision;
-    char text[ADMIN_DECISION_TEXT_SIZE];
-    if (admin_decision_of(status->map, explanation->move->vnode, &decision))
-        fprintf(out, "reason  %s\n", admin_decision_text(&decision, text));
+    const struct cluster_decision *decision =
+        admin_map_decision(status->map, explanation->move->vnode);
+    if (decision != NULL)
+        fprintf(out, "reason  %s\n", admin_decision_text(decision).text);
     pacing_print(status, explanation->owner, out);
 }
 
 static void figure_print(const struct admin_figures *figures, uint32_t vnode)
 {
-    char texts[5][ADMIN_NUMBER_SIZE];
     const struct admin_figure *figure = &figures->vnodes[vnode];
     const struct ring_usage *usage = &figure->usage;
     if (figure->knows_bytes)
-        printf("size    the vnode has %s in %s key%s\n", admin_bytes(usage->bytes, texts[0]),
-               admin_count(usage->keys, texts[1]), usage->keys == 1 ? "" : "s");
+        printf("size    the vnode has %s in %s\n", admin_bytes(usage->bytes).text,
+               admin_counted(usage->keys, "key").text);
     if (figure->knows_load)
         printf("load    %s/s, from %s reads/s (%s/s) and %s writes/s (%s/s)\n",
-               admin_figure_rate(ring_usage_load(usage), texts[0]),
-               admin_figure_rate(usage->traffic.reads, texts[1]),
-               admin_bytes(usage->traffic.read_bytes / 60, texts[2]),
-               admin_figure_rate(usage->traffic.writes, texts[3]),
-               admin_bytes(usage->traffic.written_bytes / 60, texts[4]));
+               admin_figure_rate(ring_usage_load(usage)).text,
+               admin_figure_rate(usage->traffic.reads).text,
+               admin_bytes(usage->traffic.read_bytes / 60).text,
+               admin_figure_rate(usage->traffic.writes).text,
+               admin_bytes(usage->traffic.written_bytes / 60).text);
     if (!figure->knows_bytes || !figure->knows_load)
         admin_print(stdout, "%s    not known: %s\n", figure->knows_bytes ? "load" : "size",
                     figures->missing);
@@ -115,26 +110,21 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                                   const struct admin_figures *figures)
 {
     static struct admin_reasons reasons;
-    struct cluster_decision decision;
     uint32_t vnode = explanation->move->vnode;
-    admin_moves_explain_one(status, moves, explanation->move, &reasons);
-    json_t *json =
-        json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
-                  json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",
-                  (json_int_t)vnode, "owner", (json_int_t)explanation->owner, "target",
-                  (json_int_t)explanation->target, "move",
-                  explanation->move->step == ADMIN_MOVE_NONE ? json_null()
-                                                             : admin_move_json(explanation->move),
-                  "because", admin_reasons_json(&reasons));
-    if (json == NULL)
+    const struct cluster_decision *decision = admin_map_decision(status->map, vnode);
+    json_t *key = json_stringn((const char *)explanation->key.data, explanation->key.size);
+    if (key == NULL)
         return admin_fail("the key is not UTF-8 and cannot stand in JSON");
-    json_object_set_new(json, "decision",
-                        admin_decision_of(status->map, vnode, &decision)
-                            ? admin_decision_json(&decision)
-                            : json_null());
-    json_object_set_new(json, "usage", admin_figure_json(&figures->vnodes[vnode]));
-    json_object_set_new(json, "pacing", admin_pacing_json_of_group(status, explanation->owner));
-    admin_json_print(json);
+    admin_moves_explain_one(status, moves, explanation->move, &reasons);
+    admin_json_print(ADMIN_JSON("key", key, "vnode", vnode, "owner", explanation->owner, "target",
+                                explanation->target, "move",
+                                explanation->move->step == ADMIN_MOVE_NONE
+                                    ? json_null()
+                                    : admin_move_json(explanation->move),
+                                "because", admin_reasons_json(&reasons), "decision",
+                                decision != NULL ? admin_decision_json(decision) : json_null(),
+                                "usage", admin_figure_json(&figures->vnodes[vnode]), "pacing",
+                                admin_pacing_json_of_group(status, explanation->owner)));
     return 0;
 }
 

@@ -22,13 +22,12 @@ enum {
 struct move_load admin_measure_load(const struct admin_status *before,
                                     const struct admin_status *after, uint32_t shard)
 {
-    size_t first_at, last_at;
-    const Torc__Wire__ReplicaStatus *first = admin_status_leader(before, shard, &first_at);
-    const Torc__Wire__ReplicaStatus *last = admin_status_leader(after, shard, &last_at);
+    const struct admin_leader earlier = admin_status_leader(before, shard),
+                              later = admin_status_leader(after, shard);
+    const Torc__Wire__ReplicaStatus *first = earlier.replica, *last = later.replica;
     if (first == NULL || last == NULL || first->replica != last->replica)
         return (struct move_load){.has_clients = false};
-    const Torc__Wire__StatusReply *was = before->nodes[first_at].reply,
-                                  *node = after->nodes[last_at].reply;
+    const Torc__Wire__StatusReply *was = earlier.reply, *node = later.reply;
     /* The processors as they were before this command gave them work. */
     struct move_load load = {.processors = {was->processors, was->processors_busy_percent}};
     if (first->writing_ms < last->writing_ms && was->uptime_ms < node->uptime_ms)
@@ -153,11 +152,11 @@ static void source_measure(const struct admin_status *status, struct admin_plan 
                            const struct admin_plan_shard *shard, uint64_t ms)
 {
     struct admin_plan_speed *speed = &plan->speed;
-    size_t at;
-    if (admin_status_leader(status, shard->id, &at) == NULL)
+    const struct admin_leader leader = admin_status_leader(status, shard->id);
+    if (leader.address == NULL)
         return;
     struct reading reading = {.caller = admin_caller_new(&status->cluster),
-                              .address = status->nodes[at].address,
+                              .address = leader.address,
                               .shard = shard->id,
                               .until_us = base_clock_us(CLOCK_MONOTONIC) + ms * 1000};
     uint64_t trip_us = trip_measure(&reading), from_us = base_clock_us(CLOCK_MONOTONIC);
@@ -169,7 +168,7 @@ static void source_measure(const struct admin_status *status, struct admin_plan 
     admin_caller_free(reading.caller);
     if (trip_us == 0)
         return;
-    const Torc__Wire__StatusReply *node = status->nodes[at].reply;
+    const Torc__Wire__StatusReply *node = leader.reply;
     speed->read_keys += reading.keys;
     speed->read_bytes += reading.bytes;
     speed->read_us += took_us > trips_us ? took_us - trips_us : 0;

@@ -7,7 +7,6 @@
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
-#include "admin/client/read.h"
 #include "admin/change/rebalance/moves.h"
 #include "lib/base/log.h"
 #include "ring/token.h"
@@ -92,11 +91,10 @@ static void page_get(struct reader *reader)
 static void reader_begin(struct reader *reader, const struct admin_target *target,
                          const struct admin_status *status, uint32_t shard, uint32_t vnode)
 {
-    uint32_t node;
     *reader = (struct reader){
         .caller = admin_caller_new(&target->cluster),
-        .address = admin_read_leader(status, status->map, shard, &node),
-        .vnode_bits = status->map->ring->vnode_bits,
+        .address = admin_status_leader(status, shard).address,
+        .vnode_bits = status->map->vnode_bits,
     };
     torc__wire__vnode_rows_request__init(&reader->request);
     reader->request.group = shard;
@@ -152,8 +150,7 @@ static void difference_add(struct comparison *comparison, struct base_bytes key,
     if (comparison->differing++ >= LISTED_MAX)
         return;
     base_log_quote(text, sizeof(text), (const char *)key.data, key.size);
-    json_array_append_new(comparison->differences,
-                          json_pack("{s:s, s:s}", "key", text, "problem", flaw));
+    ADMIN_JSON_APPEND(comparison->differences, "key", text, "problem", flaw);
 }
 
 /* Both shards tell their rows in the same order, so one walk over both finds all differences. */
@@ -198,25 +195,23 @@ static int copies_compare(const struct admin_target *target, const struct admin_
 
 static void comparison_print(const struct comparison *comparison)
 {
-    char keys[ADMIN_NUMBER_SIZE], differing[ADMIN_NUMBER_SIZE];
     size_t i;
     json_t *difference;
     printf("vnode %u moved from shard %u to %u: %s of %s keys differ\n", comparison->vnode,
-           comparison->from, comparison->to, admin_count(comparison->differing, differing),
-           admin_count(comparison->keys, keys));
+           comparison->from, comparison->to, admin_count(comparison->differing).text,
+           admin_count(comparison->keys).text);
     json_array_foreach(comparison->differences, i, difference)
-        printf("  %s %s\n", json_string_value(json_object_get(difference, "key")),
-               json_string_value(json_object_get(difference, "problem")));
+        printf("  %s %s\n", admin_json_get_text(difference, "key"),
+               admin_json_get_text(difference, "problem"));
     if (comparison->differing > LISTED_MAX)
-        printf("  and %s more\n", admin_count(comparison->differing - LISTED_MAX, differing));
+        printf("  and %s more\n", admin_count(comparison->differing - LISTED_MAX).text);
 }
 
 static json_t *comparison_json(const struct comparison *comparison)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:O}", "vnode", (json_int_t)comparison->vnode,
-                     "from", (json_int_t)comparison->from, "to", (json_int_t)comparison->to, "keys",
-                     (json_int_t)comparison->keys, "differing", (json_int_t)comparison->differing,
-                     "differences", comparison->differences);
+    return ADMIN_JSON("vnode", comparison->vnode, "from", comparison->from, "to", comparison->to,
+                      "keys", comparison->keys, "differing", comparison->differing, "differences",
+                      json_incref(comparison->differences));
 }
 
 /* Compares the copies of all vnodes whose old copy is kept. Adds them to the array, or prints them if
@@ -228,7 +223,7 @@ static int kept_compare(const struct admin_target *target, const struct admin_st
     size_t kept = 0;
     for (uint32_t v = 0; v < moves->count; v++) {
         const struct admin_move *move = &moves->items[v];
-        uint32_t owner = status->map->ring->owners[v];
+        uint32_t owner = status->map->owners[v];
         if (move->step != ADMIN_MOVE_CLEANED || (!move->differs && move->obstacle == NULL))
             continue;
         struct comparison comparison = {
@@ -286,7 +281,7 @@ int admin_move_compare_main(int argc, char **argv)
     json_t *vnodes = line.json ? json_array() : NULL;
     code = kept_compare(&target, &status, &moves, vnodes);
     if (line.json)
-        admin_json_print(json_pack("{s:o}", "vnodes", vnodes));
+        admin_json_print(ADMIN_JSON("vnodes", vnodes));
     admin_moves_free(&moves);
     admin_status_free(&status);
     return code;

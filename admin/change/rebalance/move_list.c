@@ -6,9 +6,11 @@
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/client/look.h"
 #include "admin/change/rebalance/pace.h"
 #include "admin/change/rebalance/past_moves.h"
+#include "admin/client/map.h"
 
 /* ---- Reasons ---- */
 
@@ -17,19 +19,17 @@ struct causes { /* The decisions behind the listed moves, the oldest first. Unus
     uint32_t left[CLUSTER_DECISIONS_MAX]; /* Vnodes that have not arrived yet. */
 };
 
-static void causes_find(const Torc__Wire__Map *map, const struct admin_moves *moves,
+static void causes_find(const struct cluster_map *map, const struct admin_moves *moves,
                         struct causes *ret_causes)
 {
-    struct cluster_decision decision;
     *ret_causes = (struct causes){0};
     for (uint32_t v = 0; v < moves->count; v++) {
-        if (moves->items[v].step == ADMIN_MOVE_NONE || !admin_decision_of(map, v, &decision))
+        const struct cluster_decision *decision = admin_map_decision(map, v);
+        if (moves->items[v].step == ADMIN_MOVE_NONE || decision == NULL)
             continue;
-        uint32_t at = decision.number - map->balancing->decisions[0]->number;
-        if (at >= CLUSTER_DECISIONS_MAX)
-            continue;
-        ret_causes->decisions[at] = decision;
-        ret_causes->left[at] += map->ring->owners[v] != moves->items[v].to;
+        const ptrdiff_t at = decision - map->balancing.decisions;
+        ret_causes->decisions[at] = *decision;
+        ret_causes->left[at] += map->owners[v] != moves->items[v].to;
     }
 }
 
@@ -44,18 +44,18 @@ static bool is_listed(const struct admin_move *move)
            move->obstacle != NULL;
 }
 
-static void move_print(const struct admin_move *move, uint64_t now_ms, FILE *out)
+static void move_row(const struct admin_move *move, uint64_t now_ms, struct admin_table *table)
 {
-    char sent[ADMIN_NUMBER_SIZE] = "-", keys[ADMIN_NUMBER_SIZE] = "-",
-         since[ADMIN_NUMBER_SIZE] = "-";
-    if (move->since_ms != 0) {
-        admin_bytes(move->sent_bytes, sent);
-        admin_count(move->sent_rows, keys);
-        admin_duration(now_ms > move->since_ms ? now_ms - move->since_ms : 0, since);
-    }
-    admin_print(out, "%5u  %4u  %4u  %10s  %10s  %10s  %s%s%s\n", move->vnode, move->from, move->to,
-                keys, sent, since, admin_move_step_text(move), move->obstacle == NULL ? "" : ": ",
-                move->obstacle == NULL ? "" : move->obstacle);
+    admin_table_row(table, "%u\t%u\t%u\t", move->vnode, move->from, move->to);
+    if (move->since_ms == 0)
+        admin_table_add(table, "-\t-\t-");
+    else
+        admin_table_add(table, "%s\t%s\t%s", admin_count(move->sent_rows).text,
+                        admin_bytes(move->sent_bytes).text,
+                        admin_duration(now_ms > move->since_ms ? now_ms - move->since_ms : 0).text);
+    admin_table_add(table, "\t%s", admin_move_step_text(move));
+    if (move->obstacle != NULL)
+        admin_table_add(table, ": %s", move->obstacle);
 }
 
 static int pair_compare(const void *a, const void *b)
@@ -89,45 +89,43 @@ static void waiting_print(const struct admin_moves *moves, FILE *out)
 /* At full speed, thousands of old copies may wait for their deletion. */
 static void cleaned_print(const struct admin_moves *moves, FILE *out)
 {
-    char number[ADMIN_NUMBER_SIZE];
     uint32_t count = 0;
     for (uint32_t v = 0; v < moves->count; v++)
         count += moves->items[v].step == ADMIN_MOVE_CLEANED && !is_listed(&moves->items[v]);
     if (count > 0)
-        fprintf(out, "%s old %s still to be deleted\n", admin_count(count, number),
+        fprintf(out, "%s old %s still to be deleted\n", admin_count(count).text,
                 count == 1 ? "copy of a moved vnode is" : "copies of moved vnodes are");
 }
 
 void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FILE *out)
 {
-    char left[ADMIN_NUMBER_SIZE], rate[ADMIN_RATE_TEXT_SIZE];
-    bool head = false;
     if (moves->left == 0)
         fprintf(out, moves->may_be_missing ? "the map shows no moves\n"
                                            : "every vnode is where it should be\n");
     else
-        admin_print(out, "%s %s to move%s\n", admin_count(moves->left, left),
+        admin_print(out, "%s %s to move%s\n", admin_count(moves->left).text,
                     moves->left == 1 ? "vnode is" : "vnodes are",
                     !moves->paused ? ""
                     : moves->differing > 0
                         ? "; moves are paused"
                         : "; moves are paused (`torc-admin rebalance --resume`)");
     if (moves->bytes_max != MOVE_PACE_AUTO)
-        admin_print(out, "%s; %s\n", admin_rate_text(moves->bytes_max, rate),
+        admin_print(out, "%s; %s\n", admin_rate_text(moves->bytes_max).text,
                     moves->balancer_throttles ? "`torc-admin balance --throttle auto` ends that"
                                               : THROTTLE_HINT);
     if (moves->window_wait_ms > 0)
         fprintf(out, "these moves are automatic, and their window opens in %s\n",
-                admin_duration(moves->window_wait_ms, left));
+                admin_duration(moves->window_wait_ms).text);
     cleaned_print(moves, out);
+    struct admin_table table = admin_table(">vnode\t>from\t>to\t>keys sent\t>bytes sent\t>since\t");
+    table.has_messages = true;
     for (uint32_t v = 0; v < moves->count; v++) {
-        if (!is_listed(&moves->items[v]))
-            continue;
-        if (!head)
-            fprintf(out, "\nvnode  from    to   keys sent  bytes sent       since\n");
-        head = true;
-        move_print(&moves->items[v], now_ms, out);
+        if (is_listed(&moves->items[v]))
+            move_row(&moves->items[v], now_ms, &table);
     }
+    if (table.row_count > 0)
+        fputc('\n', out);
+    admin_table_print(&table, out);
     if (moves->left > 0) {
         fprintf(out, "\n");
         waiting_print(moves, out);
@@ -136,13 +134,12 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
 
 static void causes_print(const struct causes *causes, FILE *out)
 {
-    char count[ADMIN_NUMBER_SIZE], text[ADMIN_DECISION_TEXT_SIZE];
     const char *head = "\nwhy they move:\n";
     for (size_t i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
         if (causes->left[i] == 0)
             continue;
-        fprintf(out, "%s  %s vnode%s by %s\n", head, admin_count(causes->left[i], count),
-                causes->left[i] == 1 ? "" : "s", admin_decision_text(&causes->decisions[i], text));
+        fprintf(out, "%s  %s by %s\n", head, admin_counted(causes->left[i], "vnode").text,
+                admin_decision_text(&causes->decisions[i]).text);
         head = "";
     }
 }
@@ -159,25 +156,24 @@ static void faults_print(const struct admin_reasons *faults, uint32_t left, FILE
 static void past_print(const struct admin_status *status, FILE *out)
 {
     static struct admin_past_moves past;
-    char number[ADMIN_NUMBER_SIZE];
-    bool head = false;
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        uint32_t shard = status->map->groups[i]->id;
+    struct admin_table table = admin_table(">shard\t>vnodes\t>median\t>worst");
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        uint32_t shard = status->map->groups[i].id;
         admin_past_moves_read(status, NULL, shard, &past);
-        if (shard == 0 || past.vnodes == 0)
-            continue;
-        if (!head)
-            fprintf(out, "\nvnodes that moved away since the nodes started, and how long each was "
-                         "unavailable:\n"
-                         "shard  vnodes      median       worst\n");
-        head = true;
-        fprintf(out, "%5u  %6llu  %7u ms  %7u ms\n", shard, (unsigned long long)past.vnodes,
-                admin_past_moves_median_ms(&past), admin_past_moves_worst_ms(&past));
+        if (shard != 0 && past.vnodes != 0)
+            admin_table_row(&table, "%u\t%llu\t%u ms\t%u ms", shard,
+                            (unsigned long long)past.vnodes, admin_past_moves_median_ms(&past),
+                            admin_past_moves_worst_ms(&past));
     }
+    if (table.row_count > 0)
+        fputs("\nvnodes that moved away since the nodes started, and how long each was "
+              "unavailable:\n",
+              out);
+    admin_table_print(&table, out);
     admin_past_moves_read(status, NULL, 0 /* all shards */, &past);
     if (past.uncompared > 0)
         fprintf(out, "\n%s old %s deleted without a comparison\n",
-                admin_count(past.uncompared, number),
+                admin_count(past.uncompared).text,
                 past.uncompared == 1 ? "copy was" : "copies were");
 }
 
@@ -186,11 +182,10 @@ static void past_print(const struct admin_status *status, FILE *out)
 json_t *admin_move_json(const struct admin_move *move)
 {
     static const char *const steps[] = {"none", "waits", "copied", "sealed", "cleaned"};
-    return json_pack("{s:I, s:I, s:I, s:s, s:I, s:I, s:I, s:s}", "vnode", (json_int_t)move->vnode,
-                     "from", (json_int_t)move->from, "to", (json_int_t)move->to, "step",
-                     steps[move->step], "sent_rows", (json_int_t)move->sent_rows, "sent_bytes",
-                     (json_int_t)move->sent_bytes, "since_ms", (json_int_t)move->since_ms,
-                     "obstacle", move->obstacle == NULL ? "" : move->obstacle);
+    return ADMIN_JSON("vnode", move->vnode, "from", move->from, "to", move->to, "step",
+                      steps[move->step], "sent_rows", move->sent_rows, "sent_bytes",
+                      move->sent_bytes, "since_ms", move->since_ms, "obstacle",
+                      move->obstacle == NULL ? "" : move->obstacle);
 }
 
 json_t *admin_reasons_json(const struct admin_reasons *reasons)
@@ -208,44 +203,42 @@ json_t *admin_move_list_json(const struct admin_moves *moves)
         if (moves->items[v].step != ADMIN_MOVE_NONE)
             json_array_append_new(list, admin_move_json(&moves->items[v]));
     }
-    return json_pack("{s:I, s:I, s:b, s:I, s:o}", "map_version", (json_int_t)moves->map_version,
-                     "left", (json_int_t)moves->left, "paused", (int)moves->paused, "bytes_max",
-                     (json_int_t)moves->bytes_max, "moves", list);
+    return ADMIN_JSON("map_version", moves->map_version, "left", moves->left, "paused",
+                      json_boolean(moves->paused), "bytes_max", moves->bytes_max, "moves", list);
 }
 
 static json_t *past_json(const struct admin_status *status)
 {
     static struct admin_past_moves past;
     json_t *shards = json_array();
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        uint32_t shard = status->map->groups[i]->id;
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        uint32_t shard = status->map->groups[i].id;
         admin_past_moves_read(status, NULL, shard, &past);
         if (shard == 0 || past.vnodes == 0)
             continue;
         json_t *json = admin_past_moves_json(&past);
-        json_object_set_new(json, "shard", json_integer((json_int_t)shard));
+        ADMIN_JSON_SET(json, "shard", shard);
         json_array_append_new(shards, json);
     }
     return shards;
 }
 
-static void causes_add(json_t *json, const Torc__Wire__Map *map, const struct causes *causes)
+static void causes_add(json_t *json, const struct cluster_map *map, const struct causes *causes)
 {
-    struct cluster_decision decision;
     json_t *move, *decisions = json_array();
     size_t i;
     json_array_foreach(json_object_get(json, "moves"), i, move)
     {
-        uint32_t vnode = (uint32_t)json_integer_value(json_object_get(move, "vnode"));
-        json_object_set_new(move, "decided_by",
-                            admin_decision_of(map, vnode, &decision) ? json_integer(decision.number)
-                                                                     : json_null());
+        uint32_t vnode = (uint32_t)admin_json_get_number(move, "vnode");
+        ADMIN_JSON_SET(
+            move, "decided_by",
+            admin_json_number(admin_map_decision(map, vnode) != NULL, map->decided_by[vnode]));
     }
     for (i = 0; i < CLUSTER_DECISIONS_MAX; i++) {
         if (causes->decisions[i].number != 0)
             json_array_append_new(decisions, admin_decision_json(&causes->decisions[i]));
     }
-    json_object_set_new(json, "decisions", decisions);
+    ADMIN_JSON_SET(json, "decisions", decisions);
 }
 
 static void list_print_json(const struct admin_status *status, const struct admin_moves *moves,
@@ -254,9 +247,8 @@ static void list_print_json(const struct admin_status *status, const struct admi
     static struct admin_past_moves past;
     json_t *json = admin_move_list_json(moves);
     admin_past_moves_read(status, NULL, 0 /* all shards */, &past);
-    json_object_set_new(json, "because", admin_reasons_json(faults));
-    json_object_set_new(json, "unavailable", past_json(status));
-    json_object_set_new(json, "uncompared", json_integer((json_int_t)past.uncompared));
+    ADMIN_JSON_SET(json, "because", admin_reasons_json(faults), "unavailable", past_json(status),
+                   "uncompared", past.uncompared);
     causes_add(json, status->map, causes);
     admin_json_print(json);
 }

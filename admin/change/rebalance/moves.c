@@ -1,13 +1,12 @@
 #include "admin/change/rebalance/moves.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "ring/balancer/moves.h"
 #include "lib/base/assert.h"
-#include "ring/cluster/codec.h"
 
 enum { STATE_RECEIVING = 1, STATE_SEALED = 3, STATE_LEAVING }; /* enum move_state. */
 
@@ -70,9 +69,8 @@ static void rows_take(const struct admin_status *status, struct admin_moves *mov
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            size_t node;
             if (replica->n_moves == 0 ||
-                admin_status_leader(status, replica->group, &node) != replica)
+                admin_status_leader(status, replica->group).replica != replica)
                 continue;
             for (size_t k = 0; k < replica->n_moves; k++) {
                 if (replica->moves[k]->vnode < moves->count)
@@ -84,32 +82,26 @@ static void rows_take(const struct admin_status *status, struct admin_moves *mov
 }
 
 /* Takes the throttle and the window of automatic balancing, if they hold for the present moves. */
-static void automatic_take(const Torc__Wire__Map *message, struct admin_moves *moves)
+static void automatic_take(const struct cluster_map *map, struct admin_moves *moves)
 {
-    struct cluster_map map;
-    if (moves->left == 0 || message->balancing == NULL)
+    if (moves->left == 0 || !balancer_moves_are_automatic(map))
         return;
-    cluster_map_init(&map, base_allocator_system());
-    if (cluster_map_read(message, &map) == TORC_OK && balancer_moves_are_automatic(&map)) {
-        moves->bytes_max = balancer_moves_bytes_max(&map);
-        moves->balancer_throttles = moves->bytes_max != map.moves.bytes_max;
-        moves->window_wait_ms = balancer_moves_wait_ms(&map, admin_unix_ms());
-        moves->has_window =
-            map.balancing.automatic.window_from_minute != map.balancing.automatic.window_to_minute;
-    }
-    cluster_map_fini(&map);
+    const struct cluster_auto_balance *automatic = &map->balancing.automatic;
+    moves->bytes_max = balancer_moves_bytes_max(map);
+    moves->balancer_throttles = moves->bytes_max != map->moves.bytes_max;
+    moves->window_wait_ms = balancer_moves_wait_ms(map, admin_unix_ms());
+    moves->has_window = automatic->window_from_minute != automatic->window_to_minute;
 }
 
 void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves)
 {
-    const Torc__Wire__Map *map = status->map;
-    const Torc__Wire__Ring *ring = map->ring;
+    const struct cluster_map *map = status->map;
     *ret_moves =
-        (struct admin_moves){.map_version = map->version, .count = (uint32_t)ring->n_owners};
-    ret_moves->items = calloc(ring->n_owners, sizeof(*ret_moves->items));
+        (struct admin_moves){.map_version = map->version, .count = admin_map_vnode_count(map)};
+    ret_moves->items = calloc(admin_map_vnode_count(map), sizeof(*ret_moves->items));
     TORC_ASSERT(ret_moves->items != NULL);
     for (uint32_t v = 0; v < ret_moves->count; v++) {
-        uint32_t from = ring->owners[v], to = v < ring->n_targets ? ring->targets[v] : from;
+        uint32_t from = map->owners[v], to = map->targets[v];
         ret_moves->items[v] = (struct admin_move){
             .vnode = v,
             .from = from,
@@ -128,10 +120,8 @@ void admin_moves_read(const struct admin_status *status, struct admin_moves *ret
         if (move->step == ADMIN_MOVE_COPIED || move->step == ADMIN_MOVE_SEALED)
             ret_moves->sent_bytes += move->sent_bytes;
     }
-    if (map->moves != NULL) {
-        ret_moves->paused = map->moves->paused;
-        ret_moves->bytes_max = map->moves->bytes_max;
-    }
+    ret_moves->paused = map->moves.paused;
+    ret_moves->bytes_max = map->moves.bytes_max;
     automatic_take(map, ret_moves);
 }
 
@@ -147,12 +137,9 @@ void admin_moves_free(struct admin_moves *moves)
 __attribute__((format(printf, 2, 3))) static void reason_add(struct admin_reasons *reasons,
                                                              const char *format, ...)
 {
-    va_list arguments;
     if (reasons->count == ADMIN_REASONS_MAX)
         return;
-    va_start(arguments, format);
-    vsnprintf(reasons->items[reasons->count++], ADMIN_REASON_SIZE, format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT_SIZED(reasons->items[reasons->count++], ADMIN_REASON_SIZE, format);
 }
 
 struct obstacle { /* Vnodes with the same obstacle. */
@@ -180,11 +167,11 @@ static void obstacles_add(const struct admin_moves *moves, uint32_t from,
     }
     for (size_t i = 0; i < ADMIN_REASONS_MAX && obstacles[i].first != NULL; i++) {
         const struct admin_move *first = obstacles[i].first;
-        char more[32] = "";
+        struct admin_text more = {""};
         if (obstacles[i].count > 1)
-            snprintf(more, sizeof(more), " (and %u more)", obstacles[i].count - 1);
+            more = admin_text(" (and %u more)", obstacles[i].count - 1);
         reason_add(reasons, "vnode %u from shard %u to %u%s: %s", first->vnode, first->from,
-                   first->to, more, first->obstacle);
+                   first->to, more.text, first->obstacle);
     }
 }
 
@@ -210,8 +197,7 @@ bool admin_moves_are_restrained(const struct admin_status *status)
 
 bool admin_moves_may_be_missing(const struct admin_status *status)
 {
-    size_t node;
-    return admin_status_leader(status, 0, &node) == NULL;
+    return !admin_status_is_led(status, 0);
 }
 
 /* Gives one reason for all shards without a leader. If most nodes are down, that is every shard. */
@@ -219,13 +205,13 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
                         const struct admin_move *only, struct admin_reasons *reasons)
 {
     char shards[ADMIN_REASON_SIZE / 2] = "";
-    size_t node, size = 0, count = 0;
+    size_t size = 0, count = 0;
     if (admin_moves_may_be_missing(status))
         reason_add(reasons, "the placement group (group 0) has no leader, so nobody takes note of "
                             "what has moved; `torc-admin status` says what is wrong");
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        uint32_t group = status->map->groups[i]->id;
-        if (group == 0 || admin_status_leader(status, group, &node) != NULL)
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        uint32_t group = status->map->groups[i].id;
+        if (group == 0 || admin_status_is_led(status, group))
             continue;
         bool is_needed =
             only == NULL ? group_moves(moves, group) : only->from == group || only->to == group;
@@ -263,7 +249,6 @@ static void disks_add(const struct admin_status *status, const struct admin_move
 {
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
         uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
         if (reply == NULL || (!reply->disk_full && missing == 0) || !node_gets(reply, moves, only))
             continue;
@@ -272,14 +257,14 @@ static void disks_add(const struct admin_status *status, const struct admin_move
                 reasons,
                 "at least %s of room are missing on the disk of node %u, and shards with a replica "
                 "there take no more vnodes; make room on it",
-                admin_bytes(missing, needed), reply->node);
+                admin_bytes(missing).text, reply->node);
         else
             reason_add(
                 reasons,
                 "the disk of node %u is full (%s free, %s needed), and shards with a replica "
                 "there take no more vnodes; make room on it",
-                reply->node, admin_bytes(reply->disk_free_bytes, free),
-                admin_bytes(reply->disk_needed_bytes, needed));
+                reply->node, admin_bytes(reply->disk_free_bytes).text,
+                admin_bytes(reply->disk_needed_bytes).text);
     }
 }
 
@@ -298,13 +283,12 @@ void admin_moves_faults(const struct admin_status *status, const struct admin_mo
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
                          struct admin_reasons *ret_reasons)
 {
-    char wait[ADMIN_NUMBER_SIZE];
     ret_reasons->count = 0;
     if (moves->window_wait_ms > 0)
         reason_add(ret_reasons,
                    "automatic balancing has ordered these moves, and its window opens in %s; "
                    "`torc-admin balance --window always` lets them continue now",
-                   admin_duration(moves->window_wait_ms, wait));
+                   admin_duration(moves->window_wait_ms).text);
     /* If copies differ, resuming would delete the old ones, which are needed. */
     if (moves->paused && moves->differing == 0)
         reason_add(ret_reasons,

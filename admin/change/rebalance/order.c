@@ -4,6 +4,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/call.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/balancing_codec.h"
 
@@ -14,17 +15,15 @@ static uint32_t *numbers_new(size_t count)
     return numbers;
 }
 
-static enum torc_status targets_place(const Torc__Wire__Map *map, Torc__Wire__SetTargets *change,
+static enum torc_status targets_place(const struct cluster_map *map, Torc__Wire__SetTargets *change,
                                       char *ret_text)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
-    place.set_targets = change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_TARGETS, set_targets, change);
     return admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
 }
 
 /* Adds the plan's choice to the change, if the plan has one, and sends it. */
-static enum torc_status change_send(const Torc__Wire__Map *map, const struct admin_plan *plan,
+static enum torc_status change_send(const struct cluster_map *map, const struct admin_plan *plan,
                                     Torc__Wire__SetTargets change, char *ret_text)
 {
     Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
@@ -43,7 +42,7 @@ static enum torc_status change_send(const Torc__Wire__Map *map, const struct adm
     return status;
 }
 
-static enum torc_status targets_send(const Torc__Wire__Map *map, const struct admin_plan *plan,
+static enum torc_status targets_send(const struct cluster_map *map, const struct admin_plan *plan,
                                      enum cluster_cause cause, bool insists, char *ret_text)
 {
     struct cluster_decision decision = admin_plan_decision(plan, cause);
@@ -65,19 +64,19 @@ static enum torc_status targets_send(const Torc__Wire__Map *map, const struct ad
     return status;
 }
 
-enum torc_status admin_order_send(const Torc__Wire__Map *map, const struct admin_plan *plan,
+enum torc_status admin_order_send(const struct cluster_map *map, const struct admin_plan *plan,
                                   enum cluster_cause cause, char *ret_text)
 {
     return targets_send(map, plan, cause, false /* insists */, ret_text);
 }
 
-enum torc_status admin_order_insist(const Torc__Wire__Map *map, const struct admin_plan *plan,
+enum torc_status admin_order_insist(const struct cluster_map *map, const struct admin_plan *plan,
                                     enum cluster_cause cause, char *ret_text)
 {
     return targets_send(map, plan, cause, true /* insists */, ret_text);
 }
 
-enum torc_status admin_order_choice(const Torc__Wire__Map *map, const struct admin_plan *plan,
+enum torc_status admin_order_choice(const struct cluster_map *map, const struct admin_plan *plan,
                                     char *ret_text)
 {
     Torc__Wire__SetTargets change = TORC__WIRE__SET_TARGETS__INIT;
@@ -86,13 +85,13 @@ enum torc_status admin_order_choice(const Torc__Wire__Map *map, const struct adm
 }
 
 /* Returns the moving vnode with the fewest bytes, or UINT32_MAX. */
-static uint32_t smallest_moving(const Torc__Wire__Ring *ring, const struct admin_ring_usage *usage)
+static uint32_t smallest_moving(const struct cluster_map *map, const struct admin_ring_usage *usage)
 {
     uint32_t vnode = UINT32_MAX;
     uint64_t least = UINT64_MAX;
-    for (uint32_t v = 0; v < ring->n_targets; v++) {
+    for (uint32_t v = 0; v < admin_map_vnode_count(map); v++) {
         uint64_t bytes = v < usage->vnode_count ? usage->vnodes[v].usage.bytes : 0;
-        if (ring->targets[v] != ring->owners[v] && bytes <= least) {
+        if (map->targets[v] != map->owners[v] && bytes <= least) {
             vnode = v;
             least = bytes;
         }
@@ -102,14 +101,14 @@ static uint32_t smallest_moving(const Torc__Wire__Ring *ring, const struct admin
 
 /* The map notes a decision only if a target changes. So one change orders a vnode to stay, and then to move again.
  * Its copy may begin anew, which costs least for the smallest. */
-int admin_order_take_over(const Torc__Wire__Map *map, const struct admin_ring_usage *usage)
+int admin_order_take_over(const struct cluster_map *map, const struct admin_ring_usage *usage)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
-    uint32_t vnode = smallest_moving(map->ring, usage);
+    uint32_t vnode = smallest_moving(map, usage);
     if (vnode == UINT32_MAX)
         return 0;
     uint32_t vnodes[] = {vnode, vnode};
-    uint32_t targets[] = {map->ring->owners[vnode], map->ring->targets[vnode]};
+    uint32_t targets[] = {map->owners[vnode], map->targets[vnode]};
     const struct cluster_decision decision = {.cause = CLUSTER_CAUSE_OPERATOR,
                                               .by = admin_plan_measure(map, NULL /* wish */),
                                               .time_ms = admin_unix_ms()};
@@ -122,16 +121,11 @@ int admin_order_take_over(const Torc__Wire__Map *map, const struct admin_ring_us
     return targets_place(map, &change, text) == TORC_OK ? 0 : admin_fail("%s", text);
 }
 
-int admin_order_settings(const Torc__Wire__Map *map, bool paused, uint64_t bytes_max)
+int admin_order_settings(const struct cluster_map *map, bool paused, uint64_t bytes_max)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     settings.paused = paused;
     settings.bytes_max = bytes_max;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_MOVES;
-    place.set_moves = &settings;
-    return admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
-               ? 0
-               : admin_fail("%s", text);
+    Torc__Wire__Place place = ADMIN_PLACE(SET_MOVES, set_moves, &settings);
+    return admin_place_or_fail(map, &place);
 }

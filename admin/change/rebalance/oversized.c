@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "admin/client/read.h"
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
@@ -32,8 +33,8 @@ static void name_write(struct base_bytes key, char ret_name[ADMIN_PLAN_NAME_SIZE
         base_bytes_of(tag.data, tag.size < NAME_BYTES_SHOWN ? tag.size : NAME_BYTES_SHOWN));
     const char *text = json_string_value(escaped);
     bool is_cut = tag.size > NAME_BYTES_SHOWN || strlen(text) > ADMIN_PLAN_NAME_SIZE - 8;
-    snprintf(ret_name, ADMIN_PLAN_NAME_SIZE, tag.size < key.size ? "{%.*s%s}" : "%.*s%s",
-             ADMIN_PLAN_NAME_SIZE - 8, text, is_cut ? "..." : "");
+    admin_store(ret_name, ADMIN_PLAN_NAME_SIZE, tag.size < key.size ? "{%.*s%s}" : "%.*s%s",
+                ADMIN_PLAN_NAME_SIZE - 8, text, is_cut ? "..." : "");
     json_decref(escaped);
 }
 
@@ -65,7 +66,7 @@ bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, ui
 struct search {
     struct admin_caller *caller;
     const char *address;
-    const Torc__Wire__Map *map;
+    const struct cluster_map *map;
     uint32_t shard, vnode;
     uint64_t token; /* Where the next page begins. */
     bool has_more;
@@ -101,7 +102,7 @@ static bool hot_name(const struct search *search, char ret_name[ADMIN_PLAN_NAME_
 /* Lists the vnode's next keys, each with the weight 1. */
 static bool page_ask(struct search *search)
 {
-    unsigned bits = search->map->ring->vnode_bits;
+    unsigned bits = search->map->vnode_bits;
     struct wire_op scan = {
         .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = search->token, .b = PAGE_KEYS};
     struct admin_reading reading = {search->address, search->shard, &scan, 1 /* operation */};
@@ -156,7 +157,7 @@ static bool name_find(struct search *search, const struct admin_name_question *q
 {
     bool by_load = question->by == CLUSTER_BY_LOAD;
     uint64_t weight_min = by_load ? (question->keys + 1) / 2 : question->bytes / VNODE_PARTS;
-    unsigned bits = search->map->ring->vnode_bits;
+    unsigned bits = search->map->vnode_bits;
     if (by_load && hot_name(search, ret_name))
         return true;
     search->token = bits == 0 ? 0 : (uint64_t)search->vnode << (64 - bits);
@@ -174,12 +175,10 @@ bool admin_vnode_name(const struct admin_status *status, const struct admin_name
                       char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     static struct search search;
-    uint32_t node;
-    search =
-        (struct search){.address = admin_read_leader(status, status->map, question->shard, &node),
-                        .map = status->map,
-                        .shard = question->shard,
-                        .vnode = question->vnode};
+    search = (struct search){.address = admin_status_leader(status, question->shard).address,
+                             .map = status->map,
+                             .shard = question->shard,
+                             .vnode = question->vnode};
     if (search.address == NULL)
         return false;
     search.caller = admin_caller_new(&status->cluster);

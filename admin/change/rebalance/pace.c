@@ -1,10 +1,9 @@
 #include "admin/change/rebalance/pace.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/options.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 
 /* Within these bounds, the pause between two looks is a quarter of the time that is left. */
 enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
@@ -48,16 +47,13 @@ const struct admin_throttle admin_throttles[ADMIN_THROTTLE_COUNT] = {
     {"off", MOVE_PACE_UNLIMITED, "each shard sends as fast as it can, whatever clients notice"},
 };
 
-const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE])
+struct admin_text admin_rate_text(uint64_t bytes_max)
 {
-    char rate[ADMIN_NUMBER_SIZE];
     for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
         if (bytes_max == admin_throttles[i].bytes_max)
-            return admin_throttles[i].text;
+            return admin_text("%s", admin_throttles[i].text);
     }
-    snprintf(buffer, ADMIN_RATE_TEXT_SIZE, "each shard sends at most %s per second",
-             admin_bytes(bytes_max, rate));
-    return buffer;
+    return admin_text("each shard sends at most %s per second", admin_bytes(bytes_max).text);
 }
 
 int admin_rate_read(const char *text, uint64_t *ret_bytes_max)

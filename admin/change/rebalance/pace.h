@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "admin/change/rebalance/moves.h"
+#include "admin/cli/text.h"
 #include "shard/move/pace.h"
 
 enum { ADMIN_PACE_STILL_MS = 10000 };
@@ -37,9 +38,8 @@ unsigned admin_pace_look_ms(const struct admin_pace *pace);
  */
 int admin_rate_read(const char *text, uint64_t *ret_bytes_max);
 
-enum { ADMIN_RATE_TEXT_SIZE = 96 };
-/* Returns a sentence that says what shards do under the throttle, which may be in `buffer`. */
-const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE]);
+/* Returns a sentence that says what shards do under the throttle. */
+struct admin_text admin_rate_text(uint64_t bytes_max);
 
 /* The throttles that have names. */
 enum { ADMIN_THROTTLE_COUNT = 3 };

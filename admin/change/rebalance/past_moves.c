@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "admin/cli/json.h"
+
 /* ---- Summing ---- */
 
 static void outage_add(struct admin_past_moves *past, uint32_t ms, uint64_t vnodes)
@@ -109,9 +111,7 @@ json_t *admin_past_moves_json(const struct admin_past_moves *past)
 {
     json_t *times = json_array();
     for (size_t i = 0; i < past->outage_count; i++)
-        json_array_append_new(times, json_pack("{s:I, s:I}", "ms", (json_int_t)past->outages[i].ms,
-                                               "vnodes", (json_int_t)past->outages[i].vnodes));
-    return json_pack("{s:I, s:I, s:I, s:o}", "vnodes", (json_int_t)past->vnodes, "median_ms",
-                     (json_int_t)admin_past_moves_median_ms(past), "worst_ms",
-                     (json_int_t)admin_past_moves_worst_ms(past), "times", times);
+        ADMIN_JSON_APPEND(times, "ms", past->outages[i].ms, "vnodes", past->outages[i].vnodes);
+    return ADMIN_JSON("vnodes", past->vnodes, "median_ms", admin_past_moves_median_ms(past),
+                      "worst_ms", admin_past_moves_worst_ms(past), "times", times);
 }

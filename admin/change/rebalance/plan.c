@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/change/rebalance/plan_amounts.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
 #include "ring/cluster/map.h"
@@ -41,60 +42,43 @@ static void *array_new(size_t count, size_t item_size)
     return array;
 }
 
-static void nodes_take(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
+static void nodes_take(const struct cluster_map *map, const struct cluster_map_group *group,
                        struct admin_plan_shard *shard)
 {
-    for (uint32_t n = 0; n < map->n_nodes && shard->node_count < RING_SHARD_DISKS_MAX; n++) {
-        bool has_replica = false;
-        for (size_t r = 0; r < group->n_replicas; r++)
-            has_replica |= group->replicas[r]->node == map->nodes[n]->id;
-        if (has_replica)
+    for (uint32_t n = 0; n < map->node_count && shard->node_count < RING_SHARD_DISKS_MAX; n++) {
+        if (cluster_map_replica_on(group, map->nodes[n].id) != NULL)
             shard->nodes[shard->node_count++] = n;
     }
 }
 
-/* Returns NULL if no operator has chosen. */
-static const Torc__Wire__BalanceChoice *choice_of(const Torc__Wire__Map *map)
-{
-    return map->balancing == NULL ? NULL : map->balancing->choice;
-}
-
-enum cluster_measure admin_plan_measure(const Torc__Wire__Map *map,
+enum cluster_measure admin_plan_measure(const struct cluster_map *map,
                                         const struct admin_plan_wish *wish)
 {
-    const Torc__Wire__BalanceChoice *choice = choice_of(map);
-    if (wish != NULL && wish->has_by)
-        return wish->by;
-    return choice == NULL ? CLUSTER_BY_VNODES : (enum cluster_measure)choice->by;
+    return wish != NULL && wish->has_by ? wish->by : map->balancing.by;
 }
 
 /* Copies owners and targets from the map, and the weights that it keeps. */
-static void plan_begin(const Torc__Wire__Map *map, struct admin_plan *plan)
+static void plan_begin(const struct cluster_map *map, struct admin_plan *plan)
 {
-    const Torc__Wire__Ring *ring = map->ring;
     *plan = (struct admin_plan){.map_version = map->version,
-                                .vnode_count = (uint32_t)ring->n_owners,
+                                .vnode_count = admin_map_vnode_count(map),
                                 .by = admin_plan_measure(map, NULL),
-                                .shard_count = map->n_groups - 1,
-                                .node_count = map->n_nodes};
-    const Torc__Wire__BalanceChoice *choice = choice_of(map);
-    plan->data = array_new(ring->n_owners, sizeof(*plan->data));
-    plan->places = array_new(ring->n_owners, sizeof(*plan->places));
-    plan->targets = array_new(ring->n_owners, sizeof(*plan->targets));
+                                .shard_count = map->group_count - 1,
+                                .node_count = map->node_count};
+    plan->data = array_new(admin_map_vnode_count(map), sizeof(*plan->data));
+    plan->places = array_new(admin_map_vnode_count(map), sizeof(*plan->places));
+    plan->targets = array_new(admin_map_vnode_count(map), sizeof(*plan->targets));
     plan->shards = array_new(plan->shard_count, sizeof(*plan->shards));
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
-        plan->places[v].owner = ring->owners[v];
-        plan->places[v].target = ring->targets[v];
+        plan->places[v].owner = map->owners[v];
+        plan->places[v].target = map->targets[v];
     }
     for (size_t i = 0; i < plan->shard_count; i++) {
-        plan->shards[i] = (struct admin_plan_shard){.id = map->groups[i + 1]->id, .weight = 1};
-        nodes_take(map, map->groups[i + 1], &plan->shards[i]);
+        plan->shards[i] = (struct admin_plan_shard){
+            .id = map->groups[i + 1].id, .weight = cluster_map_weight(&map->groups[i + 1])};
+        nodes_take(map, &map->groups[i + 1], &plan->shards[i]);
     }
-    for (size_t i = 0; choice != NULL && i < choice->n_groups && i < choice->n_weights; i++) {
-        struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
-        if (shard != NULL)
-            shard->weight = choice->weights[i];
-    }
+
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
         struct admin_plan_shard *owner = admin_plan_shard(plan, plan->places[v].owner);
         struct admin_plan_shard *target = admin_plan_shard(plan, plan->places[v].target);
@@ -138,26 +122,15 @@ static const char *weights_take(struct admin_plan *plan, const struct admin_weig
 }
 
 /* Notes whether the order is to carry the measure and the weights, and whether the map has other ones. */
-static void choice_take(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+static void choice_take(const struct cluster_map *map, const struct admin_plan_wish *wish,
                         struct admin_plan *plan)
 {
-    const Torc__Wire__BalanceChoice *choice = choice_of(map);
+    const struct cluster_balancing *now = &map->balancing;
     plan->by = admin_plan_measure(map, wish);
-    plan->chooses = wish->has_by || choice != NULL;
-    plan->changes_choice = plan->chooses && (choice == NULL || choice->by != plan->by);
-    if (!plan->chooses || plan->changes_choice)
-        return;
-    size_t unusual = 0;
-    for (size_t i = 0; i < plan->shard_count; i++)
-        unusual += plan->shards[i].weight != 1;
-    for (size_t i = 0; i < choice->n_groups && i < choice->n_weights; i++) {
-        const struct admin_plan_shard *shard = admin_plan_shard(plan, choice->groups[i]);
-        if (shard == NULL)
-            continue; /* The caller plans for a map without this shard. */
-        plan->changes_choice |= shard->weight != choice->weights[i];
-        unusual -= shard->weight != 1;
-    }
-    plan->changes_choice |= unusual != 0;
+    plan->chooses = wish->has_by || now->is_chosen;
+    plan->changes_choice = plan->chooses && (!now->is_chosen || now->by != plan->by);
+    for (size_t i = 0; plan->chooses && i < plan->shard_count; i++)
+        plan->changes_choice |= plan->shards[i].weight != cluster_map_weight(&map->groups[i + 1]);
 }
 
 static void usage_take(struct admin_plan *plan, const struct admin_ring_usage *usage)
@@ -241,7 +214,7 @@ static const char *vnodes_spread(struct admin_plan *plan, char *text)
     return good ? NULL : text;
 }
 
-static const char *targets_make(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+static const char *targets_make(const struct cluster_map *map, struct admin_plan_facts facts,
                                 struct admin_plan *plan, char *text)
 {
     bool has_weight = false;
@@ -261,7 +234,7 @@ const char admin_plan_no_room[] =
     "the disks of the other shards have no room for the data of the shards with the weight 0; "
     "`torc-admin node list` shows the free space";
 
-const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+const char *admin_plan_make(const struct cluster_map *map, const struct admin_plan_wish *wish,
                             struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text)
 {
     struct admin_plan plan;
@@ -281,7 +254,7 @@ const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_
     return NULL;
 }
 
-void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
+void admin_plan_stay(const struct cluster_map *map, struct admin_plan *ret_plan)
 {
     plan_begin(map, ret_plan);
     for (uint32_t v = 0; v < ret_plan->vnode_count; v++)
@@ -289,7 +262,7 @@ void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
     moves_count(ret_plan);
 }
 
-void admin_plan_between(const Torc__Wire__Map *map, const struct cluster_map *later,
+void admin_plan_between(const struct cluster_map *map, const struct cluster_map *later,
                         enum cluster_measure by, const struct admin_ring_usage *usage,
                         struct admin_plan *ret_plan)
 {

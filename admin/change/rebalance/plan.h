@@ -1,7 +1,7 @@
 /*
  * admin/change/rebalance/plan -- decides which vnodes a rebalance moves. A pure function of the cluster's map, the
  * operator's wish and the usage of the vnodes. ring/plan/vnodes/planner makes a plan by vnodes, ring/plan/vnodes/balancer one by size or
- * load, and their checkers check it. The map must be valid (admin_map_is_valid).
+ * load, and their checkers check it. The map must be whole (admin_map_is_whole).
  */
 #ifndef TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
 #define TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
@@ -99,21 +99,21 @@ struct admin_plan {
 bool admin_weights_add(struct admin_weights *weights, const char *text);
 
 /* Returns the measure of the wish, or else that of the map. */
-enum cluster_measure admin_plan_measure(const Torc__Wire__Map *map,
+enum cluster_measure admin_plan_measure(const struct cluster_map *map,
                                         const struct admin_plan_wish *wish);
 
 /* Plans targets that give each shard its share. The map may have shards and nodes that do not exist yet. Returns
  * NULL, and the caller frees the plan. Otherwise returns the reason, which may be in `text` (ADMIN_PLAN_TEXT_SIZE
  * bytes). */
-const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_plan_wish *wish,
+const char *admin_plan_make(const struct cluster_map *map, const struct admin_plan_wish *wish,
                             struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text);
 /* The one reason that is no fault of the wish. */
 extern const char admin_plan_no_room[];
 /* Makes the plan that stops all moves: every vnode stays where it is. The caller frees it. */
-void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
+void admin_plan_stay(const struct cluster_map *map, struct admin_plan *ret_plan);
 /* Describes the moves from `map` to the targets and weights of `later`, which another planner has chosen. `map` has
  * all shards of both. The caller frees the plan. */
-void admin_plan_between(const Torc__Wire__Map *map, const struct cluster_map *later,
+void admin_plan_between(const struct cluster_map *map, const struct cluster_map *later,
                         enum cluster_measure by, const struct admin_ring_usage *usage,
                         struct admin_plan *ret_plan);
 void admin_plan_free(struct admin_plan *plan);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/facts.h"
 #include "lib/base/alloc.h"
 #include "ring/order/tolerance.h"
@@ -19,23 +20,22 @@ uint64_t admin_plan_disk_room(const Torc__Wire__StatusReply *reply, enum cluster
     return cluster_room_bytes(cluster_room_of(&disk, reserve), reserve);
 }
 
-static bool is_same_host(const Torc__Wire__Node *a, const Torc__Wire__Node *b)
+static bool is_same_host(const struct cluster_map_node *a, const struct cluster_map_node *b)
 {
-    return a == b || (a->host != NULL && b->host != NULL && a->host[0] != '\0' &&
-                      strcmp(a->host, b->host) == 0);
+    return a == b || (a->host[0] != '\0' && strcmp(a->host, b->host) == 0);
 }
 
 /* The nodes of one disk all report its free space, so each gets only its part of the room. */
-static uint64_t node_room(const Torc__Wire__Map *map, const struct admin_status *status,
-                          const Torc__Wire__Node *node, enum cluster_measure by)
+static uint64_t node_room(const struct cluster_map *map, const struct admin_status *status,
+                          const struct cluster_map_node *node, enum cluster_measure by)
 {
     const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
     uint64_t room = admin_plan_disk_room(reply, by), sharers = 0;
     if (room == UINT64_MAX)
         return room;
-    for (size_t n = 0; n < map->n_nodes; n++) {
-        const Torc__Wire__StatusReply *other = is_same_host(node, map->nodes[n])
-                                                   ? admin_status_reply(status, map->nodes[n]->id)
+    for (size_t n = 0; n < map->node_count; n++) {
+        const Torc__Wire__StatusReply *other = is_same_host(node, &map->nodes[n])
+                                                   ? admin_status_reply(status, map->nodes[n].id)
                                                    : NULL;
         sharers += other != NULL && other->disk_id == reply->disk_id &&
                    other->disk_size_bytes == reply->disk_size_bytes;
@@ -52,7 +52,7 @@ static const char *checked_balance(const struct ring_balance_request *request,
                            ? ring_balance_flaw(system, request, ret_targets, ret_result)
                            : "the map names a shard that it does not have";
     if (flaw != NULL)
-        snprintf(text, ADMIN_PLAN_TEXT_SIZE, "no safe plan was found: %s", flaw);
+        admin_store(text, ADMIN_PLAN_TEXT_SIZE, "no safe plan was found: %s", flaw);
     return flaw == NULL ? NULL : text;
 }
 
@@ -88,14 +88,14 @@ static void fresh_plan_try(const struct ring_balance_request *request,
     base_free(system, targets, size);
 }
 
-const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+const char *admin_plan_amounts(const struct cluster_map *map, struct admin_plan_facts facts,
                                struct admin_plan *plan, char *text)
 {
     const struct base_allocator *system = base_allocator_system();
     bool by_load = plan->by == CLUSTER_BY_LOAD;
     struct ring_balance_vnode *vnodes = base_alloc(system, plan->vnode_count * sizeof(*vnodes));
     struct ring_balance_shard *shards = base_alloc(system, plan->shard_count * sizeof(*shards));
-    uint64_t *rooms = base_alloc(system, (map->n_nodes + 1) * sizeof(*rooms));
+    uint64_t *rooms = base_alloc(system, (map->node_count + 1) * sizeof(*rooms));
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
         vnodes[v] = (struct ring_balance_vnode){.owner = plan->places[v].owner,
                                                 .target = plan->places[v].target,
@@ -109,21 +109,21 @@ const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_fac
             .id = shard->id, .weight = shard->weight, .disk_count = shard->node_count};
         memcpy(shards[i].disks, shard->nodes, sizeof(shard->nodes));
     }
-    for (size_t n = 0; n < map->n_nodes; n++)
-        rooms[n] = node_room(map, facts.status, map->nodes[n], plan->by);
+    for (size_t n = 0; n < map->node_count; n++)
+        rooms[n] = node_room(map, facts.status, &map->nodes[n], plan->by);
     struct ring_balance_request request = {.by_load = by_load,
                                            .vnodes = vnodes,
                                            .vnode_count = plan->vnode_count,
                                            .shards = shards,
                                            .shard_count = (uint32_t)plan->shard_count,
                                            .disk_rooms = rooms,
-                                           .disk_count = (uint32_t)map->n_nodes};
+                                           .disk_count = map->node_count};
     order_tolerance_of_vnodes(&request, facts.usage->load_span_ms);
     const char *flaw = checked_balance(&request, plan->targets, &plan->balance, text);
     if (flaw == NULL)
         fresh_plan_try(&request, vnodes, plan, text);
     base_free(system, vnodes, plan->vnode_count * sizeof(*vnodes));
     base_free(system, shards, plan->shard_count * sizeof(*shards));
-    base_free(system, rooms, (map->n_nodes + 1) * sizeof(*rooms));
+    base_free(system, rooms, (map->node_count + 1) * sizeof(*rooms));
     return flaw;
 }

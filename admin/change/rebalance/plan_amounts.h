@@ -6,10 +6,11 @@
 #define TORC_ADMIN_CHANGE_REBALANCE_PLAN_AMOUNTS_H
 
 #include "admin/change/rebalance/plan.h"
+#include "ring/cluster/map.h"
 
 /* Sets the plan's `targets` and `balance`, from its places, data and weights. Returns NULL, or the reason in
  * `text` (ADMIN_PLAN_TEXT_SIZE bytes). */
-const char *admin_plan_amounts(const Torc__Wire__Map *map, struct admin_plan_facts facts,
+const char *admin_plan_amounts(const struct cluster_map *map, struct admin_plan_facts facts,
                                struct admin_plan *plan, char *text);
 
 /* Returns the bytes that a plan may send to a node. `reply` is NULL if nothing is known of it. */

@@ -9,6 +9,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
+#include "admin/client/map.h"
 #include "admin/client/read.h"
 #include "admin/client/size.h"
 #include "admin/change/rebalance/order.h"
@@ -80,14 +81,12 @@ static void full_disks_print(const struct rebalance *run)
 
 static void effects_print(const struct rebalance *run)
 {
-    const Torc__Wire__MoveSettings *now = run->status.map->moves;
-    uint64_t bytes_max = now == NULL ? 0 : now->bytes_max;
-    if (run->options.throttle != NULL)
-        bytes_max = run->options.bytes_max;
+    const struct cluster_map_moves *now = &run->status.map->moves;
+    uint64_t bytes_max = run->options.throttle != NULL ? run->options.bytes_max : now->bytes_max;
     fprintf(run->out, "Clients continue reading and writing, and no request fails. %s\n",
             cost_text(bytes_max));
     full_disks_print(run);
-    if (now != NULL && now->paused)
+    if (now->paused)
         admin_print(run->out,
                     "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
 }
@@ -141,15 +140,13 @@ static struct admin_plan_forecast data_measure(const struct rebalance *run,
 
 static void past_print(const struct admin_past_moves *past, FILE *out)
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (past->vnodes > 0)
         fprintf(
             out,
             "each vnode was unavailable while it was handed over: %u ms (median), %u ms (worst)\n",
             admin_past_moves_median_ms(past), admin_past_moves_worst_ms(past));
     if (past->uncompared > 0)
-        fprintf(out, "%s old %s deleted without a comparison\n",
-                admin_count(past->uncompared, number),
+        fprintf(out, "%s old %s deleted without a comparison\n", admin_count(past->uncompared).text,
                 past->uncompared == 1 ? "copy was" : "copies were");
 }
 
@@ -180,13 +177,12 @@ static int plan_make(struct rebalance *run)
  * order for an older map is refused. While vnodes move, the map changes many times a second. */
 static int map_renew(struct rebalance *run)
 {
-    uint32_t node;
-    const char *address = admin_read_leader(&run->status, run->status.map, 0, &node);
+    const char *address = admin_status_leader(&run->status, 0).address;
     struct admin_caller *caller = admin_caller_new(&run->target.cluster);
-    Torc__Wire__Map *map = address == NULL ? NULL : admin_target_map_of(caller, address);
+    struct cluster_map *map = address == NULL ? NULL : admin_target_map_of(caller, address);
     admin_caller_free(caller);
     if (map != NULL) {
-        torc__wire__map__free_unpacked(run->status.map, NULL);
+        admin_map_free(run->status.map);
         run->status.map = map;
         return 0;
     }
@@ -201,7 +197,7 @@ static int order(struct rebalance *run)
     char text[ADMIN_PLACE_TEXT_SIZE];
     enum cluster_cause cause = run->options.cancel ? CLUSTER_CAUSE_CANCEL : CLUSTER_CAUSE_OPERATOR;
     for (unsigned i = 0; i < ORDER_TRIES_MAX; i++) {
-        const Torc__Wire__Map *map = run->status.map;
+        const struct cluster_map *map = run->status.map;
         if (!admin_order_is_needed(&run->plan))
             return 0;
         enum torc_status status = i >= POLITE_TRIES
@@ -229,13 +225,11 @@ static json_t *measured_json(const struct rebalance *run)
     const struct admin_plan_forecast *measured = &run->measured;
     if (!measured->time_known)
         return json_null();
-    json_t *json = json_pack("{s:I, s:o, s:I}", "ms", (json_int_t)measured->ms, "unavailable",
-                             admin_past_moves_json(&run->past), "uncompared",
-                             (json_int_t)run->past.uncompared);
+    json_t *json = ADMIN_JSON("ms", measured->ms, "unavailable", admin_past_moves_json(&run->past),
+                              "uncompared", run->past.uncompared);
     if (measured->size_known) {
-        json_object_set_new(json, "keys", json_integer((json_int_t)measured->keys));
-        json_object_set_new(json, "bytes", json_integer((json_int_t)measured->bytes));
-        json_object_set_new(json, "counted", json_boolean(measured->size_counted));
+        ADMIN_JSON_SET(json, "keys", measured->keys, "bytes", measured->bytes, "counted",
+                       measured->size_counted);
     }
     return json;
 }
@@ -244,10 +238,9 @@ static void result_print_json(const struct rebalance *run, int code)
 {
     json_t *plan =
         run->plan.shards == NULL ? json_null() : admin_plan_json(&run->plan, &run->forecast);
-    admin_json_print(json_pack("{s:b, s:I, s:o, s:o, s:o, s:i}", "done",
-                               code == 0 && run->left == 0, "left", (json_int_t)run->left, "plan",
-                               plan, "measured", measured_json(run), "error",
-                               admin_json_error(code), "exit_status", code));
+    admin_json_print(ADMIN_JSON("done", json_boolean(code == 0 && run->left == 0), "left",
+                                run->left, "plan", plan, "measured", measured_json(run), "error",
+                                admin_json_error(code), "exit_status", json_integer(code)));
 }
 
 /* Counts the vnodes that are not in the shard that was wanted when this command began. Somebody has
@@ -257,13 +250,12 @@ static uint32_t misplaced_count(const struct admin_status *after, const uint32_t
                                 size_t count)
 {
     uint32_t others = 0;
-    if (after->map == NULL || after->map->ring->n_owners != count)
+    if (after->map == NULL || admin_map_vnode_count(after->map) != count)
         return 0;
     for (uint32_t v = 0; v < count; v++) {
-        struct cluster_decision last;
-        if (after->map->ring->owners[v] != wanted[v])
-            others +=
-                !admin_decision_of(after->map, v, &last) || last.cause != CLUSTER_CAUSE_AUTOMATIC;
+        const struct cluster_decision *last = admin_map_decision(after->map, v);
+        if (after->map->owners[v] != wanted[v])
+            others += last == NULL || last->cause != CLUSTER_CAUSE_AUTOMATIC;
     }
     return others;
 }
@@ -272,9 +264,9 @@ static uint32_t misplaced_count(const struct admin_status *after, const uint32_t
  * copy. */
 static uint32_t *wanted_copy(const struct rebalance *run, size_t *ret_count)
 {
-    const Torc__Wire__Ring *ring = run->status.map->ring;
-    const uint32_t *wanted = run->plan.targets != NULL ? run->plan.targets : ring->targets;
-    *ret_count = ring->n_owners;
+    const struct cluster_map *map = run->status.map;
+    const uint32_t *wanted = run->plan.targets != NULL ? run->plan.targets : map->targets;
+    *ret_count = admin_map_vnode_count(map);
     uint32_t *copy = malloc(*ret_count * sizeof(*copy));
     TORC_ASSERT(copy != NULL);
     memcpy(copy, wanted, *ret_count * sizeof(*copy));
@@ -313,7 +305,6 @@ static int watch(struct rebalance *run)
 {
     static struct admin_status after;
     struct admin_pace pace;
-    char number[ADMIN_NUMBER_SIZE];
     size_t count;
     uint32_t *wanted = wanted_copy(run, &count);
     /* A node may still have the map from before the order. */
@@ -329,7 +320,7 @@ static int watch(struct rebalance *run)
             code = admin_fail("%s vnodes did not move as ordered: somebody cancelled or changed "
                               "that meanwhile. `torc-admin rebalance --dry-run` shows what is left "
                               "to do",
-                              admin_count(run->left, number));
+                              admin_count(run->left).text);
         admin_status_free(&after);
     }
     free(wanted);
@@ -357,16 +348,11 @@ static bool may_resume(const struct rebalance *run)
 /* Changes only whether moves are paused, and their rate. The moves stay ordered. */
 static int settings_change(struct rebalance *run)
 {
-    run->left = admin_ring_moves_left(run->status.map->ring);
+    run->left = admin_map_moves_left(run->status.map);
     const struct options *options = &run->options;
-    const Torc__Wire__MoveSettings *now = run->status.map->moves;
-    char rate[ADMIN_RATE_TEXT_SIZE];
-    bool paused = now != NULL && now->paused;
-    uint64_t bytes_max = now == NULL ? 0 : now->bytes_max;
-    if (options->pause || options->resume)
-        paused = options->pause;
-    if (options->throttle != NULL)
-        bytes_max = options->bytes_max;
+    const struct cluster_map_moves *now = &run->status.map->moves;
+    const bool paused = options->pause || options->resume ? options->pause : now->paused;
+    const uint64_t bytes_max = options->throttle != NULL ? options->bytes_max : now->bytes_max;
     if ((options->resume && !may_resume(run)) || admin_dry_run_stops())
         return 1;
     int code = admin_order_settings(run->status.map, paused, bytes_max);
@@ -378,13 +364,12 @@ static int settings_change(struct rebalance *run)
     if (options->resume)
         admin_print(run->out, "moves continue; `torc-admin rebalance --watch` shows them\n");
     if (options->throttle != NULL)
-        fprintf(run->out, "%s\n", admin_rate_text(bytes_max, rate));
+        fprintf(run->out, "%s\n", admin_rate_text(bytes_max).text);
     return 0;
 }
 
 static int cancel(struct rebalance *run)
 {
-    char changes[ADMIN_NUMBER_SIZE];
     int code = plan_make(run);
     if (code != 0)
         return code;
@@ -395,7 +380,7 @@ static int cancel(struct rebalance *run)
         return 0;
     }
     fprintf(run->out, "%s vnodes are to move, and would stay where they are now\n",
-            admin_count(run->plan.changes, changes));
+            admin_count(run->plan.changes).text);
     code = admin_dry_run_stops() ? 1 : order(run);
     if (code == 0)
         admin_print(run->out, "cancelled; `torc-admin rebalance` plans anew\n");
@@ -454,7 +439,6 @@ static int automatic_take_over(const struct rebalance *run)
 /* The plan orders no move. Its choice and a throttle may still be new. */
 static int rest(struct rebalance *run)
 {
-    char moves[ADMIN_NUMBER_SIZE];
     const struct options *options = &run->options;
     if (run->plan.by != CLUSTER_BY_VNODES)
         admin_plan_print(&run->plan, &run->forecast, run->out);
@@ -463,7 +447,7 @@ static int rest(struct rebalance *run)
         emptied_print(run);
     } else {
         fprintf(run->out, "%s vnodes are on their way already, and nothing else is to move\n",
-                admin_count(run->plan.moves, moves));
+                admin_count(run->plan.moves).text);
         if (options->throttle == NULL)
             admin_throttle_remark(run->status.map, run->out);
     }
@@ -591,25 +575,22 @@ int admin_rebalance_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(to->where),
         ADMIN_BY_OPTION(to->by),
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the moves are ordered", &to->detach, 0,
-         0},
-        {"--watch", ADMIN_OPTION_FLAG, NULL, "show the moves that are under way", &to->watch, 0, 0},
-        {"--pause", ADMIN_OPTION_FLAG, NULL, "let no further vnode begin to move", &to->pause, 0,
-         0},
-        {"--resume", ADMIN_OPTION_FLAG, NULL, "let them continue", &to->resume, 0, 0},
-        {"--cancel", ADMIN_OPTION_FLAG, NULL, "leave every vnode where it is now", &to->cancel, 0,
-         0},
-        {"--throttle", ADMIN_OPTION_TEXT, "RATE",
-         "auto: a share of a busy node, and all of an idle one; gentle: so slowly that clients "
-         "hardly notice; off: as fast as possible; or bytes per second that a shard may send, such "
-         "as 50MiB. It stays until it is changed (auto)",
-         &to->throttle, 0, 0},
+        ADMIN_FLAG_OPTION("--detach", "return when the moves are ordered", &to->detach),
+        ADMIN_FLAG_OPTION("--watch", "show the moves that are under way", &to->watch),
+        ADMIN_FLAG_OPTION("--pause", "let no further vnode begin to move", &to->pause),
+        ADMIN_FLAG_OPTION("--resume", "let them continue", &to->resume),
+        ADMIN_FLAG_OPTION("--cancel", "leave every vnode where it is now", &to->cancel),
+        ADMIN_TEXT_OPTION(
+            "--throttle", "RATE",
+            "auto: a share of a busy node, and all of an idle one; gentle: so slowly that clients "
+            "hardly notice; off: as fast as possible; or bytes per second that a shard may send, "
+            "such "
+            "as 50MiB. It stays until it is changed (auto)",
+            &to->throttle),
         ADMIN_WEIGHT_OPTION(to->weight_texts),
     };
-    size_t none;
     memset(&run, 0, sizeof(run));
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = options_check(to);

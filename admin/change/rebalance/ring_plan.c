@@ -1,7 +1,6 @@
 #include "admin/change/rebalance/ring_plan.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
@@ -10,7 +9,6 @@
 #include "admin/change/rebalance/measure.h"
 #include "admin/change/rebalance/oversized.h"
 #include "admin/change/rebalance/pace.h"
-#include "lib/base/assert.h"
 #include "ring/cluster/decision.h"
 #include "ring/cluster/map.h"
 
@@ -74,14 +72,13 @@ void admin_choice_remark(const struct admin_plan *plan, const struct admin_plan_
                      "shards get equal\nshares again. With --by, the cluster keeps them.\n");
 }
 
-void admin_throttle_remark(const Torc__Wire__Map *map, FILE *out)
+void admin_throttle_remark(const struct cluster_map *map, FILE *out)
 {
-    char text[ADMIN_RATE_TEXT_SIZE];
-    if (map->moves != NULL && map->moves->bytes_max != MOVE_PACE_AUTO)
+    if (map->moves.bytes_max != MOVE_PACE_AUTO)
         admin_print(out,
                     "An earlier --throttle still holds: %s.\n"
                     "`torc-admin rebalance --watch --throttle auto` ends that.\n",
-                    admin_rate_text(map->moves->bytes_max, text));
+                    admin_rate_text(map->moves.bytes_max).text);
 }
 
 int admin_plan_refuse(const char *flaw)
@@ -103,8 +100,7 @@ int admin_ring_plan(const struct admin_target *target, const struct admin_status
         return admin_plan_refuse(flaw);
     admin_oversized_name(status, ret_plan);
     admin_measure(target, ret_plan);
-    *ret_forecast = admin_plan_forecast(
-        ret_plan, status->map->moves == NULL ? 0 : status->map->moves->bytes_max);
+    *ret_forecast = admin_plan_forecast(ret_plan, status->map->moves.bytes_max);
     return 0;
 }
 
@@ -118,8 +114,7 @@ int admin_ring_plan_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_BY_OPTION(by),
         ADMIN_WEIGHT_OPTION(weight_texts),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs, with every vnode that would move", &json,
-         0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs, with every vnode that would move", &json),
     };
     static const struct admin_usage usage = {
         "torc-admin ring plan [--by MEASURE] [--weight SHARD=N]... [OPTIONS]",
@@ -138,9 +133,7 @@ int admin_ring_plan_main(int argc, char **argv)
     struct admin_ring_usage used;
     struct admin_plan plan;
     struct admin_plan_forecast forecast;
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_wish_read(by, &weight_texts, &wish);

@@ -8,6 +8,7 @@
 #include "admin/cli/options.h"
 #include "admin/client/status.h"
 #include "admin/change/rebalance/plan.h"
+#include "ring/cluster/map.h"
 
 #define ADMIN_BY_OPTION(text)                                                                      \
     {                                                                                              \
@@ -54,7 +55,7 @@ void admin_choice_remark(const struct admin_plan *plan, const struct admin_plan_
 
 /* Prints the limit that an earlier --throttle has set, or nothing if there is none. The forecast of
  * admin_ring_plan reckons with it. */
-void admin_throttle_remark(const Torc__Wire__Map *map, FILE *out);
+void admin_throttle_remark(const struct cluster_map *map, FILE *out);
 
 /* Prints a reason of admin_plan_make, and returns the exit status. */
 int admin_plan_refuse(const char *flaw);

@@ -21,6 +21,7 @@ cc_library(
     ],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//admin/cli:text",
         "//admin/client:leader",
         "//lib/base",
         "//lib/wire:proto",

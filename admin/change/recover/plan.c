@@ -1,9 +1,9 @@
 #include "admin/change/recover/plan.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 
@@ -27,10 +27,7 @@ const char *admin_recover_refusal_code(enum admin_recover_refusal refusal)
 bool admin_recover_plan_refuse(struct admin_recover_plan *plan, enum admin_recover_refusal refusal,
                                const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(plan->text, sizeof(plan->text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(plan->text, format);
     plan->refusal = refusal;
     return false;
 }

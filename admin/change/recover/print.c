@@ -1,5 +1,6 @@
 #include "admin/change/recover/print.h"
 
+#include "admin/cli/table.h"
 #include "lib/access/record.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -25,7 +26,7 @@ const char *admin_recover_list(const uint32_t *ids, size_t count, const char *se
     TORC_ASSERT(count <= CLUSTER_GROUPS_MAX);
     text[0] = '\0';
     for (size_t i = 0; i < count; i++)
-        admin_text_add(text, ADMIN_RECOVER_LIST_SIZE, "%s%u", i > 0 ? separator : "", ids[i]);
+        admin_append(text, ADMIN_RECOVER_LIST_SIZE, "%s%u", i > 0 ? separator : "", ids[i]);
     return text;
 }
 
@@ -36,30 +37,18 @@ static void list_print(const char *title, const uint32_t *ids, size_t count, FIL
         fprintf(out, "%s%s\n", title, admin_recover_list(ids, count, ", ", text));
 }
 
-static json_t *list_json(const uint32_t *ids, size_t count)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < count; i++)
-        json_array_append_new(list, json_integer(ids[i]));
-    return list;
-}
-
 /* Ends a line of a table. The date leaves the milliseconds out, which only makes it earlier. */
-static void loss_print(uint64_t time_ms, FILE *out)
+static struct admin_text loss_text(uint64_t time_ms)
 {
-    char date[ADMIN_NUMBER_SIZE];
-    if (admin_date(time_ms, NULL, date) == NULL)
-        fprintf(out, "writes of any age\n");
-    else
-        fprintf(out, "writes from %s (UTC) on\n", date);
+    const struct admin_text date = admin_date(time_ms, "");
+    return date.text[0] == '\0' ? admin_text("writes of any age")
+                                : admin_text("writes from %s (UTC) on", date.text);
 }
 
 static json_t *loss_json(uint32_t group, uint64_t time_ms)
 {
-    char date[ADMIN_NUMBER_SIZE];
-    return json_pack("{s:I, s:o, s:s?}", "group", (json_int_t)group, "time_ms",
-                     admin_json_number(time_ms != 0, time_ms), "time",
-                     admin_date(time_ms, NULL, date));
+    return ADMIN_JSON("group", group, "time_ms", admin_json_number(time_ms != 0, time_ms), "time",
+                      admin_json_label(admin_date(time_ms, "").text));
 }
 
 /* ---- The plan ---- */
@@ -79,21 +68,21 @@ static size_t list_untouched(const struct admin_recover_plan *plan,
 static bool groups_print(const struct admin_recover_plan *plan, FILE *out)
 {
     bool has_shard = false;
-    fprintf(out, "\nThese shards have lost their majority. Each continues from one replica:\n"
-                 "shard  on node  what may be lost\n");
+    fprintf(out, "\nThese shards have lost their majority. Each continues from one replica:\n");
+    struct admin_table table = admin_table(">shard\t>on node\twhat may be lost");
     for (const struct admin_recover_group *group = plan->groups;
          group < plan->groups + plan->group_count; group++) {
         if (group->fate == ADMIN_RECOVER_KEEPS_MAJORITY)
             continue;
         has_shard |= group->id != CLUSTER_PLACEMENT_GROUP;
-        fprintf(out, "%5u  %7u  ", group->id, group->node);
-        if (group->id == CLUSTER_PLACEMENT_GROUP)
-            fprintf(out, "the last changes of the cluster map, of access keys and of users\n");
-        else if (group->is_empty)
-            fprintf(out, "ALL ITS KEYS: no replica is left, so the shard begins empty\n");
-        else
-            loss_print(group->time_ms, out);
+        admin_table_row(&table, "%u\t%u\t%s", group->id, group->node,
+                        group->id == CLUSTER_PLACEMENT_GROUP
+                            ? "the last changes of the cluster map, of access keys and of users"
+                        : group->is_empty
+                            ? "ALL ITS KEYS: no replica is left, so the shard begins empty"
+                            : loss_text(group->time_ms).text);
     }
+    admin_table_print(&table, out);
     return has_shard;
 }
 
@@ -135,16 +124,15 @@ json_t *admin_recover_plan_json(const struct admin_recover_plan *plan)
         if (group->fate == ADMIN_RECOVER_KEEPS_MAJORITY)
             continue;
         json_t *json = loss_json(group->id, group->time_ms);
-        json_object_set_new(json, "node", json_integer(group->node));
-        json_object_set_new(json, "empty", json_boolean(group->is_empty));
+        ADMIN_JSON_SET(json, "node", group->node, "empty", group->is_empty);
         json_array_append_new(groups, json);
     }
-    return json_pack("{s:s, s:o, s:b, s:o, s:o, s:o, s:o, s:I}", "outcome", "planned", "plan",
-                     json_sprintf("%08x", plan->id), "unfinished", plan->is_unfinished, "lost",
-                     list_json(plan->lost, plan->lost_count), "survivors",
-                     list_json(plan->survivors, plan->survivor_count), "groups", groups,
-                     "untouched", list_json(untouched, list_untouched(plan, untouched)),
-                     "incomplete_vnodes", (json_int_t)plan->incomplete_count);
+    return ADMIN_JSON("outcome", "planned", "plan", json_sprintf("%08x", plan->id), "unfinished",
+                      plan->is_unfinished, "lost", admin_json_ids(plan->lost, plan->lost_count),
+                      "survivors", admin_json_ids(plan->survivors, plan->survivor_count), "groups",
+                      groups, "untouched",
+                      admin_json_ids(untouched, list_untouched(plan, untouched)),
+                      "incomplete_vnodes", plan->incomplete_count);
 }
 
 /* ---- The report ---- */
@@ -170,17 +158,18 @@ static void vnodes_print(const uint32_t *vnodes, size_t count, FILE *out)
 
 static void times_print(const struct cluster_map_report *report, FILE *out)
 {
-    char date[ADMIN_NUMBER_SIZE];
     uint64_t earliest_ms = UINT64_MAX;
-    fprintf(out, "\nshard  what may be lost\n");
+    struct admin_table table = admin_table(">shard\twhat may be lost");
     for (uint32_t i = 0; i < report->group_count; i++) {
-        fprintf(out, "%5u  ", report->groups[i]);
-        loss_print(report->times_ms[i], out);
+        admin_table_row(&table, "%u\t%s", report->groups[i], loss_text(report->times_ms[i]).text);
         if (report->times_ms[i] < earliest_ms)
             earliest_ms = report->times_ms[i];
     }
-    if (admin_date(earliest_ms, NULL, date) != NULL)
-        fprintf(out, "\nEvery write that was acknowledged before %s (UTC) is kept%s.", date,
+    fputc('\n', out);
+    admin_table_print(&table, out);
+    struct admin_text date = admin_date(earliest_ms, "");
+    if (date.text[0] != '\0')
+        fprintf(out, "\nEvery write that was acknowledged before %s (UTC) is kept%s.", date.text,
                 report->listed_count > 0 ? ",\nexcept in the vnodes below" : "");
     admin_print(out, "\n" TIMES_HELP);
 }
@@ -188,10 +177,9 @@ static void times_print(const struct cluster_map_report *report, FILE *out)
 void admin_recover_report_print(const struct cluster_map *map, FILE *out)
 {
     const struct cluster_map_report *report = &map->recovery.report;
-    char text[ADMIN_NUMBER_SIZE];
     TORC_ASSERT(map->recovery.ended > 0);
     fprintf(out, "Recovery %u ended at %s (UTC).\n", map->recovery.ended,
-            admin_date(report->ended_ms, "an unknown time", text));
+            admin_date(report->ended_ms, "an unknown time").text);
     list_print("Lost nodes: ", report->lost, report->lost_count, out);
     if (report->group_count > 0)
         times_print(report, out);
@@ -216,10 +204,10 @@ json_t *admin_recover_report_json(const struct cluster_map *map)
     json_t *groups = json_array();
     for (uint32_t i = 0; i < report->group_count; i++)
         json_array_append_new(groups, loss_json(report->groups[i], report->times_ms[i]));
-    return json_pack("{s:s, s:I, s:I, s:o, s:o, s:o}", "outcome", "recovered", "recovery",
-                     (json_int_t)map->recovery.ended, "ended_ms", (json_int_t)report->ended_ms,
-                     "lost", list_json(report->lost, report->lost_count), "groups", groups,
-                     "listed_vnodes", list_json(report->listed, report->listed_count));
+    return ADMIN_JSON("outcome", "recovered", "recovery", map->recovery.ended, "ended_ms",
+                      report->ended_ms, "lost", admin_json_ids(report->lost, report->lost_count),
+                      "groups", groups, "listed_vnodes",
+                      admin_json_ids(report->listed, report->listed_count));
 }
 
 /* ---- What to do next ---- */

@@ -1,7 +1,6 @@
 /*
  * The command `recover`: reads what the operator wishes, has the plan made, asks, and has it carried out.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "admin/cli/frame.h"
@@ -20,7 +19,6 @@ enum {
     LOOK_MS = 5000,
     SILENCE_MS = CLUSTER_LEASE_MS_MAX,
     SILENCE_MS_MIN = 3000, /* A node that lives may be silent for a second. */
-    NAME_SIZE = CLUSTER_ADDRESS_SIZE + sizeof("host:"),
 };
 
 struct command {
@@ -67,10 +65,9 @@ static int add_each(struct command *command, const struct admin_texts *texts,
     int code = 0;
     for (size_t i = 0; i < texts->count; i++) {
         for (const char *rest = texts->items[i]; rest != NULL && code == 0;) {
-            char name[NAME_SIZE];
             size_t size = strcspn(rest, ",");
-            (void)snprintf(name, sizeof(name), "%.*s", (int)size, rest);
-            code = add(command, name);
+            struct admin_text name = admin_text("%.*s", (int)size, rest);
+            code = add(command, name.text);
             rest = rest[size] == '\0' ? NULL : rest + size + 1;
         }
     }
@@ -95,18 +92,18 @@ static int read_wish(struct command *command)
 static void print_next(const struct command *command, const struct admin_recover_plan *plan)
 {
     static char lost[ADMIN_RECOVER_LIST_SIZE], empty[ADMIN_RECOVER_LIST_SIZE];
-    char duration[BASE_UNITS_SIZE], silence[ADMIN_NUMBER_SIZE + sizeof(" --silence ")] = "";
+    char duration[BASE_UNITS_SIZE];
+    struct admin_text silence = {""};
     if (command->silence_ms != SILENCE_MS)
-        (void)snprintf(silence, sizeof(silence), " --silence %s",
-                       base_spell_duration(command->silence_ms, duration));
+        silence = admin_text(" --silence %s", base_spell_duration(command->silence_ms, duration));
     admin_print(stdout,
                 "\nNothing has been changed. To carry this plan out, run\n"
                 "  `torc-admin recover --lost %s%s%s%s --apply %08x`\n",
                 plan->lost_count > 0 ? admin_recover_list(plan->lost, plan->lost_count, ",", lost)
                                      : command->lost_names.items[0],
                 command->wish.empty_count > 0 ? " --empty " : "",
-                admin_recover_list(command->empty, command->wish.empty_count, ",", empty), silence,
-                plan->id);
+                admin_recover_list(command->empty, command->wish.empty_count, ",", empty),
+                silence.text, plan->id);
 }
 
 /* ---- The plan ---- */
@@ -115,9 +112,9 @@ static void print_next(const struct command *command, const struct admin_recover
 static int refused(enum admin_recover_refusal refusal)
 {
     if (admin_is_json)
-        admin_json_print(json_pack("{s:s, s:s, s:o, s:i}", "outcome", "refused", "reason",
-                                   admin_recover_refusal_code(refusal), "error",
-                                   admin_json_error(EXIT_REFUSED), "exit_status", EXIT_REFUSED));
+        admin_json_print(
+            ADMIN_JSON("outcome", "refused", "reason", admin_recover_refusal_code(refusal), "error",
+                       admin_json_error(EXIT_REFUSED), "exit_status", json_integer(EXIT_REFUSED)));
     return EXIT_REFUSED;
 }
 
@@ -188,7 +185,6 @@ static int carry_out(struct command *command)
     FILE *out = admin_out();
     fputc('\n', out);
     admin_recover_run_apply(run);
-    char waited[ADMIN_NUMBER_SIZE];
     bool is_in_time = admin_recover_drive(&command->driver, command->timeout_ms, out);
     enum admin_recover_step step = admin_recover_run_step(run);
     if (step == ADMIN_RECOVER_FAILED)
@@ -199,7 +195,7 @@ static int carry_out(struct command *command)
         return admin_fail("the recovery has not ended, since one step has waited for %s: %s. "
                           "Repeat the command; that does no harm. If another node is lost "
                           "now, add it to --lost, and make a new plan",
-                          admin_duration(command->timeout_ms, waited), admin_recover_run_text(run));
+                          admin_duration(command->timeout_ms).text, admin_recover_run_text(run));
     if (!is_in_time)
         admin_print(out, "  the recovery has ended, but %s\n", admin_recover_run_text(run));
     fputc('\n', out);
@@ -320,25 +316,23 @@ int admin_recover_main(int argc, char **argv)
     command.silence_ms = SILENCE_MS;
     command.timeout_ms = 2 * BASE_MINUTE_MS;
     const struct admin_option options[] = {
-        {"--lost", ADMIN_OPTION_TEXTS, "NODES",
-         "the lost nodes: numbers, addresses, hosts or zones, with commas", &command.lost_names, 0,
-         0},
-        {"--empty", ADMIN_OPTION_TEXTS, "SHARDS", "these shards begin empty if no replica is left",
-         &command.empty_names, 0, 0},
-        {"--apply", ADMIN_OPTION_TEXT, "PLAN_ID", "carry out the plan with this id",
-         &command.plan_id, 0, 0},
+        ADMIN_TEXTS_OPTION("--lost", "NODES",
+                           "the lost nodes: numbers, addresses, hosts or zones, with commas",
+                           &command.lost_names),
+        ADMIN_TEXTS_OPTION("--empty", "SHARDS", "these shards begin empty if no replica is left",
+                           &command.empty_names),
+        ADMIN_TEXT_OPTION("--apply", "PLAN_ID", "carry out the plan with this id",
+                          &command.plan_id),
         {"--silence", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long the lost nodes must have been unreachable; at least a lease (60s)",
          &command.silence_ms, SILENCE_MS_MIN, BASE_DAY_MS},
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait for one step (2m)", &command.timeout_ms, 1, BASE_DAY_MS},
-        {"--report", ADMIN_OPTION_FLAG, NULL, "print what the last recovery may have lost",
-         &command.reports, 0, 0},
+        ADMIN_FLAG_OPTION("--report", "print what the last recovery may have lost",
+                          &command.reports),
         ADMIN_TARGET_OPTIONS(command.where),
     };
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (check_options(&command) != 0)

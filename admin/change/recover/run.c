@@ -4,10 +4,10 @@
  */
 #include "admin/change/recover/run.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "admin/change/recover/run_int.h"
+#include "admin/cli/text.h"
 #include "admin/client/leader.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -26,10 +26,7 @@ static bool has_ended(const struct admin_recover_run *run)
 __attribute__((format(printf, 2, 3))) static void fail(struct admin_recover_run *run,
                                                        const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(run->text, sizeof(run->text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(run->text, format);
     run->step = ADMIN_RECOVER_FAILED;
 }
 
@@ -150,12 +147,11 @@ static void await_leaders(struct admin_recover_run *run, uint64_t now_ms)
         struct admin_recover_finding finding = admin_recover_survey_judge(&run->survey, groups[i]);
         if (finding.leader.look != NULL)
             continue;
-        (void)snprintf(
-            run->waits_for, sizeof(run->waits_for), "shard %u has no leader%s", groups[i],
-            finding.lacks_majority
-                ? ", and has lost its majority since the plan was made; a new plan would "
-                  "force it too"
-                : " yet");
+        ADMIN_STORE(run->waits_for, "shard %u has no leader%s", groups[i],
+                    finding.lacks_majority
+                        ? ", and has lost its majority since the plan was made; a new plan would "
+                          "force it too"
+                        : " yet");
         look_again(run, now_ms);
         return;
     }
@@ -169,8 +165,7 @@ static void await_spread(struct admin_recover_run *run, uint64_t now_ms)
         if (run->survey.looks[admin_recover_survey_find(&run->survey, node)]->hold !=
             run->plan.number)
             continue;
-        (void)snprintf(run->waits_for, sizeof(run->waits_for),
-                       "node %u does not have the new map yet", node);
+        ADMIN_STORE(run->waits_for, "node %u does not have the new map yet", node);
         look_again(run, now_ms);
         return;
     }
@@ -498,13 +493,11 @@ const char *admin_recover_run_text(struct admin_recover_run *run)
     if (question == NULL)
         return "";
     if (is_silent || question->obstacle[0] == '\0')
-        (void)snprintf(run->text, sizeof(run->text), "node %u does not answer", question->node);
+        ADMIN_STORE(run->text, "node %u does not answer", question->node);
     else if (asks_leaders(run))
-        (void)snprintf(run->text, sizeof(run->text), "shard %u: %s", question->group,
-                       question->obstacle);
+        ADMIN_STORE(run->text, "shard %u: %s", question->group, question->obstacle);
     else
-        (void)snprintf(run->text, sizeof(run->text), "node %u: %s", question->node,
-                       question->obstacle);
+        ADMIN_STORE(run->text, "node %u: %s", question->node, question->obstacle);
     return run->text;
 }
 

@@ -1,11 +1,11 @@
 /* The command `router forget`. */
-#include <string.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/call.h"
 #include "admin/client/level.h"
+#include "admin/client/map.h"
 #include "admin/client/routers.h"
 #include "admin/change/routers/commands.h"
 #include "admin/change/routers/tell.h"
@@ -46,12 +46,10 @@ static int plan_make(const struct admin_routers *routers, const char *name, stru
 
 static bool keeps_list(const struct admin_status *status, const struct admin_status_node *node)
 {
-    const Torc__Wire__Group *group = admin_status_map_group(status, 0);
-    for (size_t i = 0; node->reply == NULL && group != NULL && i < group->n_replicas; i++) {
-        if (group->replicas[i]->node == node->id)
-            return true;
-    }
-    return node->reply != NULL && node->reply->routers != NULL;
+    const struct cluster_map_group *group = admin_map_group(status->map, 0);
+    if (node->reply != NULL)
+        return node->reply->routers != NULL;
+    return group != NULL && cluster_map_replica_on(group, node->id) != NULL;
 }
 
 /* Tells every node that it can, also after a failure. Returns an exit status. */
@@ -84,8 +82,8 @@ static void plan_print(const struct plan *plan)
         json_t *routers = json_array();
         for (size_t i = 0; i < plan->count; i++)
             json_array_append_new(routers, admin_router_json(plan->routers[i]));
-        admin_json_print(json_pack("{s:o,s:b,s:b}", "routers", routers, "expects_none",
-                                   plan->expects_none, "dry_run", admin_is_dry_run));
+        admin_json_print(ADMIN_JSON("routers", routers, "expects_none", plan->expects_none,
+                                    "dry_run", admin_is_dry_run));
         return;
     }
     for (size_t i = 0; i < plan->count; i++)
@@ -141,8 +139,7 @@ int admin_router_forget_main(int argc, char **argv)
         "  torc-admin router forget --dry-run\n",
         0, 1};
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     static struct admin_target target;

@@ -7,10 +7,7 @@ enum { FORGET_TIMEOUT_MS = 5000 };
 const char *admin_routers_tell(struct admin_caller *caller, const struct admin_status_node *node,
                                Torc__Wire__ForgetRouters *forget)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_FORGET_ROUTERS;
-    place.forget_routers = forget;
+    Torc__Wire__Place place = ADMIN_PLACE(FORGET_ROUTERS, forget_routers, forget);
     const struct admin_question question = {.address = node->address,
                                             .node = node->reply->node,
                                             .type = WIRE_TYPE_PLACE,

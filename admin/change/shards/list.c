@@ -4,111 +4,84 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
+#include "admin/cli/table.h"
 #include "admin/client/look.h"
 #include "admin/client/size.h"
 #include "admin/client/usage.h"
-
-/* Returns the id of the node that leads the shard and serves, or 0 if there is none. */
-static uint32_t leader_of(const struct admin_status *status, uint32_t shard)
-{
-    size_t at;
-    return admin_status_leader(status, shard, &at) == NULL
-               ? 0
-               : admin_status_node_id(&status->nodes[at]);
-}
 
 /* Takes the leaders' counts. Only without them a sample has to do: hash tags and large
  * collections can make that far off. */
 static struct admin_size size_of(const struct admin_status *status,
                                  const struct admin_ring_usage *used, uint32_t shard)
 {
-    const Torc__Wire__Ring *ring = status->map->ring;
-    bool is_counted = leader_of(status, shard) != 0;
+    const struct cluster_map *map = status->map;
+    bool is_counted = admin_status_leader(status, shard).node != 0;
     for (uint32_t v = 0; v < used->vnode_count; v++)
-        is_counted &= ring->owners[v] != shard || used->vnodes[v].knows_bytes;
+        is_counted &= map->owners[v] != shard || used->vnodes[v].knows_bytes;
     if (!is_counted)
         return admin_size_ask(status, shard);
-    const struct ring_usage sum = admin_usage_of_shard(used, ring, shard);
+    const struct ring_usage sum = admin_usage_of_shard(used, map, shard);
     return (struct admin_size){.known = true, .keys = sum.keys, .bytes = sum.bytes};
 }
 
-static void shard_print(const struct admin_status *status, const struct admin_ring_usage *used,
-                        const Torc__Wire__Group *group)
+static void shard_row(const struct admin_status *status, const struct admin_ring_usage *used,
+                      const struct cluster_map_group *group, struct admin_table *table)
 {
-    char lack[ADMIN_SHARD_TEXT_SIZE], keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
     struct admin_size size = size_of(status, used, group->id);
-    uint32_t leader = leader_of(status, group->id);
-    printf("%5u  %6u  %6u  %12s  %10s  ", group->id, vnodes.owned, vnodes.wanted,
-           size.known ? admin_count(size.keys, keys) : "?",
-           size.known ? admin_bytes(size.bytes, bytes) : "?");
-    if (leader == 0)
-        printf("%6s ", "none");
-    else
-        printf("%6u ", leader);
-    printf(" %-9s ", admin_consensus_name(group->consensus));
-    for (size_t i = 0; i < group->n_replicas; i++)
-        printf(" %u", group->replicas[i]->node);
-    if (admin_shard_lack(status, group->id, lack, sizeof(lack)) != NULL)
-        printf("  (%s)", lack);
-    putchar('\n');
+    uint32_t leader = admin_status_leader(status, group->id).node;
+    admin_table_row(table, "%u\t%u\t%u\t%s\t%s\t%s\t%s\t", group->id, vnodes.owned, vnodes.wanted,
+                    size.known ? admin_count(size.keys).text : "?",
+                    size.known ? admin_bytes(size.bytes).text : "?",
+                    leader == 0 ? "none" : admin_text("%u", leader).text,
+                    admin_consensus_name(group->consensus));
+    for (size_t i = 0; i < group->replica_count; i++)
+        admin_table_add(table, "%s%u", i == 0 ? "" : " ", group->replicas[i].node);
+    const struct admin_text lack = admin_shard_lack(status, group->id);
+    if (lack.text[0] != '\0')
+        admin_table_add(table, "  (%s)", lack.text);
 }
 
 static json_t *shard_json(const struct admin_status *status, const struct admin_ring_usage *used,
-                          const Torc__Wire__Group *group)
+                          const struct cluster_map_group *group)
 {
-    char lack[ADMIN_SHARD_TEXT_SIZE];
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
     struct admin_size size = size_of(status, used, group->id);
-    uint32_t leader = leader_of(status, group->id);
+    uint32_t leader = admin_status_leader(status, group->id).node;
     json_t *replicas = json_array();
-    for (size_t i = 0; i < group->n_replicas; i++)
-        json_array_append_new(replicas,
-                              json_pack("{s:I, s:I}", "replica", (json_int_t)group->replicas[i]->id,
-                                        "node", (json_int_t)group->replicas[i]->node));
-    const char *problem = admin_shard_lack(status, group->id, lack, sizeof(lack));
-    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:s}", "shard",
-                     (json_int_t)group->id, "vnodes", (json_int_t)vnodes.owned, "vnodes_wanted",
-                     (json_int_t)vnodes.wanted, "keys",
-                     size.known ? json_integer((json_int_t)size.keys) : json_null(), "bytes",
-                     size.known ? json_integer((json_int_t)size.bytes) : json_null(), "leader",
-                     leader == 0 ? json_null() : json_integer(leader), "replicas", replicas,
-                     "problem", problem == NULL ? json_null() : json_string(problem), "consensus",
-                     admin_consensus_name(group->consensus));
+    for (size_t i = 0; i < group->replica_count; i++)
+        ADMIN_JSON_APPEND(replicas, "replica", group->replicas[i].id, "node",
+                          group->replicas[i].node);
+
+    return ADMIN_JSON("shard", group->id, "vnodes", vnodes.owned, "vnodes_wanted", vnodes.wanted,
+                      "keys", admin_json_number(size.known, size.keys), "bytes",
+                      admin_json_number(size.known, size.bytes), "leader",
+                      admin_json_number(leader != 0, leader), "replicas", replicas, "problem",
+                      admin_json_label(admin_shard_lack(status, group->id).text), "consensus",
+                      admin_consensus_name(group->consensus));
 }
 
 static void list_print(const struct admin_status *status, const struct admin_ring_usage *used)
 {
-    printf(
-        "shard  vnodes  wanted   about: keys        data  leader  consensus  replicas on nodes\n");
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        if (status->map->groups[i]->id != 0)
-            shard_print(status, used, status->map->groups[i]);
+    struct admin_table table = admin_table(
+        ">shard\t>vnodes\t>wanted\t>about: keys\t>data\t>leader\tconsensus\treplicas on nodes");
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        if (status->map->groups[i].id != 0)
+            shard_row(status, used, &status->map->groups[i], &table);
     }
+    admin_table_print(&table, stdout);
 }
 
 static void list_print_json(const struct admin_status *status, const struct admin_ring_usage *used)
 {
     json_t *shards = json_array();
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        if (status->map->groups[i]->id != 0)
-            json_array_append_new(shards, shard_json(status, used, status->map->groups[i]));
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        if (status->map->groups[i].id != 0)
+            json_array_append_new(shards, shard_json(status, used, &status->map->groups[i]));
     }
-    json_t *json =
-        json_pack("{s:I, s:o}", "map_version", (json_int_t)status->map->version, "shards", shards);
+    json_t *json = ADMIN_JSON("map_version", status->map->version, "shards", shards);
     admin_json_write(json, JSON_INDENT(2), stdout);
-}
-
-/* Returns 1 if a shard has no leader that serves, and 0 otherwise. */
-static int served_code(const struct admin_status *status)
-{
-    int code = 0;
-    for (size_t i = 0; i < status->map->n_groups; i++) {
-        if (leader_of(status, status->map->groups[i]->id) == 0)
-            code = 1;
-    }
-    return code;
 }
 
 int admin_shard_list_main(int argc, char **argv)
@@ -154,7 +127,7 @@ int admin_shard_list_main(int argc, char **argv)
     else
         list_print(&status, &used);
     admin_usage_free(&used);
-    code = served_code(&status);
+    code = admin_status_leaderless(&status) != NULL;
     admin_status_free(&status);
     return code;
 }

@@ -1,7 +1,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
@@ -10,6 +9,7 @@
 #include "admin/client/call.h"
 #include "admin/client/look.h"
 #include "admin/change/shards/shard.h"
+#include "admin/client/map.h"
 #include "admin/client/name_wait.h"
 #include "admin/inspect/status/order.h"
 
@@ -17,26 +17,21 @@ enum { WATCH_MS = 200, TIMEOUT_MS_DEFAULT = 60000 };
 
 /* ---- Whether it is needed ---- */
 
-const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
-                               size_t buffer_size)
+struct admin_text admin_shard_needed(const struct admin_status *status, uint32_t shard)
 {
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(map, shard);
-    if (vnodes.wanted > 0) {
-        snprintf(buffer, buffer_size,
-                 "it owns %u vnodes, and %u are to be there. `torc-admin rebalance --weight %u=0` "
-                 "moves them to the other shards",
-                 vnodes.owned, vnodes.wanted, shard);
-        return buffer;
-    }
-    if (vnodes.owned > 0) {
-        snprintf(buffer, buffer_size,
-                 "vnodes are still moving away from it, %u of them have not left. `torc-admin move "
-                 "list` shows them; try again when they are gone",
-                 vnodes.owned);
-        return buffer;
-    }
-    return NULL;
+    if (vnodes.wanted > 0)
+        return admin_text(
+            "it owns %u vnodes, and %u are to be there. `torc-admin rebalance --weight %u=0` "
+            "moves them to the other shards",
+            vnodes.owned, vnodes.wanted, shard);
+    if (vnodes.owned > 0)
+        return admin_text(
+            "vnodes are still moving away from it, %u of them have not left. `torc-admin move "
+            "list` shows them; try again when they are gone",
+            vnodes.owned);
+    return admin_text("");
 }
 
 /* ---- The command ---- */
@@ -52,14 +47,14 @@ struct admin_shard_removal {
 static int order_removal(const struct admin_status *status,
                          const struct admin_shard_removal *removal)
 {
-    char text[ADMIN_SHARD_TEXT_SIZE];
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     Torc__Wire__RemoveGroup change = TORC__WIRE__REMOVE_GROUP__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     if (admin_status_order_refuse(map) != 0)
         return 1;
-    if (admin_shard_needed(status, removal->shard, text, sizeof(text)) != NULL)
-        return admin_fail("shard %u is not removed: %s", removal->shard, text);
+    struct admin_text text = admin_shard_needed(status, removal->shard);
+    if (text.text[0] != '\0')
+        return admin_fail("shard %u is not removed: %s", removal->shard, text.text);
     if (admin_is_dry_run)
         fprintf(stderr, "Shard %u owns nothing, and can be removed.\n", removal->shard);
     if (admin_dry_run_stops())
@@ -68,22 +63,21 @@ static int order_removal(const struct admin_status *status,
     place.id = removal->shard;
     place.change_case = TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP;
     place.remove_group = &change;
-    if (admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        return admin_fail("shard %u is not removed: %s", removal->shard, text);
+    if (admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text.text) != TORC_OK)
+        return admin_fail("shard %u is not removed: %s", removal->shard, text.text);
     return 0;
 }
 
 /* Returns what a shard that is being removed still waits for. */
 static const char *wait_reason(const struct admin_status *status, uint32_t shard)
 {
-    size_t leader;
-    if (admin_status_leader(status, shard, &leader) == NULL)
+    if (!admin_status_is_led(status, shard))
         return "it has no leader that could say whether it still owns anything; "
                "`torc-admin status` names the nodes that are missing";
     if (admin_shard_vnodes_of(status->map, shard).owned > 0)
         return "it still has vnodes that the cluster map did not know of, and moves them to other "
                "shards";
-    if (status->map->settings != NULL && status->map->settings->history != 0)
+    if (status->map->settings.history.id != 0)
         return "it still has unfinished transactions or old copies to delete, or it waits up to 45 "
                "s "
                "for the recorder to store its last changes";
@@ -102,7 +96,7 @@ static int wait_until_gone(const struct admin_shard_removal *removal)
         int code = admin_look(&removal->where, &target, &status);
         if (code != 0)
             return code;
-        bool gone = admin_status_map_group(&status, removal->shard) == NULL;
+        bool gone = admin_map_group(status.map, removal->shard) == NULL;
         const char *reason = gone ? NULL : wait_reason(&status, removal->shard);
         admin_status_free(&status);
         if (gone)
@@ -123,13 +117,12 @@ static int remove_shard(const struct admin_shard_removal *removal)
     int code = admin_look(&removal->where, &target, &status);
     if (code != 0)
         return code;
-    const Torc__Wire__Group *group = admin_status_map_group(&status, removal->shard);
+    const struct cluster_map_group *group = admin_map_group(status.map, removal->shard);
     if (removal->shard >= status.map->next_group)
         code =
             admin_fail("there is no shard %u; `torc-admin shard list` shows them", removal->shard);
     bool is_due = group != NULL && !group->closing;
-    admin_json_plan(json_pack(
-        "{s:o}", "removed", is_due ? json_pack("[I]", (json_int_t)removal->shard) : json_array()));
+    admin_json_plan(ADMIN_JSON("removed", admin_json_ids(&removal->shard, is_due)));
     if (code == 0 && is_due)
         code = order_removal(&status, removal);
     if (code == 0 && admin_dry_run_stops()) {
@@ -146,8 +139,7 @@ int admin_shard_remove_main(int argc, char **argv)
     struct admin_shard_removal removal = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(removal.where),
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it has gone", &removal.detach, 0,
-         0},
+        ADMIN_FLAG_OPTION("--detach", "do not wait until it has gone", &removal.detach),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait for that (60s)", &removal.timeout_ms, 1, BASE_HOUR_MS},
     };
@@ -168,9 +160,7 @@ int admin_shard_remove_main(int argc, char **argv)
         "  torc-admin shard remove 4\n"
         "  torc-admin shard remove 4 --nodes tcp://10.0.0.1:7380\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     char *end;
@@ -184,7 +174,7 @@ int admin_shard_remove_main(int argc, char **argv)
     removal.shard = (uint32_t)shard;
     code = remove_shard(&removal);
     if (code == 0 && admin_is_json)
-        admin_json_print(json_pack("{s:I}", "removed", (json_int_t)shard));
+        admin_json_print(ADMIN_JSON("removed", shard));
     else if (code == 0)
         printf("Shard %lu is %s.\n", shard, removal.detach ? "being removed" : "removed");
     return code;

@@ -1,8 +1,6 @@
 #include "admin/change/shards/shard.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
@@ -11,6 +9,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/look.h"
+#include "admin/client/map.h"
 #include "admin/client/name_wait.h"
 #include "admin/inspect/status/order.h"
 #include "lib/base/entropy.h"
@@ -26,18 +25,18 @@ enum {
 
 /* ---- What is there ---- */
 
-struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint32_t shard)
+struct admin_shard_vnodes admin_shard_vnodes_of(const struct cluster_map *map, uint32_t shard)
 {
-    const Torc__Wire__Ring *ring = map->ring;
     struct admin_shard_vnodes vnodes = {0, 0};
-    for (size_t i = 0; i < ring->n_owners; i++) {
-        vnodes.owned += ring->owners[i] == shard;
-        vnodes.wanted += ring->targets[i] == shard;
+    for (size_t i = 0; i < admin_map_vnode_count(map); i++) {
+        vnodes.owned += map->owners[i] == shard;
+        vnodes.wanted += map->targets[i] == shard;
     }
     return vnodes;
 }
 
-static bool replica_runs(const struct admin_status *status, const Torc__Wire__Replica *replica)
+static bool replica_runs(const struct admin_status *status,
+                         const struct cluster_map_replica *replica)
 {
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
@@ -50,27 +49,21 @@ static bool replica_runs(const struct admin_status *status, const Torc__Wire__Re
     return false;
 }
 
-const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
-                             size_t buffer_size)
+struct admin_text admin_shard_lack(const struct admin_status *status, uint32_t shard)
 {
-    const Torc__Wire__Group *group = admin_status_map_group(status, shard);
-    size_t running = 0, leader;
-    if (group == NULL) {
-        snprintf(buffer, buffer_size, "no node that answers knows it yet");
-        return buffer;
-    }
-    if (group->closing) {
-        snprintf(buffer, buffer_size, "it is being removed");
-        return buffer;
-    }
-    for (size_t i = 0; i < group->n_replicas; i++)
-        running += replica_runs(status, group->replicas[i]);
-    bool leads = admin_status_leader(status, shard, &leader) != NULL;
-    if (leads && running == group->n_replicas)
-        return NULL;
-    snprintf(buffer, buffer_size, "%zu of %zu replicas run, %s", running, group->n_replicas,
-             leads ? "one leads" : "none leads yet");
-    return buffer;
+    const struct cluster_map_group *group = admin_map_group(status->map, shard);
+    size_t running = 0;
+    if (group == NULL)
+        return admin_text("no node that answers knows it yet");
+    if (group->closing)
+        return admin_text("it is being removed");
+    for (size_t i = 0; i < group->replica_count; i++)
+        running += replica_runs(status, &group->replicas[i]);
+    bool leads = admin_status_is_led(status, shard);
+    if (leads && running == group->replica_count)
+        return admin_text("");
+    return admin_text("%zu of %u replicas run, %s", running, group->replica_count,
+                      leads ? "one leads" : "none leads yet");
 }
 
 /* ---- Adding ---- */
@@ -148,11 +141,11 @@ static int additions_place(const struct admin_status *status, struct additions *
 /* Chooses nodes for all new shards. Returns 0, or 1 after it has printed what is wrong. */
 static int additions_plan(const struct admin_status *status, struct additions *additions)
 {
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     if (additions->replica_count == 0) { /* As many replicas as the newest shard keeps. */
-        const Torc__Wire__Group *newest = map->groups[map->n_groups - 1];
-        for (size_t i = 0; i < newest->n_replicas; i++)
-            additions->replica_count += newest->replicas[i]->fate != CLUSTER_LEAVES;
+        const struct cluster_map_group *newest = &map->groups[map->group_count - 1];
+        for (size_t i = 0; i < newest->replica_count; i++)
+            additions->replica_count += newest->replicas[i].fate != CLUSTER_LEAVES;
     }
     if (additions->replica_count > ADMIN_SHARD_REPLICAS_MAX)
         additions->replica_count = ADMIN_SHARD_REPLICAS_MAX;
@@ -204,14 +197,14 @@ static bool is_made(const struct admin_target_options *where,
     static struct admin_status status;
     if (admin_look(where, &target, &status) != 0)
         return false;
-    const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
+    const struct cluster_map_group *group = admin_map_group(status.map, addition->id);
     bool own = group != NULL && group->added_by == addition->command;
     admin_status_free(&status);
     return own;
 }
 
 /* TORC_EXISTS: another command has taken the id, or this one in an earlier try. */
-static enum torc_status addition_send(const Torc__Wire__Map *map,
+static enum torc_status addition_send(const struct cluster_map *map,
                                       struct admin_shard_addition addition,
                                       char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
 {
@@ -228,21 +221,21 @@ static enum torc_status addition_send(const Torc__Wire__Map *map,
     return admin_place_repeated(map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text, ret_repeated);
 }
 
-static int additions_make(const struct admin_target_options *where, const Torc__Wire__Map *map,
+static int additions_make(const struct admin_target_options *where, const struct cluster_map *map,
                           const struct additions *additions)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_text text;
     for (uint32_t i = 0; i < additions->count; i++) {
         const struct admin_shard_addition *addition = &additions->items[i];
         bool repeated;
-        enum torc_status status = addition_send(map, *addition, text, &repeated);
+        enum torc_status status = addition_send(map, *addition, text.text, &repeated);
         if (status == TORC_OK || (status == TORC_EXISTS && repeated && is_made(where, addition)))
             continue;
         if (status == TORC_EXISTS || status == TORC_STALE)
-            snprintf(text, sizeof(text), "another command changed the shards meanwhile");
+            text = admin_text("another command changed the shards meanwhile");
         return admin_fail("shard %u was not added, %u others were: %s. `torc-admin shard list` "
                           "shows what is there",
-                          addition->id, i, text);
+                          addition->id, i, text.text);
     }
     return 0;
 }
@@ -252,23 +245,22 @@ static int wait_until_serving(const struct admin_target_options *where, uint32_t
 {
     static struct admin_target target;
     static struct admin_status status;
-    char line[ADMIN_SHARD_TEXT_SIZE];
     struct admin_wait wait = admin_wait_until(deadline_ms, WATCH_MS);
     for (;;) {
-        char lack[ADMIN_SHARD_TEXT_SIZE / 2];
         int code = admin_look(where, &target, &status);
         if (code != 0)
             return code;
-        bool ready = admin_shard_lack(&status, shard, lack, sizeof(lack)) == NULL;
+        struct admin_text lack = admin_shard_lack(&status, shard);
+        bool ready = lack.text[0] == '\0';
         admin_status_free(&status);
-        snprintf(line, sizeof(line), "shard %u: %s", shard, ready ? "serves" : lack);
-        admin_wait_say(&wait, "%s", line);
+        struct admin_text line = admin_text("shard %u: %s", shard, ready ? "serves" : lack.text);
+        admin_wait_say(&wait, "%s", line.text);
         if (ready)
             return 0;
         if (!admin_wait_next(&wait))
             return admin_fail("%s. The shard is added, and will serve by itself when nothing "
                               "prevents it; `torc-admin status` says what is wrong",
-                              line);
+                              line.text);
     }
 }
 
@@ -279,10 +271,8 @@ static json_t *additions_json(const struct additions *additions)
         json_t *nodes = json_array();
         for (uint32_t j = 0; j < additions->replica_count; j++)
             json_array_append_new(nodes, json_integer(additions->items[i].nodes[j]));
-        json_array_append_new(shards,
-                              json_pack("{s:I, s:o, s:s}", "shard",
-                                        (json_int_t)additions->items[i].id, "nodes", nodes,
-                                        "consensus", admin_consensus_name(additions->consensus)));
+        ADMIN_JSON_APPEND(shards, "shard", additions->items[i].id, "nodes", nodes, "consensus",
+                          admin_consensus_name(additions->consensus));
     }
     return shards;
 }
@@ -302,14 +292,14 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code != 0)
         return code;
     if (additions->consensus == 0)
-        additions->consensus = status.map->groups[0]->consensus;
+        additions->consensus = status.map->groups[0].consensus;
     code = admin_status_order_refuse(status.map);
     if (code == 0)
         code = additions_plan(&status, additions);
     if (code == 0) {
         additions_print(additions, admin_out());
-        admin_json_plan(json_pack("{s:o, s:b}", "added", additions_json(additions), "crowded",
-                                  additions->is_crowded));
+        admin_json_plan(
+            ADMIN_JSON("added", additions_json(additions), "crowded", additions->is_crowded));
         code = admin_agree("Add them?") ? 0 : 1;
     }
     if (code == 0)
@@ -321,8 +311,8 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code != 0)
         return code;
     if (admin_is_json)
-        admin_json_print(json_pack("{s:o, s:b}", "added", additions_json(additions), "serving",
-                                   !options->detach));
+        admin_json_print(ADMIN_JSON("added", additions_json(additions), "serving",
+                                    json_boolean(!options->detach)));
     else
         admin_print(
             stdout,
@@ -343,12 +333,11 @@ int admin_shard_add_main(int argc, char **argv)
         {"--count", ADMIN_OPTION_NUMBER, "N", "how many shards (1)", &count, 1, ADD_COUNT_MAX},
         {"--replicas", ADMIN_OPTION_NUMBER, "R", "replicas of each (as the newest shard has)",
          &replicas, 1, ADMIN_SHARD_REPLICAS_MAX},
-        {"--consensus", ADMIN_OPTION_TEXT, "NAME", "paxos or raft, for ever (as `init` chose)",
-         &consensus, 0, 0},
-        {"--force", ADMIN_OPTION_FLAG, NULL,
-         "even if too few hosts or zones are up to keep replicas apart", &force, 0, 0},
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
-         0, 0},
+        ADMIN_TEXT_OPTION("--consensus", "NAME", "paxos or raft, for ever (as `init` chose)",
+                          &consensus),
+        ADMIN_FLAG_OPTION("--force", "even if too few hosts or zones are up to keep replicas apart",
+                          &force),
+        ADMIN_FLAG_OPTION("--detach", "do not wait until they serve", &add_options.detach),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait for that (60s)", &add_options.timeout_ms, 1, BASE_HOUR_MS},
     };
@@ -374,9 +363,7 @@ int admin_shard_add_main(int argc, char **argv)
         "  torc-admin shard add --consensus raft\n"
         "  torc-admin shard add --nodes tcp://10.0.0.1:7380 --replicas 5 --detach\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     additions = (struct additions){

@@ -10,26 +10,24 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "admin/change/shards/shard_nodes.h"
-
-enum { ADMIN_SHARD_TEXT_SIZE = 1024 };
+#include "ring/cluster/map.h"
 
 /* Numbers of vnodes that the map gives a shard now, and as their target. */
 struct admin_shard_vnodes {
     uint32_t owned, wanted;
 };
-struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint32_t shard);
+struct admin_shard_vnodes admin_shard_vnodes_of(const struct cluster_map *map, uint32_t shard);
 
-/* Returns what keeps a shard from serving: a replica does not run, or none leads. The text is in
- * `buffer`. Returns NULL if the shard serves and all its replicas run. */
-const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
-                             size_t buffer_size);
+/* Returns what keeps a shard from serving: a replica does not run, or none leads. The text is
+ * empty if the shard serves and all its replicas run. */
+struct admin_text admin_shard_lack(const struct admin_status *status, uint32_t shard);
 
-/* Returns why the map keeps a shard from being removed, with a remedy, or NULL. The text is in `buffer`. Afterwards the
+/* Returns why the map keeps a shard from being removed, with a remedy, or the empty text. Afterwards the
  * shard itself decides when it can go. */
-const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
-                               size_t buffer_size);
+struct admin_text admin_shard_needed(const struct admin_status *status, uint32_t shard);
 
 /* The main functions of the commands. */
 int admin_shard_list_main(int argc, char **argv);

@@ -1,8 +1,7 @@
 #include "admin/change/shards/shard_nodes.h"
 
-#include <stdio.h>
-
 #include "admin/client/facts.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 
 static const char *obstacle_of(const struct admin_status *status, uint32_t id)
@@ -18,28 +17,20 @@ static const char *obstacle_of(const struct admin_status *status, uint32_t id)
 
 void admin_shard_nodes_read(const struct admin_status *status, struct admin_shard_nodes *ret_nodes)
 {
-    const Torc__Wire__Map *map = status->map;
-    ret_nodes->count = 0;
+    const struct cluster_map *map = status->map;
+    ret_nodes->count = map->node_count;
     ret_nodes->shard_bytes = 0;
     ret_nodes->roomless = 0;
-    for (size_t i = 0; i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++) {
-        struct admin_shard_node node = {.id = map->nodes[i]->id,
-                                        .obstacle = obstacle_of(status, map->nodes[i]->id)};
-        if (map->nodes[i]->state != CLUSTER_NODE_ACTIVE)
-            node.obstacle = map->nodes[i]->lost ? "was left out by a recovery" : "is drained";
-        for (size_t g = 0; g < map->n_groups; g++) {
-            for (size_t r = 0; r < map->groups[g]->n_replicas; r++)
-                node.replica_count += map->groups[g]->replicas[r]->node == node.id;
-        }
-        ret_nodes->items[ret_nodes->count++] = node;
-        struct cluster_map_node *place = &ret_nodes->places[i];
-        place->state = (enum cluster_node_state)map->nodes[i]->state;
-        snprintf(place->host, sizeof(place->host), "%s", map->nodes[i]->host);
-        snprintf(place->zone, sizeof(place->zone), "%s", map->nodes[i]->zone);
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        const struct cluster_map_node *node = &map->nodes[i];
+        ret_nodes->items[i] = (struct admin_shard_node){
+            .id = node->id,
+            .replica_count = admin_map_replicas_on(map, node->id),
+            .obstacle = node->state == CLUSTER_NODE_ACTIVE ? obstacle_of(status, node->id)
+                        : node->lost                       ? "was left out by a recovery"
+                                                           : "is drained"};
     }
-    ret_nodes->map =
-        (struct cluster_map){.nodes = ret_nodes->places, .node_count = (uint32_t)ret_nodes->count};
-    cluster_spread_init(&ret_nodes->rule, &ret_nodes->map);
+    cluster_spread_init(&ret_nodes->rule, map);
 }
 
 void admin_shard_nodes_mind_room(const struct admin_status *status, uint32_t added_count,

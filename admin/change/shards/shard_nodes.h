@@ -20,13 +20,11 @@ struct admin_shard_node {
     const char *obstacle; /* Why the node takes no new replica, for people, or NULL. */
 };
 
-struct admin_shard_nodes { /* It points into itself. */
+struct admin_shard_nodes { /* It borrows the status' map. */
     struct admin_shard_node items[ADMIN_TARGET_NODES_MAX];
     size_t count;
     struct cluster_spread rule;
-    /* The rule reads only the states and labels of the nodes, so this map has nothing else. */
-    struct cluster_map map;
-    struct cluster_map_node places[ADMIN_TARGET_NODES_MAX];
+
     struct cluster_disks disks;
     uint64_t shard_bytes; /* The share of a new shard. 0: room does not count. */
     uint32_t roomless;    /* A node that was chosen although it lacks that room, or 0. */

@@ -35,9 +35,9 @@ const char *admin_admission_add_key(struct admin_admission *plan, const struct n
     struct access_key *added = &plan->keys[at];
     added->role = role;
     memcpy(added->key, key->bytes, ACCESS_KEY_SIZE);
-    (void)snprintf(added->name, sizeof(added->name), "%s", access_role_name(role));
+    ADMIN_STORE(added->name, "%s", access_role_name(role));
     for (unsigned i = 2; access_record_find_key_name(plan->record, added->name) != NULL; i++)
-        (void)snprintf(added->name, sizeof(added->name), "%s-%u", access_role_name(role), i);
+        ADMIN_STORE(added->name, "%s-%u", access_role_name(role), i);
     plan->key_messages[at] = access_key_message(added);
     plan->key_list[at] = &plan->key_messages[at];
     return added->name;
@@ -56,7 +56,7 @@ bool admin_admission_has_named(const struct access_key *key)
 int admin_admission_set_password(struct admin_admission *plan, const char *password)
 {
     char rule[ADMIN_PASSWORD_SIZE + 1];
-    (void)snprintf(rule, sizeof(rule), ">%s", password);
+    ADMIN_STORE(rule, ">%s", password);
     const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
     const struct access_user *stored = access_record_find_user(plan->record, name);
     const struct base_bytes rules[] = {base_bytes_text("on"), base_bytes_text("resetpass"),
@@ -85,9 +85,9 @@ static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR
     if (flaw == NULL && file.size >= ADMIN_PASSWORD_SIZE - 1)
         flaw = "it is too long for a password";
     if (flaw == NULL)
-        (void)snprintf(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", (int)file.size, file.bytes);
+        admin_store(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", (int)file.size, file.bytes);
     else
-        (void)snprintf(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
+        admin_store(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
     ret_password[strcspn(ret_password, "\n")] = '\0';
     explicit_bzero(&file, sizeof(file));
     return flaw == NULL ? TORC_OK : TORC_INVALID;

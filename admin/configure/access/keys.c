@@ -1,6 +1,7 @@
 /* The commands `access add` and `access revoke`. */
 #include <string.h>
 
+#include "admin/client/map.h"
 #include "admin/configure/access/commands.h"
 #include "admin/configure/access/harm.h"
 #include "admin/configure/access/record.h"
@@ -20,7 +21,7 @@ _Static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys o
 
 struct job {
     struct admin_target_options where;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct access_record record;
     struct access_key key;
     uint64_t version; /* A record of this version has the change. */
@@ -44,7 +45,7 @@ static int job_open(struct job *job)
 static void job_close(struct job *job)
 {
     access_record_fini(&job->record);
-    torc__wire__map__free_unpacked(job->map, NULL);
+    admin_map_free(job->map);
 }
 
 /* Waits for the nodes, and prints the result. `meanwhile` says what an unconfirmed node does. Returns
@@ -72,10 +73,9 @@ static bool report(const struct job *job, const char *done, const char *meanwhil
         admin_print(out, "%s `torc-admin access list` shows which nodes have confirmed.\n",
                     meanwhile);
     if (admin_is_json)
-        admin_json_print(json_pack("{s:s, s:s, s:s, s:I, s:O}", "name", job->key.name, "role",
-                                   access_role_name(job->key.role), "public_key",
-                                   net_key_text(&half, text), "version", (json_int_t)job->version,
-                                   "unconfirmed_nodes", unconfirmed));
+        admin_json_print(ADMIN_JSON("name", job->key.name, "role", access_role_name(job->key.role),
+                                    "public_key", net_key_text(&half, text), "version",
+                                    job->version, "unconfirmed_nodes", json_incref(unconfirmed)));
     json_decref(unconfirmed);
     admin_access_survey_fini(&survey);
     return all;
@@ -83,8 +83,7 @@ static bool report(const struct job *job, const char *done, const char *meanwhil
 
 static void plan_note(const struct access_key *key)
 {
-    admin_json_plan(
-        json_pack("{s:s, s:s}", "name", key->name, "role", access_role_name(key->role)));
+    admin_json_plan(ADMIN_JSON("name", key->name, "role", access_role_name(key->role)));
 }
 
 /* ---- add ---- */
@@ -168,11 +167,10 @@ int admin_access_add_main(int argc, char **argv)
     struct job job = {0};
     struct add_line line = {0};
     const struct admin_option options[] = {
-        {"--role", ADMIN_OPTION_TEXT, "ROLE", ACCESS_ROLE_NAMES, &line.role, 0, 0},
-        {"--file", ADMIN_OPTION_TEXT, "FILE",
-         "the file of the key to add; made if it does not exist", &line.file, 0, 0},
-        {"--public-key", ADMIN_OPTION_TEXT, "DIGITS", "instead: its public half", &line.public_key,
-         0, 0},
+        ADMIN_TEXT_OPTION("--role", "ROLE", ACCESS_ROLE_NAMES, &line.role),
+        ADMIN_TEXT_OPTION("--file", "FILE", "the file of the key to add; made if it does not exist",
+                          &line.file),
+        ADMIN_TEXT_OPTION("--public-key", "DIGITS", "instead: its public half", &line.public_key),
         ADMIN_TARGET_OPTIONS(job.where),
     };
     static const struct admin_usage usage = {
@@ -192,11 +190,9 @@ int admin_access_add_main(int argc, char **argv)
         "  2  the command line or the file is wrong, and nothing was done\n"
         "\n" RESULT_FIELDS,
         "  torc-admin access add reports --role reader --file reports.key\n", 1, 1};
-    size_t count;
     bool needs_file = false;
     char text[ADMIN_PLACE_TEXT_SIZE];
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0 || (code = add_line_check(&line, argv[1], &job, &needs_file)) != 0)
         return code;
     code = job_open(&job);
@@ -284,9 +280,7 @@ int admin_access_revoke_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(job.where),
     };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = job_open(&job);

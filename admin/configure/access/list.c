@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/table.h"
 #include "admin/cli/wait.h"
+#include "admin/client/map.h"
 #include "admin/configure/access/commands.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/json.h"
@@ -40,7 +42,7 @@ static size_t caller_count(const struct admin_access_node *node)
 
 static void print_node(const struct admin_access_node *node, uint64_t version)
 {
-    char text[NET_KEY_TEXT_SIZE], silence[ADMIN_NUMBER_SIZE];
+    char text[NET_KEY_TEXT_SIZE];
     printf("node %u at %s", node->id, node->address);
     if (node->reply != NULL)
         printf(" %s, and", node->reply->checks_keys ? "checks keys"
@@ -55,27 +57,23 @@ static void print_node(const struct admin_access_node *node, uint64_t version)
         printf("  a caller from %s has %s%s (last heard %s ago)\n",
                caller->address[0] == '\0' ? "an unknown address" : caller->address,
                key == NULL ? "no key" : "a key that is not in this list: ", key == NULL ? "" : key,
-               admin_duration(caller->silent_ms, silence));
+               admin_duration(caller->silent_ms).text);
     }
 }
 
 static void print_listing(const struct listing *listing)
 {
     char text[NET_KEY_TEXT_SIZE];
-    int width = (int)strlen("name");
-    for (uint32_t i = 0; i < listing->record.key_count; i++) {
-        int size = (int)strlen(listing->by_name[i].name);
-        width = size > width ? size : width;
-    }
+    struct admin_table table = admin_table("name\trole\tpublic key");
     if (listing->record.key_count == 0)
         puts("The cluster has no access keys.");
-    else
-        printf("%-*s  role    public key\n", width, "name");
+
     for (uint32_t i = 0; i < listing->record.key_count; i++) {
         const struct access_key *key = &listing->by_name[i];
-        printf("%-*s  %-6s  %s\n", width, key->name, access_role_name(key->role),
-               key_text(key->key, text));
+        admin_table_row(&table, "%s\t%s\t%s", key->name, access_role_name(key->role),
+                        key_text(key->key, text));
     }
+    admin_table_print(&table, stdout);
     putchar('\n');
     for (size_t i = 0; i < listing->survey.count; i++)
         print_node(&listing->survey.nodes[i], listing->record.version);
@@ -86,11 +84,11 @@ static void print_listing(const struct listing *listing)
 static json_t *node_json(const struct admin_access_node *node, uint64_t version)
 {
     const Torc__Wire__AccessReply *reply = node->reply;
-    return json_pack("{s:I, s:s, s:b, s:b, s:o, s:o}", "node", (json_int_t)node->id, "address",
-                     node->address, "answers", reply != NULL, "confirmed",
-                     admin_access_has_confirmed(node, version), "has_key",
-                     reply == NULL ? json_null() : json_boolean(reply->has_key), "checks_keys",
-                     reply == NULL ? json_null() : json_boolean(reply->checks_keys));
+    return ADMIN_JSON("node", node->id, "address", node->address, "answers",
+                      json_boolean(reply != NULL), "confirmed",
+                      admin_access_has_confirmed(node, version), "has_key",
+                      reply == NULL ? json_null() : json_boolean(reply->has_key), "checks_keys",
+                      reply == NULL ? json_null() : json_boolean(reply->checks_keys));
 }
 
 static json_t *listing_json(const struct listing *listing)
@@ -99,24 +97,21 @@ static json_t *listing_json(const struct listing *listing)
     json_t *keys = json_array(), *nodes = json_array(), *callers = json_array();
     for (uint32_t i = 0; i < listing->record.key_count; i++) {
         const struct access_key *key = &listing->by_name[i];
-        json_array_append_new(keys, json_pack("{s:s, s:s, s:s}", "name", key->name, "role",
-                                              access_role_name(key->role), "public_key",
-                                              key_text(key->key, text)));
+        ADMIN_JSON_APPEND(keys, "name", key->name, "role", access_role_name(key->role),
+                          "public_key", key_text(key->key, text));
     }
     for (size_t n = 0; n < listing->survey.count; n++) {
         const struct admin_access_node *node = &listing->survey.nodes[n];
         json_array_append_new(nodes, node_json(node, listing->record.version));
         for (size_t i = 0; i < caller_count(node); i++) {
             const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
-            json_array_append_new(
-                callers,
-                json_pack("{s:I, s:o, s:s?, s:I}", "node", (json_int_t)node->id, "address",
-                          admin_json_escaped(base_bytes_text(caller->address)), "public_key",
-                          caller_key(caller, text), "silent_ms", (json_int_t)caller->silent_ms));
+            ADMIN_JSON_APPEND(callers, "node", node->id, "address",
+                              admin_json_escaped(base_bytes_text(caller->address)), "public_key",
+                              caller_key(caller, text), "silent_ms", caller->silent_ms);
         }
     }
-    return json_pack("{s:I, s:o, s:o, s:o}", "version", (json_int_t)listing->record.version, "keys",
-                     keys, "nodes", nodes, "callers_without_key", callers);
+    return ADMIN_JSON("version", listing->record.version, "keys", keys, "nodes", nodes,
+                      "callers_without_key", callers);
 }
 
 /* ---- The command ---- */
@@ -127,7 +122,7 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* A node notices that a caller has ended only when it is asked for the callers. So it is asked twice. */
-static void survey_callers(const Torc__Wire__Map *map, struct admin_access_survey *survey)
+static void survey_callers(const struct cluster_map *map, struct admin_access_survey *survey)
 {
     size_t count = 0;
     admin_access_survey(map, true, survey);
@@ -140,7 +135,7 @@ static void survey_callers(const Torc__Wire__Map *map, struct admin_access_surve
     admin_access_survey(map, true, survey);
 }
 
-static int list(const Torc__Wire__Map *map, bool json, struct listing *listing)
+static int list(const struct cluster_map *map, bool json, struct listing *listing)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     if (admin_access_read(map, &listing->record, text) != TORC_OK)
@@ -184,7 +179,7 @@ int admin_access_list_main(int argc, char **argv)
     static struct admin_target target;
     static struct listing listing;
     struct admin_command_line line;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
     if (code >= 0 || (code = admin_target_find(&line.where, &target)) != 0 ||
         (code = admin_target_map(&target, &map)) != 0)
@@ -193,6 +188,6 @@ int admin_access_list_main(int argc, char **argv)
     code = list(map, line.json, &listing);
     admin_access_survey_fini(&listing.survey);
     access_record_fini(&listing.record);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     return code;
 }

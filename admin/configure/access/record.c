@@ -1,22 +1,11 @@
 #include "admin/configure/access/record.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "admin/cli/wait.h"
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
 
 enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
-
-static struct wire_id cluster_of(const Torc__Wire__Map *map)
-{
-    struct wire_id cluster = {{0}};
-    if (map->cluster.len == WIRE_ID_SIZE)
-        memcpy(cluster.bytes, map->cluster.data, WIRE_ID_SIZE);
-    return cluster;
-}
 
 static bool ask(struct admin_caller *caller, const struct admin_access_node *node,
                 const Torc__Wire__AccessRequest *request, struct wire_envelope *ret_answer)
@@ -47,23 +36,22 @@ static void survey_node(struct admin_caller *caller, size_t index, void *context
         node->reply = torc__wire__access_reply__unpack(NULL, answer.body.size, answer.body.data);
 }
 
-static void survey_with(const Torc__Wire__Map *map, const Torc__Wire__AccessRequest *request,
+static void survey_with(const struct cluster_map *map, const Torc__Wire__AccessRequest *request,
                         struct admin_access_survey *ret_survey)
 {
     struct survey_job job = {.survey = ret_survey, .request = *request};
     job.request.known_version = UINT64_MAX;
     ret_survey->count = 0;
-    for (size_t i = 0; i < map->n_nodes && i < CLUSTER_MAP_NODES_MAX; i++) {
-        const Torc__Wire__Node *node = map->nodes[i];
-        if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) != 0)
+    for (size_t i = 0; i < map->node_count; i++) {
+        const struct cluster_map_node *node = &map->nodes[i];
+        if (cluster_node_has_address(node))
             ret_survey->nodes[ret_survey->count++] =
                 (struct admin_access_node){.id = node->id, .address = node->address};
     }
-    const struct wire_id cluster = cluster_of(map);
-    admin_ask_each(&cluster, ret_survey->count, survey_node, &job);
+    admin_ask_each(&map->cluster, ret_survey->count, survey_node, &job);
 }
 
-void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
+void admin_access_survey(const struct cluster_map *map, bool wants_callers,
                          struct admin_access_survey *ret_survey)
 {
     Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
@@ -92,7 +80,7 @@ const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t
                                           : "obeys the change, but has not stored it (see its log)";
 }
 
-bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
+bool admin_access_await(const struct cluster_map *map, uint64_t version,
                         struct admin_access_survey *ret_survey)
 {
     struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);
@@ -112,7 +100,8 @@ bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
 /* ---- The record ---- */
 
 /* Fetches the record of the node with the newest one, if that is newer than `record`. */
-static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct access_record *record)
+static void fetch_newest(const struct cluster_map *map, bool wants_keys,
+                         struct access_record *record)
 {
     struct admin_access_survey survey;
     const struct admin_access_node *newest = NULL;
@@ -126,8 +115,7 @@ static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct acc
             reply->version > (newest == NULL ? record->version : newest->reply->version))
             newest = &survey.nodes[i];
     }
-    const struct wire_id cluster = cluster_of(map);
-    struct admin_caller *caller = admin_caller_new(&cluster);
+    struct admin_caller *caller = admin_caller_new(&map->cluster);
     struct wire_envelope answer;
     if (newest != NULL && ask(caller, newest, &request, &answer) && answer.payload.size > 0) {
         enum torc_status status = access_record_decode(answer.payload, record);
@@ -137,7 +125,7 @@ static void fetch_newest(const Torc__Wire__Map *map, bool wants_keys, struct acc
     admin_access_survey_fini(&survey);
 }
 
-static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
+static enum torc_status record_read(const struct cluster_map *map, bool wants_keys,
                                     struct access_record *record,
                                     char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
@@ -145,22 +133,23 @@ static enum torc_status record_read(const Torc__Wire__Map *map, bool wants_keys,
     for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
          fetch_newest(map, wants_keys, record)) {
         if (!admin_wait_next(&wait)) {
-            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                     "no node that answers has the newest access keys and users; `torc-admin "
-                     "status` says which nodes are missing");
+            admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                        "no node that answers has the newest access keys and users; `torc-admin "
+                        "status` says which nodes are missing");
             return TORC_TIMEOUT;
         }
     }
     return TORC_OK;
 }
 
-enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
+enum torc_status admin_access_read(const struct cluster_map *map, struct access_record *record,
                                    char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     return record_read(map, true /* wants_keys */, record, ret_text);
 }
 
-enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct access_record *record,
+enum torc_status admin_access_read_users(const struct cluster_map *map,
+                                         struct access_record *record,
                                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     return record_read(map, false /* wants_keys */, record, ret_text);
@@ -168,7 +157,7 @@ enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct acce
 
 /* The change is applied to the tool's copy too. That gives a lower bound of the new version even if the
  * leader dies before any node has told the tool of it. */
-static uint64_t version_after(const Torc__Wire__Map *map, struct access_record *record,
+static uint64_t version_after(const struct cluster_map *map, struct access_record *record,
                               const Torc__Wire__ChangeAccess *change)
 {
     const char *text;
@@ -178,7 +167,8 @@ static uint64_t version_after(const Torc__Wire__Map *map, struct access_record *
     return record->version;
 }
 
-enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__ChangeAccess *change,
+enum torc_status admin_access_change(const struct cluster_map *map,
+                                     Torc__Wire__ChangeAccess *change,
                                      char ret_text[ADMIN_PLACE_TEXT_SIZE], uint64_t *ret_version)
 {
     uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
@@ -201,7 +191,7 @@ enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__Cha
     return status;
 }
 
-enum torc_status admin_access_add_key(const Torc__Wire__Map *map, const struct access_key *key,
+enum torc_status admin_access_add_key(const struct cluster_map *map, const struct access_key *key,
                                       char ret_text[ADMIN_PLACE_TEXT_SIZE], uint64_t *ret_version)
 {
     Torc__Wire__AccessKey message = access_key_message(key), *list = &message;

@@ -21,7 +21,7 @@ struct admin_access_survey { /* The answers of all nodes that have an address. *
 };
 
 /* `wants_callers` is as in AccessRequest. */
-void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
+void admin_access_survey(const struct cluster_map *map, bool wants_callers,
                          struct admin_access_survey *ret_survey);
 void admin_access_survey_fini(struct admin_access_survey *survey);
 /* Whether the node has this version or a newer one in its file. */
@@ -30,15 +30,16 @@ bool admin_access_has_confirmed(const struct admin_access_node *node, uint64_t v
 const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t version);
 /* Surveys the nodes until all that answer have confirmed the version, for a few seconds at most. Returns
  * whether all nodes have. */
-bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,
+bool admin_access_await(const struct cluster_map *map, uint64_t version,
                         struct admin_access_survey *ret_survey);
 
 /* Replaces `record` by the newest that a node has. If the map names none, the record stays as it is.
  * TORC_TIMEOUT: no node that answers has the map's version. */
-enum torc_status admin_access_read(const Torc__Wire__Map *map, struct access_record *record,
+enum torc_status admin_access_read(const struct cluster_map *map, struct access_record *record,
                                    char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 /* The same without the access keys, so the role `backup` is enough. */
-enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct access_record *record,
+enum torc_status admin_access_read_users(const struct cluster_map *map,
+                                         struct access_record *record,
                                          char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
 
 /*
@@ -47,11 +48,12 @@ enum torc_status admin_access_read_users(const Torc__Wire__Map *map, struct acce
  * admin_place instead. A record of *ret_version or newer has the change. Statuses as for admin_place and
  * access_change_apply.
  */
-enum torc_status admin_access_change(const Torc__Wire__Map *map, Torc__Wire__ChangeAccess *change,
+enum torc_status admin_access_change(const struct cluster_map *map,
+                                     Torc__Wire__ChangeAccess *change,
                                      char ret_text[ADMIN_PLACE_TEXT_SIZE],
                                      uint64_t *ret_version) TORC_MUST_CHECK;
 /* The same for one key. TORC_OK also if the record has it already, with this name and role. */
-enum torc_status admin_access_add_key(const Torc__Wire__Map *map, const struct access_key *key,
+enum torc_status admin_access_add_key(const struct cluster_map *map, const struct access_key *key,
                                       char ret_text[ADMIN_PLACE_TEXT_SIZE],
                                       uint64_t *ret_version) TORC_MUST_CHECK;
 

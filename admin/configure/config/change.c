@@ -83,10 +83,9 @@ static void print_plan(struct run *run)
         print_value(run->out, edit, after);
         fprintf(run->out, ", applies %s\n",
                 strncmp(applies, "at ", 3) == 0 ? applies : "as the process decides");
-        json_array_append_new(
-            run->changes, json_pack("{s:s, s:s, s:s?, s:s?, s:s}", "name", edit->setting.name,
-                                    "for", admin_config_all(edit->program), "before",
-                                    stored_value(run, edit), "after", after, "applies", applies));
+        ADMIN_JSON_APPEND(run->changes, "name", edit->setting.name, "for",
+                          admin_config_all(edit->program), "before", stored_value(run, edit),
+                          "after", after, "applies", applies);
         struct admin_config_risk risk = admin_config_risk_of(&run->plan, edit, &run->processes);
         if (risk.harm != ADMIN_CONFIG_SAFE)
             admin_harm(kind_of(edit, risk.harm), "With this value of %s, %s.", edit->setting.name,
@@ -116,10 +115,7 @@ static enum torc_status send_plan(struct run *run, char ret_text[ADMIN_PLACE_TEX
         else
             routers[change.n_routers++] = &edits[i];
     }
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_CONFIG;
-    place.set_config = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_CONFIG, set_config, &change);
     return admin_place(run->view.status.map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
 }
 
@@ -128,7 +124,7 @@ static int try_plan(struct run *run)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     if (run->view.status.map == NULL)
-        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+        return admin_fail(ADMIN_NO_MORE_ANSWERS);
     look(run);
     int code = admin_config_plan_check(&run->plan, &run->view.map.config);
     if (code != 0)
@@ -251,13 +247,12 @@ static int read_assignments(struct run *run, unsigned programs, char **words, si
         return admin_config_plan_set(&run->plan, programs, words[0], words[1]);
     int code = 0;
     for (size_t i = 0; code == 0 && i < count; i++) {
-        char name[2 * CLUSTER_CONFIG_NAME_SIZE];
         const char *equals = strchr(words[i], '=');
         if (equals == NULL)
             return admin_refuse("'%s' has no value; write NAME=VALUE, such as log.level=debug",
                                 words[i]);
-        snprintf(name, sizeof(name), "%.*s", (int)(equals - words[i]), words[i]);
-        code = admin_config_plan_set(&run->plan, programs, name, equals + 1);
+        struct admin_text name = admin_text("%.*s", (int)(equals - words[i]), words[i]);
+        code = admin_config_plan_set(&run->plan, programs, name.text, equals + 1);
     }
     return code;
 }
@@ -273,8 +268,7 @@ static int run_command(const struct admin_usage *usage, bool unsets, int argc, c
     };
     size_t count;
     unsigned programs = 0;
-    int code = admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     code = admin_config_programs_read(whom, &programs);
@@ -290,9 +284,9 @@ static int run_command(const struct admin_usage *usage, bool unsets, int argc, c
     if (code == 0)
         code = store(&run);
     if (admin_is_json && (code == 0 || json_array_size(run.changes) > 0))
-        admin_json_print(json_pack("{s:O, s:b, s:o, s:o}", "changes", run.changes, "dry_run",
-                                   admin_is_dry_run, "config", admin_config_json(&run.view.status),
-                                   "error", admin_json_error(code)));
+        admin_json_print(ADMIN_JSON("changes", json_incref(run.changes), "dry_run",
+                                    admin_is_dry_run, "config", admin_config_json(&run.view.status),
+                                    "error", admin_json_error(code)));
     json_decref(run.changes);
     admin_config_processes_free(&run.processes);
     admin_view_close(&run.view);

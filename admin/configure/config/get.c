@@ -3,6 +3,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/client/view.h"
 #include "admin/configure/config/catalog.h"
 #include "admin/configure/config/commands.h"
@@ -24,11 +25,10 @@ static void add_row(json_t *rows, const struct cluster_config *stored, enum clus
                     const char *name)
 {
     const struct base_settings_item *item = admin_config_item(program, name);
-    json_array_append_new(rows, json_pack("{s:s, s:s, s:s?, s:s?, s:s}", "name", name, "for",
-                                          admin_config_all(program), "stored",
-                                          cluster_config_get(&stored->lists[program], name),
-                                          "default", item != NULL ? item->preset : NULL, "applies",
-                                          admin_config_applies(program, name)));
+    ADMIN_JSON_APPEND(rows, "name", name, "for", admin_config_all(program), "stored",
+                      cluster_config_get(&stored->lists[program], name), "default",
+                      item != NULL ? item->preset : NULL, "applies",
+                      admin_config_applies(program, name));
 }
 
 static int add_named(json_t *rows, const struct cluster_config *stored, unsigned programs,
@@ -76,20 +76,21 @@ static int add_rows(json_t *rows, const struct cluster_config *stored,
 
 static const char *cell(const json_t *row, const char *field)
 {
-    const char *text = json_string_value(json_object_get(row, field));
+    const char *text = admin_json_get_text(row, field);
     return text == NULL || text[0] == '\0' ? "-" : text;
 }
 
 static void print_table(const json_t *rows)
 {
-    printf("%-24s %-8s %-10s %-10s %s\n", "SETTING", "FOR", "STORED", "DEFAULT", "APPLIES");
+    struct admin_table table = admin_table("SETTING\tFOR\tSTORED\tDEFAULT\tAPPLIES");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *applies = cell(row, "applies");
-        printf("%-24s %-8s %-10s %-10s %s\n", cell(row, "name"), cell(row, "for"),
-               cell(row, "stored"), cell(row, "default"),
-               strcmp(applies, "no") == 0 ? "only from a file or --set" : applies);
+        admin_table_row(&table, "%s\t%s\t%s\t%s\t%s", cell(row, "name"), cell(row, "for"),
+                        cell(row, "stored"), cell(row, "default"),
+                        strcmp(applies, "no") == 0 ? "only from a file or --set" : applies);
     }
+    admin_table_print(&table, stdout);
 }
 
 static void print_process(const struct admin_config_process *process, const char *name)
@@ -155,10 +156,10 @@ int admin_config_get_main(int argc, char **argv)
     const char *whom = NULL;
     bool json = false;
     const struct admin_option options[] = {
-        {"--all", ADMIN_OPTION_FLAG, NULL, "every setting that can be stored", &question.all, 0, 0},
+        ADMIN_FLAG_OPTION("--all", "every setting that can be stored", &question.all),
         ADMIN_CONFIG_FOR_OPTION(whom),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     static const struct admin_usage usage = {
         "torc-admin config get [NAME...] [OPTIONS]",
@@ -176,8 +177,7 @@ int admin_config_get_main(int argc, char **argv)
         "  torc-admin config get\n"
         "  torc-admin config get log.level metrics\n",
         0, NAMES_MAX};
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &question.name_count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &question.name_count);
     if (code >= 0)
         return code;
     code = admin_config_programs_read(whom, &question.programs);

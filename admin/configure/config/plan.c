@@ -34,8 +34,8 @@ static int add_edit(struct admin_config_plan *plan, enum cluster_program program
     TORC_ASSERT(plan->count < ADMIN_CONFIG_EDITS_MAX);
     struct admin_config_edit *edit = &plan->edits[plan->count++];
     *edit = (struct admin_config_edit){.program = program, .unsets = value == NULL};
-    snprintf(edit->setting.name, sizeof(edit->setting.name), "%s", name);
-    snprintf(edit->setting.value, sizeof(edit->setting.value), "%s", value == NULL ? "" : value);
+    ADMIN_STORE(edit->setting.name, "%s", name);
+    ADMIN_STORE(edit->setting.value, "%s", value == NULL ? "" : value);
     return 0;
 }
 

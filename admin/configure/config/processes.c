@@ -2,9 +2,9 @@
 
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/routers.h"
 #include "lib/base/units.h"
-#include "ring/cluster/config_codec.h"
 
 /* Empty texts of a message are constants, and this writes to none of them. */
 static void make_printable(char *text)
@@ -38,13 +38,13 @@ static struct admin_config_process *add(struct admin_config_processes *processes
 
 static void add_nodes(const struct admin_status *status, struct admin_config_processes *processes)
 {
-    for (size_t n = 0; status->map != NULL && n < status->map->n_nodes; n++) {
+    for (size_t n = 0; status->map != NULL && n < status->map->node_count; n++) {
         for (size_t i = 0; i < status->count; i++) {
             const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-            if (reply == NULL || reply->node != status->map->nodes[n]->id || !reply->initialised)
+            if (reply == NULL || reply->node != status->map->nodes[n].id || !reply->initialised)
                 continue;
             struct admin_config_process *process = add(processes, CLUSTER_FOR_NODES, reply->config);
-            snprintf(process->name, sizeof(process->name), "%u", reply->node);
+            ADMIN_STORE(process->name, "%u", reply->node);
             process->node = reply->node;
             process->disk_free_bytes = reply->disk_free_bytes;
             break;
@@ -62,8 +62,7 @@ static void add_routers(const struct admin_status *status, struct admin_config_p
         if (router->state != WIRE_ROUTER_SERVING)
             continue;
         struct admin_config_process *process = add(processes, CLUSTER_FOR_ROUTERS, report->config);
-        snprintf(process->name, sizeof(process->name), "%.40s at %.140s", report->id,
-                 router->address);
+        ADMIN_STORE(process->name, "%.40s at %.140s", report->id, router->address);
         process->clients = report->clients;
     }
     admin_routers_free(&routers);
@@ -74,8 +73,7 @@ void admin_config_processes_find(const struct admin_status *status,
 {
     *ret_processes = (struct admin_config_processes){0};
     if (status->map != NULL)
-        (void)cluster_config_read(status->map->config, &ret_processes->stored,
-                                  base_allocator_system());
+        cluster_config_copy(&ret_processes->stored, &status->map->config, base_allocator_system());
     add_nodes(status, ret_processes);
     add_routers(status, ret_processes);
 }

@@ -1,9 +1,9 @@
 #include "admin/configure/config/risk.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "admin/configure/config/catalog.h"
 #include "lib/base/units.h"
 #include "shard/driver/config.h"
@@ -81,10 +81,7 @@ add_risk(struct judgement *judgement, enum admin_config_harm harm, const char *f
 {
     if (harm < judgement->risk.harm)
         return;
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(judgement->risk.text, sizeof(judgement->risk.text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(judgement->risk.text, format);
     judgement->risk.harm = harm;
 }
 

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/configure/config/processes.h"
 
-enum { NAMED_MAX = 3, WHO_SIZE = 256 };
+enum { NAMED_MAX = 3 };
 
 /* The kinds of notes about a setting of a process, the most urgent first. */
 enum finding { REFUSED, PENDING, OVERRIDDEN, DIFFERS, FINDING_COUNT, NOTHING = FINDING_COUNT };
@@ -68,20 +68,20 @@ static void subject_add(struct subject *subject, const struct admin_config_proce
     subject->count++;
 }
 
-/* Writes "node 1", "nodes 1, 2 and 3", or "nodes 1, 2, 3 and 9 more". */
-static const char *subject_text(const struct subject *subject, char text[WHO_SIZE])
+/* Returns "node 1", "nodes 1, 2 and 3", or "nodes 1, 2, 3 and 9 more". */
+static struct admin_text subject_text(const struct subject *subject)
 {
-    snprintf(text, WHO_SIZE, "%s",
-             subject->count == 1 ? admin_config_one(subject->program)
-                                 : admin_config_all(subject->program));
+    struct admin_text text =
+        admin_text("%s", subject->count == 1 ? admin_config_one(subject->program)
+                                             : admin_config_all(subject->program));
     for (size_t i = 0; i < subject->count && i < NAMED_MAX; i++)
-        admin_text_add(text, WHO_SIZE, "%s%s",
+        admin_text_add(&text, "%s%s",
                        i == 0                    ? " "
                        : i + 1 == subject->count ? " and "
                                                  : ", ",
                        subject->names[i]);
     if (subject->count > NAMED_MAX)
-        admin_text_add(text, WHO_SIZE, " and %zu more", subject->count - NAMED_MAX);
+        admin_text_add(&text, " and %zu more", subject->count - NAMED_MAX);
     return text;
 }
 
@@ -98,22 +98,21 @@ static void write_note(const struct admin_config_processes *all, enum finding fi
                        const struct subject *subject, const Torc__Wire__SettingReport *row,
                        char text[ADMIN_CONFIG_NOTE_SIZE])
 {
-    char who[WHO_SIZE];
     const char *source = strcmp(row->source, "file") == 0 ? "a local file" : row->source;
-    subject_text(subject, who);
+    struct admin_text who = subject_text(subject);
     if (finding == REFUSED)
-        admin_text_add(text, ADMIN_CONFIG_NOTE_SIZE, "%s: not in force on %s: %s", row->name, who,
-                       row->refusal);
+        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: not in force on %s: %s", row->name,
+                     who.text, row->refusal);
     else if (finding == PENDING)
-        admin_text_add(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s awaits a restart of %s", row->name,
-                       row->pending, who);
+        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s awaits a restart of %s", row->name,
+                     row->pending, who.text);
     else if (finding == OVERRIDDEN)
-        admin_text_add(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s overrides the stored %s on %s",
-                       row->name, row->value, source,
-                       cluster_config_get(&all->stored.lists[subject->program], row->name), who);
+        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s overrides the stored %s on %s",
+                     row->name, row->value, source,
+                     cluster_config_get(&all->stored.lists[subject->program], row->name), who.text);
     else
-        admin_text_add(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s only on %s", row->name,
-                       row->value, source, who);
+        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s only on %s", row->name,
+                     row->value, source, who.text);
 }
 
 /* Adds a note for all processes of which the same is true, if process `first` is the first of them. */
@@ -168,17 +167,15 @@ static json_t *process_json(const struct admin_config_process *process)
     json_t *settings = json_object();
     for (size_t i = 0; report != NULL && i < report->n_settings; i++) {
         const Torc__Wire__SettingReport *row = report->settings[i];
-        json_object_set_new(settings, row->name,
-                            json_pack("{s:s, s:o, s:o, s:o}", "value", row->value, "source",
-                                      admin_json_label(row->source), "pending",
-                                      admin_json_label(row->pending), "refusal",
-                                      admin_json_label(row->refusal)));
+        ADMIN_JSON_SET(settings, row->name,
+                       ADMIN_JSON("value", row->value, "source", admin_json_label(row->source),
+                                  "pending", admin_json_label(row->pending), "refusal",
+                                  admin_json_label(row->refusal)));
     }
-    return json_pack("{s:s, s:s, s:o, s:o, s:o}", "program", admin_config_one(process->program),
-                     "name", process->name, "version",
-                     admin_json_number(report != NULL, report != NULL ? report->version : 0),
-                     "http", admin_json_label(report != NULL ? report->http : ""), "settings",
-                     settings);
+    return ADMIN_JSON(
+        "program", admin_config_one(process->program), "name", process->name, "version",
+        admin_json_number(report != NULL, report != NULL ? report->version : 0), "http",
+        admin_json_label(report != NULL ? report->http : ""), "settings", settings);
 }
 
 json_t *admin_config_json(const struct admin_status *status)
@@ -192,16 +189,15 @@ json_t *admin_config_json(const struct admin_status *status)
         const struct cluster_stored_list *list = &all.stored.lists[program];
         json_t *values = json_object();
         for (size_t i = 0; i < list->count; i++)
-            json_object_set_new(values, list->settings[i].name,
-                                json_string(list->settings[i].value));
-        json_object_set_new(stored, admin_config_all(program), values);
+            ADMIN_JSON_SET(values, list->settings[i].name, list->settings[i].value);
+        ADMIN_JSON_SET(stored, admin_config_all(program), values);
     }
     for (size_t i = 0; i < notes.count; i++)
         json_array_append_new(texts, json_string(notes.texts[i]));
     for (size_t i = 0; i < all.count; i++)
         json_array_append_new(processes, process_json(&all.list[i]));
-    json_t *json = json_pack("{s:I, s:o, s:o, s:o}", "version", (json_int_t)all.stored.version,
-                             "stored", stored, "notes", texts, "processes", processes);
+    json_t *json = ADMIN_JSON("version", all.stored.version, "stored", stored, "notes", texts,
+                              "processes", processes);
     admin_config_processes_free(&all);
     return json;
 }

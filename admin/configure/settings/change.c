@@ -33,8 +33,7 @@ bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
 {
     admin_view_refresh_patiently(view);
     if (view->status.map == NULL) {
-        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                 "the nodes do not answer any more; `torc-admin status` may say more");
+        admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, ADMIN_NO_MORE_ANSWERS);
         return false;
     }
     place->id = 1;
@@ -50,11 +49,11 @@ bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
         if (group == NULL)
             return true;
         if (!admin_wait_next(&wait)) {
-            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                     "the map has the change, but group %u has not confirmed it. The group "
-                     "takes the change as soon as it has a leader; `torc-admin status` says "
-                     "what is wrong",
-                     group->id);
+            admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                        "the map has the change, but group %u has not confirmed it. The group "
+                        "takes the change as soon as it has a leader; `torc-admin status` says "
+                        "what is wrong",
+                        group->id);
             return false;
         }
     }

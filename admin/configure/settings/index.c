@@ -46,7 +46,7 @@ static int index_read(struct command *command, const char *prefix)
     const char *flaw = admin_prefix_parse(prefix == NULL ? "" : prefix, &command->index);
     if (flaw != NULL)
         return admin_refuse("%s", flaw);
-    (void)admin_index_text(&command->index, command->text);
+    ADMIN_STORE(command->text, "%s", admin_index_text(&command->index).text);
     return 0;
 }
 
@@ -60,15 +60,11 @@ static int map_change(struct command *command, bool removes)
 {
     uint8_t bytes[WIRE_INDEX_SIZE_MAX];
     Torc__Wire__SetIndex change = TORC__WIRE__SET_INDEX__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     change.index = (ProtobufCBinaryData){wire_index_write(bytes, &command->index), bytes};
     change.removes = removes;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_INDEX;
-    place.set_index = &change;
-    if (admin_place(command->view.status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        return admin_fail("%s", text);
+    Torc__Wire__Place place = ADMIN_PLACE(SET_INDEX, set_index, &change);
+    if (admin_place_or_fail(command->view.status.map, &place) != 0)
+        return 1;
     admin_view_refresh_patiently(&command->view);
     return 0;
 }
@@ -92,7 +88,6 @@ static void overlap_warn(const struct command *command)
 {
     const struct wire_indexes *indexes = &command->view.map.indexes;
     const struct wire_index *added = &command->index;
-    char text[ADMIN_INDEX_TEXT_SIZE];
     for (const struct wire_index *other = indexes->list; other < indexes->list + indexes->count;
          other++) {
         /* The only database that both may have, or any if both have all. */
@@ -104,7 +99,7 @@ static void overlap_warn(const struct command *command)
              wire_index_covers(other, database, wire_index_prefix(other)))) {
             admin_harm(ADMIN_IS_DOUBTFUL,
                        "The new index overlaps the index of %s. Keys in both cost two rows.",
-                       admin_index_text(other, text));
+                       admin_index_text(other).text);
             return;
         }
     }
@@ -167,8 +162,7 @@ int admin_index_add_main(int argc, char **argv)
     const struct admin_option options[] = {
         {"--database", ADMIN_OPTION_NUMBER, "N", "only in this database, and not in all",
          &command->database, 0, BASE_DATABASES_MAX - 1},
-        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is filled", &command->detach, 0,
-         0},
+        ADMIN_FLAG_OPTION("--detach", "do not wait until it is filled", &command->detach),
         ADMIN_TARGET_OPTIONS(command->where),
     };
     static const struct admin_usage usage = {
@@ -191,8 +185,7 @@ int admin_index_add_main(int argc, char **argv)
         "  torc-admin index add --database 3 --detach\n",
         0, 1};
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0 || (code = index_read(command, count > 0 ? argv[1] : NULL)) != 0)
         return code;
     code = admin_view_open(&command->view, &command->where);
@@ -233,8 +226,7 @@ int admin_index_remove_main(int argc, char **argv)
         "disk.\n" STATUS_HELP("the index is removed"),
         "  torc-admin index remove tenant:\n", 0, 1};
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0 || (code = index_read(command, count > 0 ? argv[1] : NULL)) != 0)
         return code;
     code = admin_view_open(&command->view, &command->where);
@@ -246,19 +238,18 @@ int admin_index_remove_main(int argc, char **argv)
 static void list_print(const struct admin_status *status)
 {
     struct admin_indexes indexes;
-    char text[ADMIN_INDEX_TEXT_SIZE];
     admin_indexes_of(status, &indexes);
     if (indexes.definitions.count == 0)
         admin_print(stdout, "The cluster has no index. `torc-admin index add PREFIX` adds one.\n");
     for (uint32_t i = 0; i < indexes.definitions.count; i++) {
-        printf("%s: ", admin_index_text(&indexes.definitions.list[i], text));
+        printf("%s: ", admin_index_text(&indexes.definitions.list[i]).text);
         if (admin_index_is_ready(&indexes, i))
             puts("ready");
         else
             printf("filling, %u%%\n", admin_index_percent(&indexes, i));
     }
     if (indexes.definitions.count > 0 || indexes.is_removing)
-        printf("Rows of indexes: %s.%s\n", admin_count(indexes.rows, text),
+        printf("Rows of indexes: %s.%s\n", admin_count(indexes.rows).text,
                indexes.is_removing ? " The shards are deleting those of a removed index." : "");
 }
 
@@ -267,7 +258,7 @@ int admin_index_list_main(int argc, char **argv)
     struct command *command = &the_command;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(command->where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &admin_is_json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &admin_is_json),
     };
     static const struct admin_usage usage = {
         "torc-admin index list [OPTIONS]",
@@ -275,9 +266,7 @@ int admin_index_list_main(int argc, char **argv)
         "not\n"
         "answer counts as not filled.\n" STATUS_HELP("the indexes are shown"),
         "  torc-admin index list\n", 0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_view_open(&command->view, &command->where);

@@ -11,10 +11,9 @@
 
 static void print_limit(FILE *out, const char *name, uint32_t before, uint32_t after)
 {
-    char text[ADMIN_NUMBER_SIZE];
-    fprintf(out, "%-17s %s bytes", name, admin_count(before, text));
+    fprintf(out, "%-17s %s bytes", name, admin_count(before).text);
     if (after != before)
-        fprintf(out, ", then %s", admin_count(after, text));
+        fprintf(out, ", then %s", admin_count(after).text);
     fputc('\n', out);
 }
 
@@ -45,10 +44,9 @@ static void print_limits(FILE *out, const struct cluster_map *map, const struct 
 static json_t *limits_json(const struct cluster_map *map, const struct wire_limits *limits,
                            uint32_t chosen)
 {
-    return json_pack("{s:I, s:I, s:I, s:I}", "key_size_max", (json_int_t)limits->key_size_max,
-                     "value_size_max", (json_int_t)limits->value_size_max, "request_size_max",
-                     (json_int_t)limits->request_size_max, "string_size_max",
-                     (json_int_t)wire_string_size_max(limits, chosen, map->feature_level));
+    return ADMIN_JSON("key_size_max", limits->key_size_max, "value_size_max",
+                      limits->value_size_max, "request_size_max", limits->request_size_max,
+                      "string_size_max", wire_string_size_max(limits, chosen, map->feature_level));
 }
 
 /* `string` 0: string_size_max stays. */
@@ -56,9 +54,7 @@ static int limits_set(struct admin_view *view, const struct wire_limits *limits,
 {
     Torc__Wire__Limits message = cluster_limits_message(limits);
     message.string_size_max = string;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
-    place.set_limits = &message;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_LIMITS, set_limits, &message);
     return admin_settings_change(view, &place);
 }
 
@@ -122,9 +118,7 @@ int admin_limits_main(int argc, char **argv)
         "  torc-admin limits\n"
         "  torc-admin limits --value-size-max 12MiB --key-size-max 16KiB\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     const struct wire_limits *limits = &view.map.limits;

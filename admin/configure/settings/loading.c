@@ -10,12 +10,11 @@
 #include "ring/cluster/settings.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
-{
-    char copy[CLUSTER_SOURCE_SIZE]; /* `source` may point into the map, which changes. */
+{ /* `source` may point into the map, which changes. */
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    snprintf(copy, sizeof(copy), "%s", source);
-    change.source = copy;
+    struct admin_text copy = admin_text("%s", source);
+    change.source = copy.text;
     change.begins = begins;
     change.settings_version = view->map.settings.version;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
@@ -56,14 +55,13 @@ static int end(struct admin_view *view)
                    "The %s of %s has not ended, so keys may be missing. "
                    "If the %s still runs, it will fail.",
                    command, view->map.settings.loading, command);
-        admin_json_plan(
-            json_pack("{s:s, s:s}", "command", command, "source", view->map.settings.loading));
+        admin_json_plan(ADMIN_JSON("command", command, "source", view->map.settings.loading));
         if (!admin_agree("Let clients use the cluster as it is?") ||
             admin_loading_set(view, view->map.settings.loading, false) != 0)
             return 1;
     }
     if (admin_is_json)
-        admin_json_print(json_pack("{s:b}", "ended", was_loading));
+        admin_json_print(ADMIN_JSON("ended", was_loading));
     else
         puts(was_loading ? "The cluster is open." : "No restore or import is in progress.");
     return 0;
@@ -86,9 +84,7 @@ int admin_loading_end_main(int argc, char **argv)
         "\n"
         "Fields of --json: ended (false: no restore was in progress)\n",
         "  torc-admin loading end --nodes tcp://10.0.1.1:7380\n", 0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &where);

@@ -18,10 +18,8 @@ static const char *page_ask(struct admin_view *view, struct admin_caller *caller
     for (struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);;
          admin_view_refresh(view)) {
         struct wire_answer answer;
-        uint32_t node;
         size_t cursor = 0;
-        const Torc__Wire__Map *map = view->status.map;
-        reading.address = map == NULL ? NULL : admin_read_leader(&view->status, map, shard, &node);
+        reading.address = admin_status_leader(&view->status, shard).address;
         const char *problem = reading.address == NULL ? "it has no leader"
                                                       : admin_read_ask(caller, &reading, &answer);
         if (problem == NULL)
@@ -36,13 +34,12 @@ static const char *page_ask(struct admin_view *view, struct admin_caller *caller
 
 static int key_refuse(struct base_key key)
 {
-    char size[ADMIN_NUMBER_SIZE];
     json_t *name = admin_json_escaped(key.name);
     int code = admin_fail("key_size_max cannot fall below the name of a stored key. The key that "
                           "begins with \"%.*s\" in database %u has a name of %s bytes. Delete or "
                           "rename all longer keys first",
                           NAME_SHOWN, json_string_value(name), key.database,
-                          admin_count(key.name.size, size));
+                          admin_count(key.name.size).text);
     json_decref(name);
     return code;
 }

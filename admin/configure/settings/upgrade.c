@@ -1,6 +1,5 @@
 #include "admin/configure/settings/upgrade.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/cli/wait.h"
 #include "admin/client/level.h"
 #include "admin/client/look.h"
@@ -16,15 +16,8 @@
 #include "admin/client/names.h"
 #include "admin/client/routers.h"
 #include "lib/base/version.h"
-#include "ring/cluster/codec.h"
 
-enum {
-    ASK_MS = 2000,
-    PAUSE_MS = 100,
-    TEXT_SIZE = 16384,
-    TIMEOUT_MS_DEFAULT = 30000,
-    QUESTION_SIZE = 128
-};
+enum { ASK_MS = 2000, PAUSE_MS = 100, TEXT_SIZE = 16384, TIMEOUT_MS_DEFAULT = 30000 };
 
 /* ---- The levels of the nodes ---- */
 
@@ -53,9 +46,9 @@ static uint32_t highest_level(const struct admin_status *status)
 {
     uint32_t highest =
         admin_level_is_old(status->map) ? TORC_LEVEL_SERVED : status->map->feature_level;
-    for (size_t i = 0; i < status->map->n_nodes; i++) {
+    for (size_t i = 0; i < status->map->node_count; i++) {
         const struct admin_status_node *node =
-            admin_status_listed(status, status->map->nodes[i]->id);
+            admin_status_listed(status, status->map->nodes[i].id);
         if (node != NULL && node->reply != NULL &&
             admin_upgrade_levels_of(node->reply).max > highest)
             highest = admin_upgrade_levels_of(node->reply).max;
@@ -65,35 +58,33 @@ static uint32_t highest_level(const struct admin_status *status)
 
 /* Returns the highest level that the cluster can have with this node. If that is below `highest`,
  * adds the reason to the text. */
-static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__Node *named,
+static uint32_t node_judge(const struct admin_status *status, const struct cluster_map_node *named,
                            uint32_t highest, char *text, size_t text_size)
 {
     const struct admin_status_node *node = admin_status_listed(status, named->id);
     const char *line = text[0] == '\0' ? "" : "\n";
     uint32_t from = level_of(status->map->feature_level);
     if (node == NULL || node->reply == NULL) {
-        admin_text_add(text, text_size,
-                       "%snode %u at %s %s: start it, with a torc of this version. If its data is "
-                       "lost, --without %u continues without it",
-                       line, named->id, named->address,
-                       node == NULL ? "does not answer" : node->reason, named->id);
+        admin_append(text, text_size,
+                     "%snode %u at %s %s: start it, with a torc of this version. If its data is "
+                     "lost, --without %u continues without it",
+                     line, named->id, named->address,
+                     node == NULL ? "does not answer" : node->reason, named->id);
         return from;
     }
     if (node->reply->trouble[0] != '\0') {
-        admin_text_add(
-            text, text_size,
-            "%snode %u at %s takes part in nothing: %s. --without %u continues without it", line,
-            named->id, named->address, node->reply->trouble, named->id);
+        admin_append(text, text_size,
+                     "%snode %u at %s takes part in nothing: %s. --without %u continues without it",
+                     line, named->id, named->address, node->reply->trouble, named->id);
         return from;
     }
     struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
-    char version[ADMIN_VERSION_SIZE];
     if (levels.max < highest)
-        admin_text_add(text, text_size,
-                       "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
-                       "level %u: stop it, install the newer torc there, and start it again",
-                       line, named->id, named->address, admin_status_version(node->reply, version),
-                       levels.max, highest);
+        admin_append(text, text_size,
+                     "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
+                     "level %u: stop it, install the newer torc there, and start it again",
+                     line, named->id, named->address, admin_status_version(node->reply).text,
+                     levels.max, highest);
     return levels.max;
 }
 
@@ -113,11 +104,11 @@ static uint32_t routers_judge(const struct admin_status *status, uint32_t highes
         if (level >= highest)
             continue;
         lowest = level < lowest ? (uint32_t)level : lowest;
-        admin_text_add(text, text_size,
-                       "%sthe router at %s runs torc %s, and nodes run level %u: install the newer "
-                       "torc there, and restart the router",
-                       text[0] == '\0' ? "" : "\n", router->address, router->report->version,
-                       highest);
+        admin_append(text, text_size,
+                     "%sthe router at %s runs torc %s, and nodes run level %u: install the newer "
+                     "torc there, and restart the router",
+                     text[0] == '\0' ? "" : "\n", router->address, router->report->version,
+                     highest);
     }
     admin_routers_free(&routers);
     return lowest;
@@ -132,8 +123,8 @@ struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
     ret_text[0] = '\0';
     if (highest == from) /* Nothing would change, so no node has to answer. */
         return plan;
-    for (size_t i = 0; i < status->map->n_nodes; i++) {
-        const Torc__Wire__Node *named = status->map->nodes[i];
+    for (size_t i = 0; i < status->map->node_count; i++) {
+        const struct cluster_map_node *named = &status->map->nodes[i];
         if (is_left_out(options, named->id))
             continue;
         uint32_t level = node_judge(status, named, highest, ret_text, text_size);
@@ -162,16 +153,13 @@ struct raising {
 
 static Torc__Wire__Place place_of(struct raising *raising)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
-    place.raise_level = &raising->change;
+    Torc__Wire__Place place = ADMIN_PLACE(RAISE_LEVEL, raise_level, &raising->change);
     return place;
 }
 
 /* Has one node mark its stored data. Returns TORC_OK if it is marked. Otherwise the text says why
  * not. */
-static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Node *node)
+static enum torc_status node_mark(struct raising *raising, const struct cluster_map_node *node)
 {
     const Torc__Wire__Place place = place_of(raising);
     struct wire_envelope answer;
@@ -188,10 +176,10 @@ static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Nod
     if (status == TORC_OK)
         status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
     if (status != TORC_OK)
-        snprintf(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
-                 result != NULL && result->text[0] != '\0'
-                     ? result->text
-                     : admin_caller_failure(raising->caller, status));
+        admin_store(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
+                    result != NULL && result->text[0] != '\0'
+                        ? result->text
+                        : admin_caller_failure(raising->caller, status));
     if (result != NULL)
         torc__wire__result__free_unpacked(result, NULL);
     return status;
@@ -199,15 +187,15 @@ static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Nod
 
 static bool mark_all(struct raising *raising)
 {
-    const Torc__Wire__Map *map = raising->status->map;
+    const struct cluster_map *map = raising->status->map;
     struct admin_wait wait = admin_wait_until(raising->options->deadline_ms, PAUSE_MS);
     raising->change.stored_data = 1;
-    for (size_t i = 0; i < map->n_nodes; i++) {
+    for (size_t i = 0; i < map->node_count; i++) {
         enum torc_status status = TORC_OK;
-        if (is_left_out(raising->options, map->nodes[i]->id))
+        if (is_left_out(raising->options, map->nodes[i].id))
             continue;
         do {
-            status = node_mark(raising, map->nodes[i]);
+            status = node_mark(raising, &map->nodes[i]);
         } while ((status == TORC_BUSY || status == TORC_TIMEOUT) && admin_wait_next(&wait));
         if (status != TORC_OK)
             return false;
@@ -226,7 +214,7 @@ static bool raise_map(struct raising *raising)
     const Torc__Wire__Place place = place_of(raising);
     if (admin_place(raising->status->map, &place, (unsigned)rest_ms, why) == TORC_OK)
         return true;
-    snprintf(raising->text, raising->text_size, "%s", why);
+    admin_store(raising->text, raising->text_size, "%s", why);
     return false;
 }
 
@@ -241,26 +229,27 @@ static bool all_have(struct raising *raising, uint32_t level)
 {
     static struct admin_target target;
     static struct admin_status now;
-    const Torc__Wire__Map *map = raising->status->map;
+    const struct cluster_map *map = raising->status->map;
     memset(&target, 0, sizeof(target));
     target.cluster = raising->status->cluster;
-    for (size_t i = 0; i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++) {
-        target.ids[target.count] = map->nodes[i]->id;
-        snprintf(target.addresses[target.count++], ADMIN_TARGET_ADDRESS_SIZE, "%s",
-                 map->nodes[i]->address);
+    for (size_t i = 0; i < map->node_count; i++) {
+        target.ids[target.count] = map->nodes[i].id;
+        admin_store(target.addresses[target.count++], ADMIN_TARGET_ADDRESS_SIZE, "%s",
+                    map->nodes[i].address);
     }
     admin_status_discover(&target, &now);
     bool all = now.map != NULL && now.map->feature_level >= level;
-    for (size_t i = 0; all && i < map->n_nodes; i++) {
-        const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i]->id);
-        if (is_left_out(raising->options, map->nodes[i]->id))
+    for (size_t i = 0; all && i < map->node_count; i++) {
+        const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i].id);
+        if (is_left_out(raising->options, map->nodes[i].id))
             continue;
         all = node != NULL && node->reply != NULL && node->reply->level >= level &&
               node->reply->map_version >= now.map->version;
         if (!all)
-            snprintf(raising->text, raising->text_size,
-                     "the cluster has feature level %u, and node %u at %s has not heard of it yet",
-                     level, map->nodes[i]->id, map->nodes[i]->address);
+            admin_store(
+                raising->text, raising->text_size,
+                "the cluster has feature level %u, and node %u at %s has not heard of it yet",
+                level, map->nodes[i].id, map->nodes[i].address);
     }
     admin_status_free(&now);
     return all;
@@ -301,20 +290,20 @@ struct upgrade {
 static void nodes_print(const struct upgrade *upgrade)
 {
     const struct admin_status *status = &upgrade->status;
-    printf(" node  %-24s %-10s %6s  %6s\n", "address", "version", "levels", "stored");
+    struct admin_table table = admin_table(">node\taddress\tversion\t>levels\t>stored");
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         if (node->reply == NULL) {
-            printf("%5u  %-24s %s\n", node->id, node->address, node->reason);
+            admin_table_row(&table, "%u\t%s\t%s", node->id, node->address, node->reason);
             continue;
         }
         struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
-        char range[24], version[ADMIN_VERSION_SIZE];
-        snprintf(range, sizeof(range), levels.min == levels.max ? "%u" : "%u-%u", levels.min,
-                 levels.max);
-        printf("%5u  %-24s %-10s %6s  %6u\n", node->reply->node, node->address,
-               admin_status_version(node->reply, version), range, levels.stored);
+        struct admin_text range =
+            admin_text(levels.min == levels.max ? "%u" : "%u-%u", levels.min, levels.max);
+        admin_table_row(&table, "%u\t%s\t%s\t%s\t%u", node->reply->node, node->address,
+                        admin_status_version(node->reply).text, range.text, levels.stored);
     }
+    admin_table_print(&table, stdout);
     printf("\nthe cluster has feature level %u\n", upgrade->plan.from);
 }
 
@@ -324,17 +313,13 @@ static json_t *nodes_json(const struct admin_status *status)
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         struct admin_upgrade_levels levels = {0};
-        char version[ADMIN_VERSION_SIZE];
         if (node->reply != NULL)
             levels = admin_upgrade_levels_of(node->reply);
-        json_t *json = json_pack("{s:I, s:s, s:b}", "node", (json_int_t)admin_status_node_id(node),
-                                 "address", node->address, "answers", node->reply != NULL);
+        json_t *json = ADMIN_JSON("node", admin_status_node_id(node), "address", node->address,
+                                  "answers", json_boolean(node->reply != NULL));
         if (node->reply != NULL)
-            json_object_update_new(json, json_pack("{s:s, s:I, s:I, s:I}", "version",
-                                                   admin_status_version(node->reply, version),
-                                                   "level_min", (json_int_t)levels.min, "level_max",
-                                                   (json_int_t)levels.max, "level",
-                                                   (json_int_t)levels.stored));
+            ADMIN_JSON_SET(json, "version", admin_status_version(node->reply).text, "level_min",
+                           levels.min, "level_max", levels.max, "level", levels.stored);
         json_array_append_new(list, json);
     }
     return list;
@@ -355,9 +340,8 @@ static json_t *problems_json(const char *text)
 
 static void json_print(const struct upgrade *upgrade, uint32_t level, const char *problems)
 {
-    json_t *json = json_pack("{s:I, s:I, s:o, s:o}", "level", (json_int_t)level, "possible",
-                             (json_int_t)upgrade->plan.to, "nodes", nodes_json(&upgrade->status),
-                             "problems", problems_json(problems));
+    json_t *json = ADMIN_JSON("level", level, "possible", upgrade->plan.to, "nodes",
+                              nodes_json(&upgrade->status), "problems", problems_json(problems));
     admin_json_write(json, JSON_INDENT(2), stdout);
 }
 
@@ -368,8 +352,7 @@ static bool is_agreed(const struct upgrade *upgrade)
     if (admin_is_dry_run ? plan->held_up : admin_is_json && !admin_has_yes)
         return false;
     admin_agree_name_cluster(NULL /* where */, upgrade->status.cluster.bytes);
-    admin_json_plan(
-        json_pack("{s:I, s:I}", "level", (json_int_t)plan->from, "possible", (json_int_t)plan->to));
+    admin_json_plan(ADMIN_JSON("level", plan->from, "possible", plan->to));
     admin_harm(ADMIN_ENDS_PROTECTION,
                "The level rises to %u. From then on no older torc can start on the nodes' data.",
                plan->to);
@@ -418,20 +401,17 @@ static int without_add(struct admin_upgrade_options *options, uint32_t id)
 /* Finds the nodes of --without. Returns 0, or 2 after it has printed what is wrong. */
 static int without_read(const struct admin_texts *names, struct upgrade *upgrade)
 {
-    struct cluster_map map;
+    const struct cluster_map *map = upgrade->status.map;
     bool named[CLUSTER_MAP_NODES_MAX] = {false};
     int code = 0;
-    cluster_map_init(&map, base_allocator_system());
-    if (names->count > 0 && cluster_map_read(upgrade->status.map, &map) != TORC_OK)
-        code = admin_refuse("the cluster's map cannot be read; use the torc-admin of the nodes' "
-                            "version");
+
     for (size_t i = 0; i < names->count && code == 0; i++) {
-        if (!admin_names_former_node(&map, names->items[i]))
-            code = admin_names_mark(&map, names->items[i], named);
+        if (!admin_names_former_node(map, names->items[i]))
+            code = admin_names_mark(map, names->items[i], named);
     }
-    for (uint32_t at = 0; at < map.node_count && code == 0; at++)
-        code = named[at] ? without_add(&upgrade->options, map.nodes[at].id) : 0;
-    cluster_map_fini(&map);
+    for (uint32_t at = 0; at < map->node_count && code == 0; at++)
+        code = named[at] ? without_add(&upgrade->options, map->nodes[at].id) : 0;
+
     return code;
 }
 
@@ -444,11 +424,12 @@ int admin_upgrade_main(int argc, char **argv)
     uint64_t timeout_ms = TIMEOUT_MS_DEFAULT;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--without", ADMIN_OPTION_TEXTS, "NODE",
-         "do not wait for this node or host, whose data is lost; no older torc may ever start on "
-         "it "
-         "again",
-         &without, 0, 0},
+        ADMIN_TEXTS_OPTION("--without", "NODE",
+                           "do not wait for this node or host, whose data is lost; no older torc "
+                           "may ever start on "
+                           "it "
+                           "again",
+                           &without),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION", "how long to try (30s)",
          &timeout_ms, 1, BASE_HOUR_MS},
     };
@@ -476,9 +457,7 @@ int admin_upgrade_main(int argc, char **argv)
         "  torc-admin upgrade --nodes tcp://10.0.0.1:7380 --yes --without 3\n"
         "  torc-admin upgrade --json\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     admin_name_wait_allow(timeout_ms);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/target.h"
 #include "lib/base/slice.h"
 
@@ -73,7 +74,7 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
                      const struct net_file_owner *owner, char error[NET_KEY_ERROR_SIZE])
 {
     struct wire_id ids[ADMIN_SITES_MAX + 1];
-    char path[PATH_MAX], digits[ID_DIGITS + 1];
+    char path[PATH_MAX];
     size_t count = ids_read(profile, error, ids);
     if (error[0] != '\0') /* A new file would lose its sites. */
         return false;
@@ -83,8 +84,7 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
     struct base_builder text = base_builder_empty(base_allocator_system());
     /* Each rehearsal with a new standby adds a line, so a full file drops its oldest. */
     for (size_t i = count > ADMIN_SITES_MAX; i < count; i++)
-        base_builder_format(&text, "%s\n",
-                            admin_id_text(ids[i].bytes, NET_CLUSTER_ID_SIZE, digits));
+        base_builder_format(&text, "%s\n", admin_id_text(ids[i].bytes, NET_CLUSTER_ID_SIZE).text);
     (void)path_make(profile, "sites", path);
     enum torc_status status =
         net_small_file_replace(path, base_builder_bytes(&text), S_IRUSR | S_IWUSR, owner, error);
@@ -102,9 +102,9 @@ static void parent_write(const char *profile, char ret_parent[PATH_MAX])
     while (begin > 0 && profile[begin - 1] != '/')
         begin--;
     if (strspn(profile + begin, ".") == end - begin)
-        snprintf(ret_parent, PATH_MAX, "%.*s/../", (int)end, profile);
+        admin_store(ret_parent, PATH_MAX, "%.*s/../", (int)end, profile);
     else
-        snprintf(ret_parent, PATH_MAX, "%.*s", (int)begin, profile);
+        admin_store(ret_parent, PATH_MAX, "%.*s", (int)begin, profile);
 }
 
 bool admin_sites_find(const char *profile, uint64_t tag, char ret_dir[PATH_MAX])

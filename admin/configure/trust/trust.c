@@ -36,20 +36,13 @@ void admin_trust_command_write(const char *standby_profile, const char *source_p
     fputc('`', out);
 }
 
-/* A path that is too long becomes empty, and so names no file. */
-static const char *path_of(const char *profile, const char *name, char path[PATH_MAX])
-{
-    if (snprintf(path, PATH_MAX, "%s/%s", profile, name) >= PATH_MAX)
-        path[0] = '\0';
-    return path;
-}
-
 /* NULL: the profile has no usable certificate. */
 static struct tls_context *certificate_load(const char *profile)
 {
-    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE];
-    const struct tls_context_config files = {.cert_file = path_of(profile, "tls.crt", cert),
-                                             .key_file = path_of(profile, "tls.key", key)};
+    char text[TLS_TEXT_SIZE];
+    struct admin_text cert = admin_path(profile, "tls.crt");
+    struct admin_text key = admin_path(profile, "tls.key");
+    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
     struct tls_context *context;
     return tls_context_load(&files, text, &context) == TORC_OK ? context : NULL;
 }
@@ -62,11 +55,11 @@ static bool lacks_name(const struct tls_context *standby, const struct tls_conte
                        const char *source_profile, FILE *out)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], names[sizeof(file.bytes) + 1];
-    if (net_small_file_read_text(path_of(source_profile, "names", path), error, &file) != TORC_OK)
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read_text(admin_path(source_profile, "names").text, error, &file) != TORC_OK)
         return false;
-    snprintf(names, sizeof(names), "%.*s", (int)file.size, (const char *)file.bytes);
-    for (char *rest = names, *name; (name = strsep(&rest, ", \t\r\n")) != NULL;) {
+    struct admin_text names = admin_text("%.*s", (int)file.size, (const char *)file.bytes);
+    for (char *rest = names.text, *name; (name = strsep(&rest, ", \t\r\n")) != NULL;) {
         if (name[0] != '\0' && tls_inspect_has_name(source, name) &&
             !tls_inspect_has_name(standby, name)) {
             fprintf(out, DISTRUST "its certificate lacks the name %s", name);
@@ -80,13 +73,13 @@ static bool lacks_name(const struct tls_context *standby, const struct tls_conte
 static bool has_other_ca(const struct tls_context *standby, const struct tls_context *source,
                          const char *source_profile, FILE *out)
 {
-    char path[PATH_MAX], text[TLS_TEXT_SIZE];
+    char text[TLS_TEXT_SIZE];
+    const struct admin_text path = admin_path(source_profile, "ca.crt");
     int64_t expiry_s;
     if (tls_inspect_same_issuer(standby, source) ||
-        tls_inspect_trust(standby, path_of(source_profile, "ca.crt", path), text, &expiry_s) ==
-            TLS_TRUST_VERIFIED)
+        tls_inspect_trust(standby, path.text, text, &expiry_s) == TLS_TRUST_VERIFIED)
         return false;
-    fprintf(out, DISTRUST "its certificate is not from the CA in %s", path);
+    fprintf(out, DISTRUST "its certificate is not from the CA in %s", path.text);
     return true;
 }
 
@@ -110,9 +103,9 @@ static bool keeps_own_ca(const struct admin_trust_pair *pair, FILE *out)
 {
     static struct tls_facts facts;
     const char *profile = pair->standby_profile;
-    char path[PATH_MAX], text[TLS_TEXT_SIZE];
+    char text[TLS_TEXT_SIZE];
     uint64_t maker, tags[ADMIN_SITES_MAX];
-    if (!tls_facts_read(path_of(profile, "tls.crt", path), text, &facts) ||
+    if (!tls_facts_read(admin_path(profile, "tls.crt").text, text, &facts) ||
         !admin_trust_is_profile_ca(facts.issuer, &maker) ||
         maker != admin_sites_tag(pair->standby->cluster.bytes) ||
         (pair->source != 0 ? admin_sites_has(profile, pair->source)

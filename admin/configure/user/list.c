@@ -36,7 +36,7 @@ int admin_user_list_main(int argc, char **argv)
                 show(list, users.record.users[i].name, users.record.users[i].rules);
         }
         if (line.json)
-            admin_json_print(json_pack("{s:o}", "users", list));
+            admin_json_print(ADMIN_JSON("users", list));
     }
     admin_users_close(&users);
     return code;

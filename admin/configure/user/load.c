@@ -83,9 +83,7 @@ int admin_user_load_main(int argc, char **argv)
         "\n"
         "Fields of --json: loaded, deleted (numbers of users)\n",
         "  torc-admin user load /etc/redis/users.acl --nodes tcp://10.0.0.1:7380\n", 1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = file_read(argv[1], &load.file);
@@ -96,8 +94,8 @@ int admin_user_load_main(int argc, char **argv)
         admin_users_close(&users);
     }
     if (code == 0 && admin_is_json)
-        admin_json_print(json_pack("{s:I, s:I}", "loaded", (json_int_t)load.file.names.count,
-                                   "deleted", (json_int_t)load.deleted_count));
+        admin_json_print(
+            ADMIN_JSON("loaded", load.file.names.count, "deleted", load.deleted_count));
     else if (code == 0)
         puts("Loaded.");
     acl_file_clear(base_allocator_system(), &load.file);

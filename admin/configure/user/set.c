@@ -110,10 +110,11 @@ int admin_user_set_main(int argc, char **argv)
     bool must_be_new = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--password-file", ADMIN_OPTION_TEXT, "FILE",
-         "its line becomes the user's only password; -: standard input", &password_file, 0, 0},
-        {"--new", ADMIN_OPTION_FLAG, NULL, "create the user, even one that can do nothing yet",
-         &must_be_new, 0, 0},
+        ADMIN_TEXT_OPTION("--password-file", "FILE",
+                          "its line becomes the user's only password; -: standard input",
+                          &password_file),
+        ADMIN_FLAG_OPTION("--new", "create the user, even one that can do nothing yet",
+                          &must_be_new),
     };
     static const struct admin_usage usage = {
         "torc-admin user set NAME [OPTIONS] [--] [RULE...]",
@@ -132,8 +133,7 @@ int admin_user_set_main(int argc, char **argv)
         "  torc-admin user set shop --password-file secret -- on '~shop:*' +@all -@dangerous\n",
         1, SIZE_MAX};
     size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     struct setting setting = {.must_be_new = must_be_new,
@@ -150,7 +150,7 @@ int admin_user_set_main(int argc, char **argv)
         fputs("Created a new user.\n", admin_out());
     if (code == 0 && admin_is_json) {
         json_t *json = admin_user_json(setting.name, base_builder_bytes(&setting.text));
-        json_object_set_new(json, "created", json_boolean(setting.is_new));
+        ADMIN_JSON_SET(json, "created", setting.is_new);
         admin_json_print(json);
     } else if (code == 0) {
         admin_user_print(setting.name, base_builder_bytes(&setting.text));
@@ -198,11 +198,11 @@ int admin_user_delete_main(int argc, char **argv)
     struct deletion deletion = {0};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(line.where),
-        {"--if-exists", ADMIN_OPTION_FLAG, NULL, "exit with 0 also if there is no such user",
-         &deletion.may_be_absent, 0, 0},
+        ADMIN_FLAG_OPTION("--if-exists", "exit with 0 also if there is no such user",
+                          &deletion.may_be_absent),
     };
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &line.positional_count);
+    int code =
+        admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &line.positional_count);
     if (code >= 0)
         return code;
     deletion.name = base_bytes_text(argv[1]);
@@ -215,7 +215,7 @@ int admin_user_delete_main(int argc, char **argv)
     if (code == 0)
         code = admin_users_change(&users, delete_plan, &deletion);
     if (code == 0 && admin_is_json)
-        admin_json_print(json_pack("{s:b}", "deleted", deletion.existed));
+        admin_json_print(ADMIN_JSON("deleted", deletion.existed));
     else if (code == 0)
         puts(deletion.existed ? "Deleted." : "There is no such user, so nothing was deleted.");
     admin_users_close(&users);

@@ -39,7 +39,7 @@ void admin_users_close(struct admin_users *users)
 {
     change_clear(users);
     access_record_fini(&users->record);
-    torc__wire__map__free_unpacked(users->map, NULL);
+    admin_map_free(users->map);
 }
 
 struct base_bytes admin_users_text(const struct admin_users *users, struct base_bytes name)
@@ -142,11 +142,11 @@ static int change_show(const struct admin_users *users)
     }
     for (size_t i = 0; i < json_array_size(set); i++)
         fprintf(stderr, "The user '%s' gets the rules: %s\n",
-                json_string_value(json_object_get(json_array_get(set, i), "name")),
-                json_string_value(json_object_get(json_array_get(set, i), "rules")));
+                admin_json_get_text(json_array_get(set, i), "name"),
+                admin_json_get_text(json_array_get(set, i), "rules"));
     if (json_array_size(set) + json_array_size(deleted) == 0)
         fputs("No user is changed or deleted.\n", stderr);
-    admin_json_plan(json_pack("{s:o, s:o}", "set", set, "deleted", deleted));
+    admin_json_plan(ADMIN_JSON("set", set, "deleted", deleted));
     return 1;
 }
 
@@ -248,7 +248,7 @@ json_t *admin_user_json(struct base_bytes name, struct base_bytes text)
     struct base_builder line = line_of(name, text);
     struct base_bytes rules =
         acl_word_from(base_builder_bytes(&line), strlen("user  ") + name.size);
-    json_t *json = json_pack("{s:o, s:o}", "name", escaped(name), "rules", escaped(rules));
+    json_t *json = ADMIN_JSON("name", escaped(name), "rules", escaped(rules));
     base_builder_fini(&line);
     return json;
 }

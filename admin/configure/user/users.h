@@ -9,13 +9,14 @@
 #include <jansson.h>
 
 #include "lib/access/record.h"
+#include "ring/cluster/map.h"
 #include "router/acl/user.h"
 #include "admin/client/target.h"
 #include "lib/base/text.h"
 
 struct admin_users {
     struct admin_target target;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct access_record record;
     struct acl_list set_names, set_texts, deleted; /* The change. */
 };

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/json.h"
 #include "lib/access/codec.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
@@ -60,28 +61,26 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", manifest->format,
-                             "cluster", manifest->cluster, "taken", manifest->taken, "keys",
-                             (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
-                             "checksum", json_sprintf("%016" PRIx64, manifest->checksum));
+    json_t *json =
+        ADMIN_JSON("format", json_integer(manifest->format), "cluster", manifest->cluster, "taken",
+                   manifest->taken, "keys", manifest->keys, "bytes", manifest->bytes, "checksum",
+                   json_sprintf("%016" PRIx64, manifest->checksum));
     if (manifest->users > 0) {
-        json_object_set_new(json, "users", json_integer((json_int_t)manifest->users));
-        json_object_set_new(json, "users_checksum",
-                            json_sprintf("%016" PRIx64, manifest->users_checksum));
+        ADMIN_JSON_SET(json, "users", manifest->users, "users_checksum",
+                       json_sprintf("%016" PRIx64, manifest->users_checksum));
     }
     if (manifest->collections > 0)
-        json_object_set_new(json, "collections", json_integer((json_int_t)manifest->collections));
+        ADMIN_JSON_SET(json, "collections", manifest->collections);
     if (manifest->code_rows > 0)
-        json_object_set_new(json, "code_rows", json_integer((json_int_t)manifest->code_rows));
+        ADMIN_JSON_SET(json, "code_rows", manifest->code_rows);
     if (manifest->timed_hashes > 0)
-        json_object_set_new(json, "timed_hashes", json_integer((json_int_t)manifest->timed_hashes));
+        ADMIN_JSON_SET(json, "timed_hashes", manifest->timed_hashes);
     if (manifest->extended_streams > 0)
-        json_object_set_new(json, "extended_streams",
-                            json_integer((json_int_t)manifest->extended_streams));
+        ADMIN_JSON_SET(json, "extended_streams", manifest->extended_streams);
     if (manifest->long_strings > 0)
-        json_object_set_new(json, "long_strings", json_integer((json_int_t)manifest->long_strings));
+        ADMIN_JSON_SET(json, "long_strings", manifest->long_strings);
     if (manifest->folder[0] != '\0')
-        json_object_set_new(json, "folder", json_string(manifest->folder));
+        ADMIN_JSON_SET(json, "folder", manifest->folder);
     admin_archive_settings_write(&manifest->settings, json);
     return json;
 }
@@ -322,13 +321,12 @@ bool admin_archive_has_only_its_files(const char *dir)
 
 bool admin_archive_owns(const char *path)
 {
-    char dir[PATH_MAX];
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
     size_t i = 0;
     while (i < FILE_COUNT && strcmp(name, file_names[i]) != 0)
         i++;
-    snprintf(dir, sizeof(dir), "%.*s.", (int)(name - path), path);
-    return i < FILE_COUNT && admin_archive_exists(dir);
+    return i < FILE_COUNT &&
+           admin_archive_exists(admin_text("%.*s.", (int)(name - path), path).text);
 }
 
 bool admin_archive_delete(const char *dir)
@@ -373,10 +371,9 @@ bool admin_archive_exists(const char *dir)
 /* False: the bucket has failed, which is printed. Otherwise `error` says why there is no JSON, if so. */
 static bool load_manifest(const char *dir, json_error_t *error, json_t **ret_json)
 {
-    char path[PATH_MAX];
     if (!admin_objects_is_remote(dir)) {
-        snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
-        *ret_json = json_load_file(path, JSON_REJECT_DUPLICATES, error);
+        struct admin_text path = admin_text("%s/" MANIFEST, dir);
+        *ret_json = json_load_file(path.text, JSON_REJECT_DUPLICATES, error);
         return true;
     }
     struct base_builder bytes = base_builder_empty(base_allocator_system());
@@ -408,7 +405,7 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     if (!load_manifest(dir, &error, &json))
         return false;
     bool good = false;
-    json_int_t format = json_integer_value(json_object_get(json, "format"));
+    json_int_t format = admin_json_get_number(json, "format");
     if (format > FORMAT) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
@@ -469,21 +466,21 @@ static bool read_users(const char *path, struct base_builder *bytes)
 bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,
                          struct access_record *record)
 {
-    char name[ADMIN_OBJECT_NAME_SIZE], path[PATH_MAX];
     bool has_objects = manifest->folder[0] != '\0';
     struct base_builder bytes = base_builder_empty(base_allocator_system());
     if (manifest->users == 0)
         return true;
-    snprintf(name, sizeof(name), "%s%s" USERS, manifest->folder, has_objects ? "/" : "");
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    bool is_read = has_objects ? admin_bucket_get(dir, name, &bytes) : read_users(path, &bytes);
+    struct admin_text name = admin_text("%s%s" USERS, manifest->folder, has_objects ? "/" : "");
+    struct admin_text path = admin_text("%s/%s", dir, name.text);
+    bool is_read =
+        has_objects ? admin_bucket_get(dir, name.text, &bytes) : read_users(path.text, &bytes);
     bool good = is_read && base_hash(base_builder_bytes(&bytes)) == manifest->users_checksum &&
                 access_record_decode(base_builder_bytes(&bytes), record) == TORC_OK &&
                 record->user_count == manifest->users;
     if (is_read && !good)
         admin_fail("%s is damaged: it is not the file that " MANIFEST
                    " describes; use another copy of the backup",
-                   path);
+                   path.text);
     base_builder_fini(&bytes);
     return good;
 }

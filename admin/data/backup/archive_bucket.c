@@ -110,10 +110,10 @@ static void folder_draw(char folder[ADMIN_BUCKET_FOLDER_SIZE])
 /* The test's object has the name of an upload's. So if it stays, all versions take it for an unfinished backup. */
 static enum admin_objects_fitness store_test(struct admin_objects *objects)
 {
-    char folder[ADMIN_BUCKET_FOLDER_SIZE], name[ADMIN_OBJECT_NAME_SIZE];
+    char folder[ADMIN_BUCKET_FOLDER_SIZE];
     folder_draw(folder);
-    snprintf(name, sizeof(name), "%s/" ADMIN_ARCHIVE_USERS, folder);
-    return admin_objects_test(objects, name, false /* must_delete */);
+    return admin_objects_test(objects, admin_text("%s/" ADMIN_ARCHIVE_USERS, folder).text,
+                              false /* must_delete */);
 }
 
 /* On a store without conditional writes, only the get protects a finished backup. */
@@ -213,9 +213,7 @@ static bool put(struct admin_upload *upload, const char *name, struct base_bytes
 
 bool admin_upload_users(struct admin_upload *upload, struct base_bytes users)
 {
-    char name[ADMIN_OBJECT_NAME_SIZE];
-    snprintf(name, sizeof(name), "%s/" ADMIN_ARCHIVE_USERS, upload->folder);
-    return put(upload, name, users);
+    return put(upload, admin_text("%s/" ADMIN_ARCHIVE_USERS, upload->folder).text, users);
 }
 
 bool admin_upload_flush(struct admin_upload *upload)
@@ -339,10 +337,10 @@ void admin_download_describe(const struct admin_download *download, uint64_t fir
     uint64_t last = (download->at - (download->at > 0)) / ADMIN_BUCKET_PIECE_SIZE;
     first = first / ADMIN_BUCKET_PIECE_SIZE < last ? first / ADMIN_BUCKET_PIECE_SIZE : last;
     text[0] = '\0';
-    admin_text_add(text, text_size, "%s/%s", download->objects->location,
-                   piece_name(download->folder, first, name));
+    admin_append(text, text_size, "%s/%s", download->objects->location,
+                 piece_name(download->folder, first, name));
     if (first < last)
-        admin_text_add(text, text_size, ", or an object after it up to number %" PRIu64 ",", last);
+        admin_append(text, text_size, ", or an object after it up to number %" PRIu64 ",", last);
 }
 
 void admin_download_close(struct admin_download *download)

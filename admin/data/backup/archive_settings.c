@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "admin/cli/json.h"
 #include "admin/client/indexes.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -21,7 +22,7 @@ static json_t *list_json(const struct admin_saved_list *list)
 {
     json_t *json = json_object();
     for (uint32_t i = 0; i < list->count; i++)
-        json_object_set_new(json, list->settings[i].name, json_string(list->settings[i].value));
+        ADMIN_JSON_SET(json, list->settings[i].name, list->settings[i].value);
     return json;
 }
 
@@ -38,22 +39,20 @@ void admin_archive_settings_write(const struct admin_saved_settings *saved, json
     const struct wire_limits *limits = &saved->limits;
     if (limits->key_size_max == 0)
         return;
-    json_t *settings =
-        json_pack("{s:{s:I, s:I, s:I}}", "limits", "key_size_max", (json_int_t)limits->key_size_max,
-                  "value_size_max", (json_int_t)limits->value_size_max, "request_size_max",
-                  (json_int_t)limits->request_size_max);
+    json_t *settings = ADMIN_JSON(
+        "limits", ADMIN_JSON("key_size_max", limits->key_size_max, "value_size_max",
+                             limits->value_size_max, "request_size_max", limits->request_size_max));
     if (saved->string_size_max != 0)
-        json_object_set_new(json_object_get(settings, "limits"), "string_size_max",
-                            json_integer(saved->string_size_max));
+        ADMIN_JSON_SET(json_object_get(settings, "limits"), "string_size_max",
+                       saved->string_size_max);
     if (saved->has_stored) {
-        json_object_set_new(settings, "nodes", list_json(&saved->lists[CLUSTER_FOR_NODES]));
-        json_object_set_new(settings, "routers", list_json(&saved->lists[CLUSTER_FOR_ROUTERS]));
-        json_object_set_new(settings, "keyspace_events", json_integer(saved->keyspace_events));
+        ADMIN_JSON_SET(settings, "nodes", list_json(&saved->lists[CLUSTER_FOR_NODES]), "routers",
+                       list_json(&saved->lists[CLUSTER_FOR_ROUTERS]), "keyspace_events",
+                       saved->keyspace_events);
     }
     if (saved->indexes.count > 0)
-        json_object_set_new(settings, "indexes", indexes_json(&saved->indexes));
-    json_object_set_new(manifest, "settings", settings);
-    json_object_set_new(manifest, "settings_checksum", checksum_of(settings));
+        ADMIN_JSON_SET(settings, "indexes", indexes_json(&saved->indexes));
+    ADMIN_JSON_SET(manifest, "settings", settings, "settings_checksum", checksum_of(settings));
 }
 
 static bool list_read(json_t *json, struct admin_saved_list *list)
@@ -79,7 +78,7 @@ static bool indexes_read(const json_t *json, struct wire_indexes *indexes)
 
 static uint32_t number_read(const json_t *object, const char *name)
 {
-    return (uint32_t)json_integer_value(json_object_get(object, name));
+    return (uint32_t)admin_json_get_number(object, name);
 }
 
 bool admin_archive_settings_read(const json_t *manifest, struct admin_saved_settings *saved)

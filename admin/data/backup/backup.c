@@ -96,7 +96,7 @@ static int copy_users(struct backup *backup)
     if (backup->view.map.access_version == 0)
         return 0;
     access_record_init(&record, base_allocator_system());
-    const Torc__Wire__Map *map = backup->view.status.map;
+    const struct cluster_map *map = backup->view.status.map;
     if (map != NULL && admin_access_read_users(map, &record, text) == TORC_OK)
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
@@ -125,8 +125,8 @@ static int copy_keys(struct backup *backup, const struct admin_cut_result *taken
     admin_extract_forget(&copying.keys);
     if (good)
         return 0;
-    snprintf(backup->failure, sizeof(backup->failure), "%s",
-             copying.keys.flaw != NULL ? copying.keys.flaw : failure.text);
+    ADMIN_STORE(backup->failure, "%s",
+                copying.keys.flaw != NULL ? copying.keys.flaw : failure.text);
     return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
 }
 
@@ -155,7 +155,8 @@ static int copy(struct backup *backup)
     backup->taken_s = now.tv_sec;
     strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
              gmtime_r(&now.tv_sec, &utc));
-    admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE, manifest->cluster);
+    ADMIN_STORE(manifest->cluster, "%s",
+                admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE).text);
     backup->cut = admin_cut_new(&backup->view.map);
     if (backup->cut == NULL)
         return 1;
@@ -287,7 +288,7 @@ static int take(struct backup *backup, const struct admin_target_options *where)
 static int preview(struct backup *backup, const struct admin_target_options *where)
 {
     FILE *out = admin_out();
-    char cluster[33], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     const struct cluster_map *map = &backup->view.map;
     if (!check_places(backup))
         return 2;
@@ -299,12 +300,12 @@ static int preview(struct backup *backup, const struct admin_target_options *whe
     if (code == 0 && lacks_keys(map))
         code = admin_fail("no backup can be made: %s", cluster_loading_text(map));
     if (code == 0) {
-        fprintf(out, "A backup of cluster %s goes into %s.\n",
-                admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster), backup->dir);
+        struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
+        fprintf(out, "A backup of cluster %s goes into %s.\n", cluster.text, backup->dir);
         json_t *deleted = json_array();
         code = backup->keep > 0 &&
-               !admin_rotation_preview(backup->dir, backup->keep, cluster, deleted, out);
-        admin_json_plan(json_pack("{s:s, s:o}", "cluster", cluster, "deleted", deleted));
+               !admin_rotation_preview(backup->dir, backup->keep, cluster.text, deleted, out);
+        admin_json_plan(ADMIN_JSON("cluster", cluster.text, "deleted", deleted));
     }
     admin_view_close(&backup->view);
     return code != 0 ? code : !admin_agree("Take the backup, and delete the older ones?");
@@ -331,18 +332,17 @@ static void warn_of_spared(const struct backup *backup)
 
 static void report(const struct backup *backup)
 {
-    char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &backup->archive.manifest;
     uint64_t missing = admin_spread_missing(&backup->spread);
     if (admin_is_json) {
         json_t *result = admin_manifest_json(manifest);
-        json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->held_ms));
+        ADMIN_JSON_SET(result, "held_ms", backup->held_ms);
         if (backup->held_ms > 0)
-            json_object_set_new(result, "summed", json_boolean(!backup->lacks_sums));
+            ADMIN_JSON_SET(result, "summed", json_boolean(!backup->lacks_sums));
         if (missing > 0)
-            json_object_set_new(result, "missing", json_integer((json_int_t)missing));
+            ADMIN_JSON_SET(result, "missing", missing);
         if (backup->keep > 0) {
-            json_object_set_new(result, "name", json_string(strrchr(backup->dir, '/') + 1));
+            ADMIN_JSON_SET(result, "name", strrchr(backup->dir, '/') + 1);
             json_object_set(result, "deleted", backup->deleted);
             json_object_set(result, "spared", backup->spared);
         }
@@ -350,8 +350,8 @@ static void report(const struct backup *backup)
         return;
     }
     printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
-           admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
-           manifest->cluster, manifest->taken);
+           admin_count(manifest->keys).text, admin_bytes(manifest->bytes).text, manifest->cluster,
+           manifest->taken);
     for (size_t i = 0; i < json_array_size(backup->deleted); i++)
         printf("Deleted the older backup %s.\n",
                json_string_value(json_array_get(backup->deleted, i)));
@@ -362,7 +362,7 @@ static void report(const struct backup *backup)
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
                "(docs/run/upgrading.md#missing-keys-from-earlier-versions).\n",
-               admin_count(missing, keys));
+               admin_count(missing).text);
     if (backup->held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->held_ms);
     if (backup->lacks_sums)
@@ -429,17 +429,16 @@ int admin_backup_main(int argc, char **argv)
          UINT64_C(1) << 40},
         {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
          &backup.keep, 1, 100000},
-        {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",
-         "write the time of a good backup to FILE, for node_exporter", &backup.metrics_file, 0, 0},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
-         "for one shard's collections (DIRECTORY; for S3 TMPDIR or /var/tmp)", &backup.temp_dir, 0,
-         0},
-        {"--check", ADMIN_OPTION_FLAG, NULL,
-         "only verify the backup that is there; needs no cluster", &check, 0, 0},
+        ADMIN_TEXT_OPTION("--metrics-file", "FILE",
+                          "write the time of a good backup to FILE, for node_exporter",
+                          &backup.metrics_file),
+        ADMIN_TEXT_OPTION("--temp-dir", "DIR",
+                          "for one shard's collections (DIRECTORY; for S3 TMPDIR or /var/tmp)",
+                          &backup.temp_dir),
+        ADMIN_FLAG_OPTION("--check", "only verify the backup that is there; needs no cluster",
+                          &check),
     };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (check && (backup.keep > 0 || backup.metrics_file != NULL))

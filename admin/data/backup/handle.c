@@ -5,11 +5,11 @@
 
 struct torc *admin_handle_open(const struct cluster_map *map, bool is_loader, uint32_t timeout_ms)
 {
-    char cluster[33], text[TORC_TEXT_SIZE];
+    char text[TORC_TEXT_SIZE];
     const char *seeds[CLUSTER_REPLICAS_MAX];
+    struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     struct torc_options options = {.struct_size = sizeof(options),
-                                   .cluster =
-                                       admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
+                                   .cluster = cluster.text,
                                    .seeds = seeds,
                                    .completion = TORC_COMPLETE_BY_DISPATCH,
                                    .timeout_ms = timeout_ms};

@@ -148,11 +148,10 @@ void admin_ledger_note(struct admin_ledger *ledger, uint64_t number, struct base
     if (!is_listed && ledger->log == NULL)
         return;
     struct base_key read = base_key_read(key);
-    json_t *line = json_pack("{s:s, s:i, s:o, s:I}", "outcome", admin_fate_name(fate), "database",
-                             (int)read.database, "key", name_json(router_key_given(read.name)),
-                             "number", (json_int_t)number);
+    json_t *line = ADMIN_JSON("outcome", admin_fate_name(fate), "database", read.database, "key",
+                              name_json(router_key_given(read.name)), "number", number);
     if (ledger->is_dry)
-        json_object_set_new(line, "dry_run", json_true());
+        ADMIN_JSON_SET(line, "dry_run", json_true());
     if (is_listed)
         json_array_append(ledger->left, line);
     if (ledger->log != NULL)

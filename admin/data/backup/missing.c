@@ -114,7 +114,6 @@ static bool takes_functions(const struct missing *run)
 /* After a swap all keys of both databases seem to be missing, and only the operator knows where they belong. */
 static int check_swaps(struct missing *run)
 {
-    char date[ADMIN_NUMBER_SIZE];
     const struct admin_missing_wish *wish = run->wish;
     if (!admin_last_swap(run->view, &run->swapped_ms))
         return admin_fail("shard %u has no leader that answers, so nothing was restored. "
@@ -126,17 +125,16 @@ static int check_swaps(struct missing *run)
     return admin_fail("a SWAPDB ran at %s, and the backup is of %s, so its keys may belong into "
                       "other databases now. Nothing was restored. Restore one database at a time, "
                       "with --database N (its number in the backup) and --into M (its number now)",
-                      admin_date(run->swapped_ms, "an unknown time", date), wish->manifest->taken);
+                      admin_date(run->swapped_ms, "an unknown time").text, wish->manifest->taken);
 }
 
 static bool log_open(struct missing *run)
 {
-    char checksum[17];
     const struct admin_missing_wish *wish = run->wish;
-    snprintf(checksum, sizeof(checksum), "%016" PRIx64, wish->manifest->checksum);
-    json_t *name = json_pack("{s:s, s:s, s:s, s:o}", "backup", checksum, "taken",
-                             wish->manifest->taken, "cluster", run->cluster, "into",
-                             admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
+    struct admin_text checksum = admin_text("%016" PRIx64, wish->manifest->checksum);
+    json_t *name =
+        ADMIN_JSON("backup", checksum.text, "taken", wish->manifest->taken, "cluster", run->cluster,
+                   "into", admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
     bool good = admin_ledger_open(&run->ledger, wish->log, name, wish->manifest->keys);
     json_decref(name);
     return good;
@@ -144,17 +142,16 @@ static bool log_open(struct missing *run)
 
 static void describe(const struct missing *run, FILE *out)
 {
-    char selected[ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE], shift[ADMIN_NUMBER_SIZE];
     const struct admin_missing_wish *wish = run->wish;
     bool is_own = strcmp(run->cluster, wish->manifest->cluster) == 0;
     fprintf(out, "%s of %s keys are selected, as of %s, from %s%s.\n",
-            admin_count(run->selected, selected), admin_count(wish->manifest->keys, keys),
+            admin_count(run->selected).text, admin_count(wish->manifest->keys).text,
             wish->manifest->taken, is_own ? "this cluster" : "ANOTHER cluster, ",
             is_own ? "" : wish->manifest->cluster);
     admin_harm(ADMIN_DELETES_DATA, "Missing keys come back, also if they were deleted on purpose.");
     if (wish->shift_ms > 0)
         fprintf(out, "They expire %s later than in the backup.\n",
-                admin_duration(wish->shift_ms, shift));
+                admin_duration(wish->shift_ms).text);
     if (takes_functions(run))
         fputs("The backup's functions come back if the cluster has none.\n", out);
 }
@@ -244,9 +241,8 @@ static bool fill(struct missing *run)
 
 static void count_print(uint64_t count, const char *text)
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (count > 0)
-        admin_print(stdout, "%12s %s\n", admin_count(count, number), text);
+        admin_print(stdout, "%12s %s\n", admin_count(count).text, text);
 }
 
 static void report_text(const struct missing *run)
@@ -259,9 +255,8 @@ static void report_text(const struct missing *run)
         [ADMIN_FUNCTIONS_DIFFER] =
             "The cluster keeps its functions, which differ from the backup's.\n",
     };
-    char number[ADMIN_NUMBER_SIZE];
     const uint64_t *counts = run->ledger.counts;
-    printf("%12s %s\n", admin_count(counts[ADMIN_FATE_RESTORED], number),
+    printf("%12s %s\n", admin_count(counts[ADMIN_FATE_RESTORED]).text,
            admin_is_dry_run ? "would be restored; this dry run has changed nothing" : "restored");
     count_print(run->earlier, "skipped: the log has them from an earlier run");
     count_print(counts[ADMIN_FATE_EXISTS], "already there, and left alone");
@@ -279,9 +274,8 @@ static void report_text(const struct missing *run)
         fputs(functions[run->functions_fate], stdout);
     for (size_t i = 0; i < json_array_size(run->ledger.left) && i < LEFT_SHOWN_MAX; i++) {
         const json_t *left = json_array_get(run->ledger.left, i);
-        printf("%s: \"%s\" in database %d\n", json_string_value(json_object_get(left, "outcome")),
-               json_string_value(json_object_get(left, "key")),
-               (int)json_integer_value(json_object_get(left, "database")));
+        printf("%s: \"%s\" in database %d\n", admin_json_get_text(left, "outcome"),
+               admin_json_get_text(left, "key"), (int)admin_json_get_number(left, "database"));
     }
     if (json_array_size(run->ledger.left) > LEFT_SHOWN_MAX)
         puts("The file of --log lists all keys.");
@@ -291,19 +285,15 @@ static void report_json(const struct missing *run, int code)
 {
     static const char *const functions[] = {"none", "skipped", "restored", "same", "differ"};
     const struct admin_missing_wish *wish = run->wish;
-    json_t *result = json_pack("{s:s, s:b, s:I, s:I}", "taken", wish->manifest->taken, "dry_run",
-                               admin_is_dry_run, "shifted_ms", (json_int_t)wish->shift_ms,
-                               "selected", (json_int_t)run->selected);
+    json_t *result = ADMIN_JSON("taken", wish->manifest->taken, "dry_run", admin_is_dry_run,
+                                "shifted_ms", wish->shift_ms, "selected", run->selected);
     for (int fate = 0; fate < ADMIN_FATES; fate++)
-        json_object_set_new(result, admin_fate_name((enum admin_fate)fate),
-                            json_integer((json_int_t)run->ledger.counts[fate]));
+        ADMIN_JSON_SET(result, admin_fate_name((enum admin_fate)fate), run->ledger.counts[fate]);
     json_object_update(result, wish->fields);
-    json_object_set_new(result, "earlier", json_integer((json_int_t)run->earlier));
-    json_object_set_new(result, "not_reached", json_integer((json_int_t)unsettled_count(run)));
-    json_object_set_new(result, "functions", json_string(functions[run->functions_fate]));
+    ADMIN_JSON_SET(result, "earlier", run->earlier, "not_reached", unsettled_count(run),
+                   "functions", functions[run->functions_fate]);
     json_object_set(result, "left", run->ledger.left);
-    json_object_set_new(result, "error", admin_json_error(code == 1));
-    json_object_set_new(result, "exit_status", json_integer(code));
+    ADMIN_JSON_SET(result, "error", admin_json_error(code == 1), "exit_status", json_integer(code));
     admin_json_print(result);
 }
 
@@ -338,7 +328,7 @@ int admin_missing_restore(const struct admin_missing_wish *wish, struct admin_vi
     run->wish = wish;
     run->view = view;
     run->too_large = run->functions = base_builder_empty(allocator);
-    admin_id_text(view->map.cluster.bytes, WIRE_ID_SIZE, run->cluster);
+    ADMIN_STORE(run->cluster, "%s", admin_id_text(view->map.cluster.bytes, WIRE_ID_SIZE).text);
     admin_ledger_init(&run->ledger, admin_is_dry_run);
     int code = prepare(run);
     if (code == 0)

@@ -31,12 +31,11 @@ void admin_receipts_add(struct admin_receipts *receipts, struct base_key key)
 
 bool admin_receipts_report(const struct admin_receipts *receipts)
 {
-    char count[ADMIN_NUMBER_SIZE];
     if (receipts->count > 0)
         admin_fail("the backup has receipts of blocking pops (%s), such as one for the key %s. "
                    "Workers may never have got those elements, and this command leaves them out. "
                    "Use a backup from 10 s after the workers have stopped. Or restore the whole "
                    "backup into a cluster with pop_receipts=on, which puts the elements back",
-                   admin_count(receipts->count, count), receipts->example);
+                   admin_count(receipts->count).text, receipts->example);
     return receipts->count > 0;
 }

@@ -96,21 +96,20 @@ static bool sets_users(const struct restore *restore)
 /* Whether this cluster may be filled at all. `count` is the number of its keys. */
 static int check_empty(const struct restore *restore, uint64_t count)
 {
-    char number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct admin_manifest *manifest = &restore->manifest;
     const struct cluster_map *map = &restore->view.map;
-    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     if (cluster_map_is_loading(map) && !restore->resumes)
         return admin_loading_refuse(map->settings.loading, "restored");
     bool must_be_empty = !restore->overwrite && !restore->resumes;
-    if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
+    if (count > 0 && must_be_empty && strcmp(cluster.text, manifest->cluster) == 0)
         return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
                           "so nothing was restored. Name a new cluster with --profile or --nodes, "
                           "or add --overwrite. --missing brings back only the keys that it lacks");
     if (count > 0 && must_be_empty)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
-                          admin_count(count, number));
+                          admin_count(count).text);
     return 0;
 }
 
@@ -128,10 +127,9 @@ static bool refuses_first_user(const struct admin_status *status)
 /* Whether it may take this backup. */
 static int check_target(const struct restore *restore, uint64_t count)
 {
-    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct admin_manifest *manifest = &restore->manifest;
     const struct cluster_map *map = &restore->view.map;
-    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     if (check_empty(restore, count) != 0)
         return 1;
     if (sets_users(restore) && refuses_first_user(&restore->view.status))
@@ -139,8 +137,8 @@ static int check_target(const struct restore *restore, uint64_t count)
             "the backup has users, which --keep-users leaves out: " ACCESS_USERS_NEED_KEYS);
     FILE *out = admin_out();
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
-            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
-            count == 0 ? "none" : admin_count(count, number));
+            admin_count(manifest->keys).text, manifest->cluster, manifest->taken, cluster.text,
+            count == 0 ? "none" : admin_count(count).text);
 
     int code = sets_users(restore)
                    ? admin_backup_users_describe(&restore->users, restore->view.status.map, out)
@@ -173,7 +171,7 @@ static int verify(struct restore *restore)
 static void settings_plan(struct restore *restore, enum admin_settings_way way)
 {
     restore->way = way;
-    json_object_set_new(
+    ADMIN_JSON_SET(
         restore->wish.fields, "settings",
         admin_settings_compare(&restore->manifest.settings, &restore->view.map, way, NULL));
 }
@@ -182,9 +180,9 @@ static void settings_plan(struct restore *restore, enum admin_settings_way way)
  * backup. An earlier run has copied the settings before it has set the mark. */
 static bool is_new_cluster(const struct restore *restore, uint64_t count)
 {
-    char cluster[33];
-    admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster);
-    return count == 0 && !restore->resumes && strcmp(cluster, restore->manifest.cluster) != 0;
+    return count == 0 && !restore->resumes &&
+           strcmp(admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE).text,
+                  restore->manifest.cluster) != 0;
 }
 
 /* Limits cannot change under the mark. The old writer would still know the old ones. */
@@ -238,15 +236,14 @@ static bool put_record(void *context, const struct admin_record *record)
 static json_t *result_json(const struct restore *restore, uint64_t count)
 {
     const struct admin_manifest *manifest = &restore->manifest;
-    json_t *result = json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys, "keys",
-                               (json_int_t)count, "taken", manifest->taken);
+    json_t *result =
+        ADMIN_JSON("restored", manifest->keys, "keys", count, "taken", manifest->taken);
     json_object_update(result, restore->wish.fields);
     return result;
 }
 
 static int fill(struct restore *restore)
 {
-    char number[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &restore->manifest;
     uint64_t count;
     if (!admin_writer_count(restore->writer, &count))
@@ -270,14 +267,14 @@ static int fill(struct restore *restore)
     if (count < restore->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
                           "clients, and run it again",
-                          admin_count(count, number));
+                          admin_count(count).text);
     if (mark(restore, false) != 0)
         return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
     if (admin_is_json)
         admin_json_print(result_json(restore, count));
     else
-        printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
+        printf("Restored. The cluster has %s keys%s.\n", admin_count(count).text,
                count < manifest->keys ? "; the others have expired" : "");
     return restore->wish.lacks_keys ? ADMIN_EXIT_PARTIAL : 0;
 }
@@ -285,14 +282,13 @@ static int fill(struct restore *restore)
 /* The mark names a point by its cut, since the checksum of its backup is not known before the copy is made. */
 static void name_source(struct restore *restore)
 {
-    char point[ADMIN_NUMBER_SIZE] = "";
+    struct admin_text point = {""};
     bool is_point = restore->point.number != 0;
     if (is_point)
-        snprintf(point, sizeof(point), MARK_POINT "%" PRIu64, restore->point.number);
-    snprintf(restore->source, sizeof(restore->source),
-             MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
-             is_point ? restore->point.cut : restore->manifest.checksum, restore->manifest.cluster,
-             restore->manifest.taken, point);
+        point = admin_text(MARK_POINT "%" PRIu64, restore->point.number);
+    ADMIN_STORE(restore->source, MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
+                is_point ? restore->point.cut : restore->manifest.checksum,
+                restore->manifest.cluster, restore->manifest.taken, point.text);
     restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
 }
 
@@ -403,8 +399,7 @@ static int copy_point(struct restore *restore, const struct admin_point_source *
         return code;
     restore->users.read_newest = points->read_newest_users;
     json_t *fields = restore->wish.fields;
-    json_object_set_new(fields, "point", json_integer((json_int_t)restore->point.number));
-    json_object_set_new(fields, "time_ms", json_integer((json_int_t)restore->point.time_ms));
+    ADMIN_JSON_SET(fields, "point", restore->point.number, "time_ms", restore->point.time_ms);
     admin_view_refresh(&restore->view);
     return 0;
 }
@@ -484,38 +479,39 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
     wish->database = wish->into = ADMIN_NO_DATABASE;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--at", ADMIN_OPTION_TEXT, "TIME", "restore this time from the archive of a history",
-         &restore.time.at, 0, 0},
+        ADMIN_TEXT_OPTION("--at", "TIME", "restore this time from the archive of a history",
+                          &restore.time.at),
         {"--point", ADMIN_OPTION_NUMBER, "N", "the same for exactly this point",
          &restore.time.point, 1, INT64_MAX},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR",
-         "for the copy of that point ($TMPDIR, or /var/tmp)", &restore.time.temp_dir, 0, 0},
+        ADMIN_TEXT_OPTION("--temp-dir", "DIR", "for the copy of that point ($TMPDIR, or /var/tmp)",
+                          &restore.time.temp_dir),
         ADMIN_PARTIAL_OPTION(restore.time.is_partial),
-        {"--overwrite", ADMIN_OPTION_FLAG, NULL,
-         "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
-        {"--keep-users", ADMIN_OPTION_FLAG, NULL,
-         "leave the backup's users out of a new cluster too", &restore.keeps_users, 0, 0},
-        {"--replace-users", ADMIN_OPTION_FLAG, NULL,
-         "take the backup's users and passwords, also those revoked since", &restore.users.replaces,
-         0, 0},
-        {"--shift-expiries", ADMIN_OPTION_FLAG, NULL,
-         "give each key the time to live that it had in the backup", &restore.shifts, 0, 0},
-        {"--missing", ADMIN_OPTION_FLAG, NULL, "only the keys that a running cluster lacks",
-         &restore.only_missing, 0, 0},
-        {"--match", ADMIN_OPTION_TEXTS, "PATTERN",
-         "only keys that match, as in KEYS; may be repeated", &wish->patterns, 0, 0},
+        ADMIN_FLAG_OPTION("--overwrite",
+                          "also if the cluster has keys; those not in the backup stay",
+                          &restore.overwrite),
+        ADMIN_FLAG_OPTION("--keep-users", "leave the backup's users out of a new cluster too",
+                          &restore.keeps_users),
+        ADMIN_FLAG_OPTION("--replace-users",
+                          "take the backup's users and passwords, also those revoked since",
+                          &restore.users.replaces),
+        ADMIN_FLAG_OPTION("--shift-expiries",
+                          "give each key the time to live that it had in the backup",
+                          &restore.shifts),
+        ADMIN_FLAG_OPTION("--missing", "only the keys that a running cluster lacks",
+                          &restore.only_missing),
+        ADMIN_TEXTS_OPTION("--match", "PATTERN",
+                           "only keys that match, as in KEYS; may be repeated", &wish->patterns),
         {"--database", ADMIN_OPTION_NUMBER, "N", "only this database of the backup",
          &wish->database, 0, BASE_DATABASES_MAX - 1},
         {"--into", ADMIN_OPTION_NUMBER, "M", "put that database's keys into this one", &wish->into,
          0, BASE_DATABASES_MAX - 1},
-        {"--log", ADMIN_OPTION_TEXT, "FILE",
-         "note each key's outcome; a repeat skips the keys that are done", &wish->log, 0, 0},
+        ADMIN_TEXT_OPTION("--log", "FILE",
+                          "note each key's outcome; a repeat skips the keys that are done",
+                          &wish->log),
         {"--throttle", ADMIN_OPTION_COUNT_RATE, "KEYS",
          "at most so many keys per second (no limit)", &wish->keys_per_second, 1, 1000000000},
     };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
 

@@ -77,13 +77,12 @@ struct names {
 static bool add_name(void *context, const char *entry, uint64_t size)
 {
     (void)size;
-    char name[NAME_SIZE];
     struct names *names = context;
-    snprintf(name, sizeof(name), "%.*s", (int)strcspn(entry, "/"), entry);
-    if (number_of(name) != 0) {
+    struct admin_text name = admin_text("%.*s", (int)strcspn(entry, "/"), entry);
+    if (number_of(name.text) != 0) {
         names->items = base_array_reserve(base_allocator_system(), names->items, &names->capacity,
                                           names->count + 1, NAME_SIZE);
-        memcpy(names->items[names->count++], name, NAME_SIZE);
+        memcpy(names->items[names->count++], name.text, NAME_SIZE);
     }
     return true;
 }
@@ -152,13 +151,12 @@ static bool next_path(const char *parent, const char *taken, char path[PATH_MAX]
 
 bool admin_rotation_open(struct admin_rotation *rotation, const char *parent)
 {
-    char now[ADMIN_NUMBER_SIZE];
     *rotation = (struct admin_rotation){.parent = parent,
                                         .is_in_bucket = admin_objects_is_remote(parent),
                                         .parent_fd = -1,
                                         .lock_fd = -1};
     if (rotation->is_in_bucket)
-        return next_path(parent, admin_date(admin_unix_ms(), "19700101T000000Z", now),
+        return next_path(parent, admin_date(admin_unix_ms(), "19700101T000000Z").text,
                          rotation->unfinished);
     errno = ENAMETOOLONG;
     if (strlen(parent) < PATH_MAX - 2 * NAME_SIZE && (mkdir(parent, 0700) == 0 || errno == EEXIST))
@@ -323,11 +321,11 @@ bool admin_rotation_preview(const char *parent, uint64_t keep, const char *clust
 static void list_backups(const char *dir, const struct names *names)
 {
     for (size_t i = 0; i < names->count && i < LISTED_MAX; i++) {
-        char path[PATH_MAX], keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
+        char path[PATH_MAX];
         struct admin_manifest manifest;
         if (admin_archive_manifest(path_of(dir, names->items[i], path), &manifest))
             fprintf(stderr, "%s  %s keys (%s) of cluster %s\n", path,
-                    admin_count(manifest.keys, keys), admin_bytes(manifest.bytes, bytes),
+                    admin_count(manifest.keys).text, admin_bytes(manifest.bytes).text,
                     manifest.cluster);
     }
     if (names->count > LISTED_MAX)

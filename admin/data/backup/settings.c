@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/indexes.h"
 #include "admin/configure/config/plan.h"
@@ -71,9 +72,8 @@ static bool difference_add(struct comparison *comparison, const char *name, cons
 {
     if (source != NULL && here != NULL && strcmp(source, here) == 0)
         return false;
-    json_array_append_new(comparison->differences,
-                          json_pack("{s:s, s:s, s:s?, s:s?}", "name", name, "for", whom, "source",
-                                    source, "here", here));
+    ADMIN_JSON_APPEND(comparison->differences, "name", name, "for", whom, "source", source, "here",
+                      here);
     return true;
 }
 
@@ -109,23 +109,21 @@ static void lists_compare(struct comparison *comparison, const char *whom,
                           const struct admin_saved_list *source,
                           const struct admin_saved_list *here)
 {
-    char command[sizeof("config unset --for routers")];
-    char assignment[CLUSTER_CONFIG_NAME_SIZE + CLUSTER_CONFIG_VALUE_SIZE];
-    snprintf(command, sizeof(command), "config unset --for %s", whom);
+    struct admin_text command = admin_text("config unset --for %s", whom);
     for (uint32_t i = 0; i < here->count; i++) {
         const struct cluster_stored_setting *setting = &here->settings[i];
         if (admin_saved_list_get(source, setting->name) == NULL &&
             difference_add(comparison, setting->name, whom, NULL, setting->value))
-            argument_add(comparison, command, setting->name);
+            argument_add(comparison, command.text, setting->name);
     }
     command_end(comparison);
-    snprintf(command, sizeof(command), "config set --for %s", whom);
+    command = admin_text("config set --for %s", whom);
     for (uint32_t i = 0; i < source->count; i++) {
         const struct cluster_stored_setting *setting = &source->settings[i];
-        snprintf(assignment, sizeof(assignment), "%s=%s", setting->name, setting->value);
         if (difference_add(comparison, setting->name, whom, setting->value,
                            admin_saved_list_get(here, setting->name)))
-            argument_add(comparison, command, assignment);
+            argument_add(comparison, command.text,
+                         admin_text("%s=%s", setting->name, setting->value).text);
     }
     command_end(comparison);
 }
@@ -135,20 +133,19 @@ static void indexes_compare(struct comparison *comparison, const struct wire_ind
                             const struct wire_indexes *others, bool are_here)
 {
     const char *command = are_here ? "index remove" : "index add";
-    char text[ADMIN_INDEX_TEXT_SIZE];
     for (const struct wire_index *index = indexes->list; index < indexes->list + indexes->count;
          index++) {
         if (wire_indexes_find(others, index) < others->count)
             continue;
-        (void)admin_index_text(index, text);
-        (void)difference_add(comparison, "index", "cluster", are_here ? NULL : text,
-                             are_here ? text : NULL);
+        struct admin_text text = admin_index_text(index);
+        (void)difference_add(comparison, "index", "cluster", are_here ? NULL : text.text,
+                             are_here ? text.text : NULL);
         if (index->prefix_size > 0 || index->database == WIRE_INDEX_ALL_DATABASES)
-            argument_add(comparison, command, admin_prefix_spell(index, text));
+            argument_add(comparison, command, admin_prefix_spell(index).text);
         if (index->database != WIRE_INDEX_ALL_DATABASES) {
-            snprintf(text, sizeof(text), "%u", index->database);
+            text = admin_text("%u", index->database);
             argument_add(comparison, command, "--database");
-            argument_add(comparison, command, text);
+            argument_add(comparison, command, text.text);
         }
         command_end(comparison);
     }
@@ -196,16 +193,15 @@ json_t *admin_settings_compare(const struct admin_saved_settings *source,
     const struct comparison copied = compare(&planned, &own, name);
     const struct comparison left = compare(source, &planned, name);
     json_decref(copied.commands);
-    return json_pack("{s:b, s:o, s:o, s:o}", "known", source->has_stored, "copied",
-                     copied.differences, "differences", left.differences, "commands",
-                     left.commands);
+    return ADMIN_JSON("known", source->has_stored, "copied", copied.differences, "differences",
+                      left.differences, "commands", left.commands);
 }
 
 /* ---- Printing ---- */
 
 static const char *text_of(const json_t *difference, const char *field, const char *if_null)
 {
-    const char *text = json_string_value(json_object_get(difference, field));
+    const char *text = admin_json_get_text(difference, field);
     return text != NULL ? text : if_null;
 }
 
@@ -230,7 +226,7 @@ static const char *differences_print(const json_t *differences, const char *head
 void admin_settings_print(const json_t *comparison, FILE *out)
 {
     const json_t *commands = json_object_get(comparison, "commands");
-    if (!json_is_true(json_object_get(comparison, "known")))
+    if (!admin_json_get_truth(comparison, "known"))
         fputs("The source's stored settings are not known, so they may differ from this "
               "cluster's.\n",
               out);

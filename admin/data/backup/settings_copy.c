@@ -86,10 +86,8 @@ static bool limits_store(const struct admin_saved_settings *planned, struct admi
                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     Torc__Wire__Limits change = cluster_limits_message(&planned->limits);
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.string_size_max = planned->string_size_max;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LIMITS;
-    place.set_limits = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_LIMITS, set_limits, &change);
     return (memcmp(&planned->limits, &view->map.limits, sizeof(planned->limits)) == 0 &&
             planned->string_size_max == view->map.settings.string_size_max) ||
            admin_settings_try(view, &place, ret_text);
@@ -99,10 +97,8 @@ static bool events_store(uint32_t classes, struct admin_view *view,
                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     Torc__Wire__SetKeyspaceEvents change = TORC__WIRE__SET_KEYSPACE_EVENTS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     change.classes = classes;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS;
-    place.set_keyspace_events = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_KEYSPACE_EVENTS, set_keyspace_events, &change);
     return classes == view->map.keyspace_events || admin_settings_try(view, &place, ret_text);
 }
 
@@ -113,7 +109,6 @@ static bool list_store(struct admin_saved_list *list, const struct admin_saved_l
     Torc__Wire__StoredSetting edits[CLUSTER_CONFIG_SETTINGS_MAX];
     Torc__Wire__StoredSetting *pointers[CLUSTER_CONFIG_SETTINGS_MAX];
     Torc__Wire__Config change = TORC__WIRE__CONFIG__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     for (uint32_t i = 0; i < list->count; i++) {
         const char *other = admin_saved_list_get(others, list->settings[i].name);
         if (other != NULL && (unsets || strcmp(other, list->settings[i].value) == 0))
@@ -126,8 +121,7 @@ static bool list_store(struct admin_saved_list *list, const struct admin_saved_l
     }
     change.version = view->map.config.version;
     change.routers = pointers;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_CONFIG;
-    place.set_config = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_CONFIG, set_config, &change);
     return change.n_routers == 0 || admin_settings_try(view, &place, ret_text);
 }
 

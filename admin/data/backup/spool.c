@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -26,14 +25,13 @@ static bool fail(const struct admin_spool *spool, const char *reason)
  * directory, so a file that has the name already is never opened. */
 FILE *admin_spool_file_make(const char *dir)
 {
-    char path[PATH_MAX];
     int fd = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
     if (fd < 0) {
-        snprintf(path, sizeof(path), "%s/" ADMIN_ARCHIVE_SPOOL, dir);
-        (void)unlink(path);
-        fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        struct admin_text path = admin_text("%s/" ADMIN_ARCHIVE_SPOOL, dir);
+        (void)unlink(path.text);
+        fd = open(path.text, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         if (fd >= 0)
-            (void)unlink(path);
+            (void)unlink(path.text);
     }
     FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (file == NULL && fd >= 0)

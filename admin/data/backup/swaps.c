@@ -1,8 +1,6 @@
 #include "admin/data/backup/swaps.h"
 
-#include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/read.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
 
@@ -15,13 +13,10 @@ static bool ask(const struct admin_view *view, struct admin_caller *caller, uint
     Torc__Wire__VnodeRowsRequest rows = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope answer;
-    uint32_t node;
     rows.group = view->map.owners[0];
     request.vnode_rows = &rows;
     const struct admin_question question = {
-        .address = view->status.map == NULL
-                       ? NULL
-                       : admin_read_leader(&view->status, view->status.map, rows.group, &node),
+        .address = admin_status_leader(&view->status, rows.group).address,
         .type = WIRE_TYPE_STATUS_REQUEST,
         .body = &request.base,
         .answer_type = WIRE_TYPE_STATUS,

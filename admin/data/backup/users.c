@@ -117,7 +117,7 @@ static void plan_begin(struct plan *plan)
     access_record_init(&plan->present, base_allocator_system());
 }
 
-static int plan_read(struct plan *plan, const Torc__Wire__Map *map)
+static int plan_read(struct plan *plan, const struct cluster_map *map)
 {
     char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
     if (map == NULL || admin_access_read(map, &plan->present, text) != TORC_OK)
@@ -145,7 +145,7 @@ static bool is_new(const struct access_record *record, bool is_source)
 }
 
 static int check_level_for_previous_release(const struct access_record *record,
-                                            const Torc__Wire__Map *map)
+                                            const struct cluster_map *map)
 {
     int code = 0;
     for (size_t i = 0; i < record->user_count && code == 0; i++)
@@ -156,18 +156,19 @@ static int check_level_for_previous_release(const struct access_record *record,
 }
 
 static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
-                     const Torc__Wire__Map *map)
+                     const struct cluster_map *map)
 {
-    char cluster[33] = "", path[PATH_MAX];
+    char path[PATH_MAX];
+
     plan_begin(plan);
     if (!admin_archive_users(wish->dir, wish->manifest, &plan->backup))
         return 2;
     if (plan_read(plan, map) != 0)
         return 1;
-    if (map->cluster.len == WIRE_ID_SIZE)
-        admin_id_text(map->cluster.data, WIRE_ID_SIZE, cluster);
+    const struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     plan->changes_nothing =
-        !wish->replaces && !is_new(&plan->present, strcmp(cluster, wish->manifest->cluster) == 0);
+        !wish->replaces &&
+        !is_new(&plan->present, strcmp(cluster.text, wish->manifest->cluster) == 0);
     if (!plan->changes_nothing && password_path(path) && admin_password_check(path) != 0)
         return 2;
     if (!plan->changes_nothing && !wish->replaces && wish->read_newest != NULL &&
@@ -185,7 +186,10 @@ static void plan_fini(struct plan *plan)
     access_record_fini(&plan->backup);
 }
 
-enum { NAMES_SIZE = LISTED_MAX * (4 * ADMIN_ESCAPED_SIZE_MAX + 2) + ADMIN_NUMBER_SIZE };
+enum {
+    NAMES_SIZE =
+        LISTED_MAX * (4 * ADMIN_ESCAPED_SIZE_MAX + 2) + sizeof(" and 18446744073709551615 more")
+};
 
 /* Lists the users of `record` that `other` lacks, without `default`. Returns whether there are any. */
 static bool list_lacking(const struct access_record *record, const struct access_record *other,
@@ -199,12 +203,11 @@ static bool list_lacking(const struct access_record *record, const struct access
             count++ >= LISTED_MAX)
             continue;
         json_t *escaped = admin_json_escaped(name);
-        admin_text_add(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ",
-                       json_string_value(escaped));
+        admin_append(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ", json_string_value(escaped));
         json_decref(escaped);
     }
     if (count > LISTED_MAX)
-        admin_text_add(names, NAMES_SIZE, " and %zu more", count - LISTED_MAX);
+        admin_append(names, NAMES_SIZE, " and %zu more", count - LISTED_MAX);
     return count > 0;
 }
 
@@ -243,8 +246,8 @@ static void plan_print(const struct plan *plan, const struct admin_backup_users 
                    "These users are deleted, and their clients locked out: %s.", names);
 }
 
-int admin_backup_users_describe(const struct admin_backup_users *wish, const Torc__Wire__Map *map,
-                                FILE *out)
+int admin_backup_users_describe(const struct admin_backup_users *wish,
+                                const struct cluster_map *map, FILE *out)
 {
     struct plan plan;
     int code = plan_init(&plan, wish, map);
@@ -254,7 +257,7 @@ int admin_backup_users_describe(const struct admin_backup_users *wish, const Tor
     return code;
 }
 
-static int apply(const struct plan *plan, const Torc__Wire__Map *map)
+static int apply(const struct plan *plan, const struct cluster_map *map)
 {
     static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
     char text[ADMIN_PLACE_TEXT_SIZE];
@@ -277,7 +280,7 @@ static int apply(const struct plan *plan, const Torc__Wire__Map *map)
                : admin_fail("the users are not restored: %s", text);
 }
 
-int admin_backup_users_restore(const struct admin_backup_users *wish, const Torc__Wire__Map *map)
+int admin_backup_users_restore(const struct admin_backup_users *wish, const struct cluster_map *map)
 {
     struct plan plan;
     int code = plan_init(&plan, wish, map);
@@ -287,7 +290,7 @@ int admin_backup_users_restore(const struct admin_backup_users *wish, const Torc
     return code;
 }
 
-int admin_backup_users_replace(struct base_bytes record, const Torc__Wire__Map *map)
+int admin_backup_users_replace(struct base_bytes record, const struct cluster_map *map)
 {
     struct plan plan;
     plan_begin(&plan);

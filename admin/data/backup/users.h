@@ -11,6 +11,7 @@
 
 #include "admin/data/backup/archive.h"
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
 struct admin_backup_users {
     const char *dir;
@@ -21,10 +22,11 @@ struct admin_backup_users {
 };
 
 /* Prints what would change, and who would be locked out. */
-int admin_backup_users_describe(const struct admin_backup_users *wish, const Torc__Wire__Map *map,
-                                FILE *out);
-int admin_backup_users_restore(const struct admin_backup_users *wish, const Torc__Wire__Map *map);
+int admin_backup_users_describe(const struct admin_backup_users *wish,
+                                const struct cluster_map *map, FILE *out);
+int admin_backup_users_restore(const struct admin_backup_users *wish,
+                               const struct cluster_map *map);
 /* Replaces the users by those of a point, as access_record_encode writes them. No bytes: there are none. */
-int admin_backup_users_replace(struct base_bytes record, const Torc__Wire__Map *map);
+int admin_backup_users_replace(struct base_bytes record, const struct cluster_map *map);
 
 #endif /* TORC_ADMIN_DATA_BACKUP_USERS_H */

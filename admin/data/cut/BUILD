@@ -23,6 +23,8 @@ cc_library(
         "instant.h",
     ],
     deps = [
+        "//admin/cli:text",
+        "//admin/client:leader",
         "//lib/base",
         "//lib/wire:body",
         "//lib/wire:proto",

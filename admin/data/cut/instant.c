@@ -1,9 +1,10 @@
 #include "admin/data/cut/instant.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
+#include "admin/client/leader.h"
 #include "admin/data/cut/survey.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"
@@ -49,13 +50,10 @@ struct admin_instant {
 __attribute__((format(printf, 3, 4))) static void
 fail(struct admin_instant *instant, enum admin_cut_outcome outcome, const char *format, ...)
 {
-    va_list arguments;
     if (instant->result.outcome != ADMIN_CUT_TAKEN)
         return;
     instant->result.outcome = outcome;
-    va_start(arguments, format);
-    vsnprintf(instant->result.failure, sizeof(instant->result.failure), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(instant->result.failure, format);
 }
 
 static bool has_failed(const struct admin_instant *instant)
@@ -308,7 +306,7 @@ static void status_take(struct admin_instant *instant, struct peer *peer,
     if (!asks_status(instant->round) || !peer->is_asked || reply->id != instant->question)
         return;
     peer->is_asked = false;
-    if (reply->node != peer->node || !reply->initialised || reply->trouble[0] != '\0')
+    if (reply->node != peer->node || !admin_node_is_up(reply))
         return;
     admin_cut_survey_add(&instant->survey, reply);
     if (reply->map_version > instant->newest_version) {

@@ -178,8 +178,8 @@ void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t
         enum net_refusal refusal =
             line->peer != NULL ? net_peer_refusal(line->peer) : NET_REFUSAL_NONE;
         if (refusal >= NET_REFUSAL_CLOSED) {
-            admin_text_add(text, size, "; this process is locked out: the node at %s %s",
-                           line->address, net_refusal_text(refusal));
+            admin_append(text, size, "; this process is locked out: the node at %s %s",
+                         line->address, net_refusal_text(refusal));
             return;
         }
     }

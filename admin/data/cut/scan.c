@@ -2,7 +2,6 @@
 
 #include "admin/data/cut/overlay.h"
 #include "lib/base/assert.h"
-#include "ring/token.h"
 
 enum { PATIENCE_US = 20000000 };
 

@@ -2,9 +2,10 @@
 
 #include <stdlib.h>
 
+#include "admin/client/leader.h"
 #include "lib/base/search.h"
 
-enum { ROLE_LEADER = 3, VOTERS_MAX = CLUSTER_REPLICAS_MAX + 1 };
+enum { VOTERS_MAX = CLUSTER_REPLICAS_MAX + 1 };
 
 void admin_cut_survey_fini(struct admin_cut_survey *survey)
 {
@@ -17,16 +18,14 @@ static struct admin_seen_replica seen_of(const Torc__Wire__ReplicaStatus *status
     struct admin_seen_replica seen = {.shard = status->group,
                                       .node = node,
                                       .id = status->replica,
-                                      .leads = status->role == ROLE_LEADER && status->serving,
+                                      .generation = admin_replica_generation(status),
+                                      .leads = admin_replica_leads(status),
                                       .is_counting = status->counting,
                                       .count_differs = status->count_differs,
                                       .commits_long = status->commits_long,
                                       .clock = status->clock,
                                       .clock_ahead_ms = status->clock_ahead_ms};
-    if (status->generation != NULL && !status->lost)
-        seen.generation = (struct base_generation){.round = status->generation->round,
-                                                   .node = status->generation->node,
-                                                   .incarnation = status->generation->incarnation};
+
     for (size_t i = 0; i < status->n_members; i++) {
         if (status->members[i]->voter && seen.voter_count++ < VOTERS_MAX)
             seen.voters[seen.voter_count - 1] = status->members[i]->id;

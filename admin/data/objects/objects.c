@@ -1,9 +1,9 @@
 #include "admin/data/objects/objects.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
 enum { LOCATION_SHOWN_MAX = 300 }; /* Leaves room for the name and the reason. */
@@ -23,13 +23,10 @@ enum admin_objects_status admin_objects_fail(struct admin_objects *objects,
                                              enum admin_objects_status status, const char *name,
                                              const char *format, ...)
 {
-    va_list arguments;
     int size =
         snprintf(objects->failure, sizeof(objects->failure), "%.*s%s%.*s ", LOCATION_SHOWN_MAX,
                  objects->location, name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
-    va_start(arguments, format);
-    vsnprintf(objects->failure + size, sizeof(objects->failure) - (size_t)size, format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT_SIZED(objects->failure + size, sizeof(objects->failure) - (size_t)size, format);
     return status;
 }
 

@@ -4,12 +4,12 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/data/objects/s3_verdict.h"
 
@@ -23,11 +23,8 @@ enum {
 __attribute__((format(printf, 3, 4))) static bool
 fail(struct admin_s3_result *result, enum admin_s3_ending ending, const char *format, ...)
 {
-    va_list arguments;
     *result = (struct admin_s3_result){.ending = ending};
-    va_start(arguments, format);
-    vsnprintf(result->reason, sizeof(result->reason), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(result->reason, format);
     return false;
 }
 

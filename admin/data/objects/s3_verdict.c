@@ -89,26 +89,26 @@ void admin_s3_explain(const struct admin_s3_result *result, const struct admin_s
     }
     snprintf(reason, ADMIN_S3_REASON_SIZE, "HTTP %ld", result->status);
     if (may_show(error->code, credentials))
-        admin_text_add(reason, ADMIN_S3_REASON_SIZE, " %s", error->code);
+        admin_append(reason, ADMIN_S3_REASON_SIZE, " %s", error->code);
     if (may_show(error->message, credentials))
-        admin_text_add(reason, ADMIN_S3_REASON_SIZE, " (%s)", error->message);
+        admin_append(reason, ADMIN_S3_REASON_SIZE, " (%s)", error->message);
     int64_t lead_s = result->clock_lead_s;
     if (result->status / 100 == 4 && imaxabs(lead_s) > CLOCK_LEAD_MAX_S) {
-        admin_text_add(reason, ADMIN_S3_REASON_SIZE,
-                       ". This machine's clock is %jd minutes %s the store's; set it",
-                       (imaxabs(lead_s) + 30) / 60, lead_s > 0 ? "ahead of" : "behind");
+        admin_append(reason, ADMIN_S3_REASON_SIZE,
+                     ". This machine's clock is %jd minutes %s the store's; set it",
+                     (imaxabs(lead_s) + 30) / 60, lead_s > 0 ? "ahead of" : "behind");
         return;
     }
     if (result->status >= 400 && result->status <= 403 &&
         (is_in_quotes(credentials->key_id) || is_in_quotes(credentials->secret) ||
          is_in_quotes(credentials->token))) {
-        admin_text_add(reason, ADMIN_S3_REASON_SIZE,
-                       ". The credentials are in quotes, which count as part of the key; remove "
-                       "the quotes");
+        admin_append(reason, ADMIN_S3_REASON_SIZE,
+                     ". The credentials are in quotes, which count as part of the key; remove "
+                     "the quotes");
         return;
     }
     for (size_t i = 0; i < sizeof(advice) / sizeof(advice[0]); i++) {
         if (strcmp(error->code, advice[i].code) == 0)
-            admin_text_add(reason, ADMIN_S3_REASON_SIZE, ". %s", advice[i].advice);
+            admin_append(reason, ADMIN_S3_REASON_SIZE, ". %s", advice[i].advice);
     }
 }

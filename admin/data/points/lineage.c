@@ -1,7 +1,6 @@
 #include "admin/data/points/lineage.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "lib/base/hex.h"
 #include "lib/base/slice.h"

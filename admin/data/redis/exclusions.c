@@ -3,7 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "lib/base/glob.h"
 #include "lib/base/number.h"
 
@@ -88,12 +89,11 @@ bool admin_exclusions_cover(const struct admin_exclusions *exclusions,
     return true;
 }
 
-const char *admin_exclusions_text(const struct admin_exclusions *exclusions,
-                                  char text[ADMIN_EXCLUSIONS_TEXT_SIZE])
+struct admin_text admin_exclusions_text(const struct admin_exclusions *exclusions)
 {
-    text[0] = '\0';
+    struct admin_text text = {""};
     for (const char *rule = NULL; (rule = rule_next(exclusions, rule)) != NULL;)
-        admin_text_add(text, ADMIN_EXCLUSIONS_TEXT_SIZE,
+        admin_text_add(&text,
                        rule[0] == ADMIN_EXCLUDE_KEYS ? " --exclude '%s'" : " --exclude-database %s",
                        rule + 1);
     return text;
@@ -134,23 +134,20 @@ void admin_excluded_key_print(const struct admin_excluded_key *key, const char *
 
 void admin_excluded_print(const struct admin_excluded *excluded, FILE *out)
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (excluded->count > 0)
-        fprintf(out, "Keys that are left out: %s\n", admin_count(excluded->count, number));
+        fprintf(out, "Keys that are left out: %s\n", admin_count(excluded->count).text);
     for (size_t i = 0; i < excluded->listed_count; i++)
         admin_excluded_key_print(&excluded->listed[i], "    ", out);
     if (excluded->listed_count > 0 && excluded->count > excluded->listed_count)
         fprintf(out, "    and %s more\n",
-                admin_count(excluded->count - excluded->listed_count, number));
+                admin_count(excluded->count - excluded->listed_count).text);
 }
 
 json_t *admin_excluded_json(const struct admin_excluded *excluded)
 {
     json_t *examples = json_array();
     for (size_t i = 0; i < excluded->listed_count; i++)
-        json_array_append_new(
-            examples, json_pack("{s:o, s:o}", "name", name_of(&excluded->listed[i]), "database",
-                                admin_json_number(true, excluded->listed[i].database)));
-    return json_pack("{s:o, s:o}", "count", admin_json_number(true, excluded->count), "examples",
-                     examples);
+        ADMIN_JSON_APPEND(examples, "name", name_of(&excluded->listed[i]), "database",
+                          admin_json_number(true, excluded->listed[i].database));
+    return ADMIN_JSON("count", admin_json_number(true, excluded->count), "examples", examples);
 }

@@ -6,10 +6,10 @@
 #define TORC_ADMIN_DATA_REDIS_EXCLUSIONS_H
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 
 enum {
     ADMIN_EXCLUSIONS_SIZE_MAX = 4096,
-    ADMIN_EXCLUSIONS_TEXT_SIZE = 1024,
     ADMIN_EXCLUDED_LISTED_MAX = 100,
 };
 
@@ -35,9 +35,8 @@ bool admin_exclusions_have_key(const struct admin_exclusions *exclusions, uint64
 /* Whether `exclusions` has each rule of `others`. */
 bool admin_exclusions_cover(const struct admin_exclusions *exclusions,
                             const struct admin_exclusions *others);
-/* Writes the rules as options, each behind a blank. Cuts a long text short. Returns `text`. */
-const char *admin_exclusions_text(const struct admin_exclusions *exclusions,
-                                  char text[ADMIN_EXCLUSIONS_TEXT_SIZE]);
+/* Returns the rules as options, each behind a blank. Cuts a long text short. */
+struct admin_text admin_exclusions_text(const struct admin_exclusions *exclusions);
 
 /* Counts the keys that were left out, and lists the first ones. All zero at first. */
 struct admin_excluded {

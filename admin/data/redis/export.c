@@ -19,7 +19,6 @@
 #include "admin/data/redis/commands.h"
 #include "admin/data/redis/dump.h"
 #include "lib/base/whole_file.h"
-#include "router/rdb/file.h"
 
 enum { DATABASES_DEFAULT = 16, EXIT_ELEMENTS_LEFT = 3 };
 
@@ -84,16 +83,14 @@ static int publish(const struct exporting *export, FILE *file)
 
 static void result_print(const struct exporting *export, const struct admin_dump *dump)
 {
-    char keys[ADMIN_NUMBER_SIZE], size[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &export->manifest;
     FILE *out = admin_out();
     if (admin_is_json)
-        admin_json_print(json_pack("{s:I, s:I, s:i, s:s}", "keys", (json_int_t)manifest->keys,
-                                   "bytes", (json_int_t)dump->size, "rdb_version",
-                                   (int)dump->version, "taken", manifest->taken));
+        admin_json_print(ADMIN_JSON("keys", manifest->keys, "bytes", dump->size, "rdb_version",
+                                    dump->version, "taken", manifest->taken));
     else
         printf("%s has %s keys (%s), as of %s. %s.\n", export->path,
-               admin_count(manifest->keys, keys), admin_bytes(dump->size, size), manifest->taken,
+               admin_count(manifest->keys).text, admin_bytes(dump->size).text, manifest->taken,
                dump->version == RDB_VERSION_WRITTEN   ? "Redis 7.0 or later, and Valkey, load it"
                : dump->version == RDB_VERSION_TIMED   ? "Redis 7.4 or later loads it"
                : dump->version == RDB_VERSION_STREAMS ? "Redis 8.8 or later loads it"
@@ -140,19 +137,17 @@ static int export_run(struct exporting *export)
 /* The real run verifies the backup while it writes the file. False: the backup is damaged. */
 static bool plan_show(const struct exporting *export, bool replaces)
 {
-    char keys[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &export->manifest;
-    fprintf(admin_out(), "%s keys, as of %s, go into %s.\n", admin_count(manifest->keys, keys),
+    fprintf(admin_out(), "%s keys, as of %s, go into %s.\n", admin_count(manifest->keys).text,
             manifest->taken, export->path);
-    admin_json_plan(json_pack("{s:I, s:s, s:b}", "keys", (json_int_t)manifest->keys, "taken",
-                              manifest->taken, "replaces", replaces));
+    admin_json_plan(
+        ADMIN_JSON("keys", manifest->keys, "taken", manifest->taken, "replaces", replaces));
     return admin_archive_read(export->backup, manifest, "verifying", NULL, NULL);
 }
 
 /* Reads the manifest, and makes sure that FILE may be written. Returns 0, or the exit status. */
 static int check_files(struct exporting *export)
 {
-    char size[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
     struct stat facts;
     bool exists = lstat(export->path, &facts) == 0;
     if (exists && !S_ISREG(facts.st_mode))
@@ -169,12 +164,12 @@ static int check_files(struct exporting *export)
             "and which Redis and Valkey store differently. Use --for 8.8 for Redis "
             "7.4 or later, or --for valkey for Valkey 9. For older servers, remove "
             "the expiries with HPERSIST and take a new backup",
-            admin_count(export->manifest.timed_hashes, size));
+            admin_count(export->manifest.timed_hashes).text);
     if (export->manifest.extended_streams > 0 && export->server == NULL)
         return admin_refuse("the backup has streams that have used idempotent producers, XNACK or "
                             "CLAIM (%s). Add --for 8.8 to keep all of that for Redis 8.8. With "
                             "--for 7.0 or --for valkey the producers are left out",
-                            admin_count(export->manifest.extended_streams, size));
+                            admin_count(export->manifest.extended_streams).text);
     if (exists && admin_archive_owns(export->path))
         return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
                             export->path);
@@ -185,8 +180,8 @@ static int check_files(struct exporting *export)
     /* Timers replace the file with --yes, and cron would mail each warning. */
     if (exists && (!admin_has_yes || admin_is_dry_run))
         admin_harm(ADMIN_DELETES_DATA, "%s (%s, written %s) will be lost.", export->path,
-                   admin_bytes((uint64_t)facts.st_size, size),
-                   admin_date((uint64_t)facts.st_mtime * 1000, "once", date));
+                   admin_bytes((uint64_t)facts.st_size).text,
+                   admin_date((uint64_t)facts.st_mtime * 1000, "once").text);
     return admin_agree("Replace it?") ? 0 : 1;
 }
 
@@ -204,12 +199,12 @@ int admin_export_main(int argc, char **argv)
     static struct exporting export;
     export.space = (struct admin_workspace){base_allocator_system(), NULL, ADMIN_WORKSPACE_MEMORY};
     const struct admin_option options[] = {
-        {"--overwrite", ADMIN_OPTION_FLAG, NULL, "replace FILE if it exists", &export.overwrite, 0,
-         0},
-        {"--for", ADMIN_OPTION_TEXT, "SERVER",
-         "7.0, 8.8 or valkey; the command says when the data needs it", &export.server_name, 0, 0},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for large collections (the directory of FILE)",
-         &export.space.dir, 0, 0},
+        ADMIN_FLAG_OPTION("--overwrite", "replace FILE if it exists", &export.overwrite),
+        ADMIN_TEXT_OPTION("--for", "SERVER",
+                          "7.0, 8.8 or valkey; the command says when the data needs it",
+                          &export.server_name),
+        ADMIN_TEXT_OPTION("--temp-dir", "DIR", "for large collections (the directory of FILE)",
+                          &export.space.dir),
     };
     static const struct admin_usage usage = {
         "torc-admin export BACKUP FILE [OPTIONS]",
@@ -228,10 +223,7 @@ int admin_export_main(int argc, char **argv)
         "\n"
         "Fields of --json: keys, bytes, rdb_version, taken (UTC)\n",
         "  torc-admin export /backups/monday dump.rdb\n", 2, 2};
-    char copy[PATH_MAX];
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     export.server = server_find(export.server_name);
@@ -242,8 +234,8 @@ int admin_export_main(int argc, char **argv)
     export.path = argv[2];
     if (snprintf(export.unfinished, PATH_MAX, "%s.unfinished", export.path) >= PATH_MAX)
         return admin_refuse("the name of FILE is too long");
-    snprintf(copy, sizeof(copy), "%s", export.path);
-    snprintf(export.dir, sizeof(export.dir), "%s", dirname(copy));
+    struct admin_text path = admin_text("%s", export.path); /* dirname writes into it. */
+    ADMIN_STORE(export.dir, "%s", dirname(path.text));
     if (export.space.dir == NULL)
         export.space.dir = export.dir;
     code = check_files(&export);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/hash.h"
 #include "ring/cluster/settings.h"
@@ -124,7 +125,6 @@ static bool name_take(void *context, struct collection_item item)
 
 enum torc_status admin_holdings_check_twins(struct admin_holdings *holdings)
 {
-    char number[ADMIN_NUMBER_SIZE];
     struct twins twins = {.holdings = holdings};
     holdings->name.size = 0;
     bool good = admin_sorter_drain(&holdings->names, name_take, &twins);
@@ -134,7 +134,7 @@ enum torc_status admin_holdings_check_twins(struct admin_holdings *holdings)
                    "and save them while no slot moves",
                    json_string_value(twins.name), twins.database,
                    holdings->files[twins.files[0]].path, holdings->files[twins.files[1]].path,
-                   admin_count(twins.count, number));
+                   admin_count(twins.count).text);
     json_decref(twins.name);
     return !good ? TORC_IO : twins.count > 0 ? TORC_MALFORMED : TORC_OK;
 }
@@ -165,12 +165,11 @@ static json_t *name_of(const struct admin_example *example)
 
 static void file_print(const struct admin_rdb *file, FILE *out)
 {
-    char size[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
     const struct rdb_facts *facts = &file->facts;
-    fprintf(out, "%s: %s, RDB %u", file->path, admin_bytes(file->size, size), facts->version);
+    fprintf(out, "%s: %s, RDB %u", file->path, admin_bytes(file->size).text, facts->version);
     if (facts->server_version[0] != '\0')
         fprintf(out, " of %s %s", server_of(facts), facts->server_version);
-    fprintf(out, ", saved %s\n", admin_date(facts->saved_ms, "at an unknown time", date));
+    fprintf(out, ", saved %s\n", admin_date(facts->saved_ms, "at an unknown time").text);
     if (!facts->has_checksum)
         fputs("  warning: it has no checksum (`rdbchecksum no`), so damage may go unnoticed\n",
               out);
@@ -178,40 +177,37 @@ static void file_print(const struct admin_rdb *file, FILE *out)
 
 static void keys_print(const struct admin_holdings *holdings, FILE *out)
 {
-    char number[ADMIN_NUMBER_SIZE];
     unsigned databases = 0;
-    fprintf(out, "Keys that torc can take: %s\n", admin_count(holdings->keys, number));
+    fprintf(out, "Keys that torc can take: %s\n", admin_count(holdings->keys).text);
     for (enum base_type type = BASE_TYPE_STRING; type <= BASE_TYPE_STREAM; type++) {
         if (holdings->types[type] > 0)
-            fprintf(out, "  %13s  of type %s\n", admin_count(holdings->types[type], number),
+            fprintf(out, "  %13s  of type %s\n", admin_count(holdings->types[type]).text,
                     base_type_name(type));
     }
     for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
         if (holdings->databases[i] == 0)
             continue;
-        fprintf(out, "  %13s  in database %u\n", admin_count(holdings->databases[i], number), i);
+        fprintf(out, "  %13s  in database %u\n", admin_count(holdings->databases[i]).text, i);
         databases = i + 1;
     }
     if (holdings->expiring > 0)
-        fprintf(out, "  %13s  with an expiry\n", admin_count(holdings->expiring, number));
+        fprintf(out, "  %13s  with an expiry\n", admin_count(holdings->expiring).text);
     if (holdings->timed_hashes > 0)
-        fprintf(out, "  %13s  with fields that expire\n",
-                admin_count(holdings->timed_hashes, number));
+        fprintf(out, "  %13s  with fields that expire\n", admin_count(holdings->timed_hashes).text);
     if (holdings->libraries > 0)
-        fprintf(out, "Libraries of functions: %s\n", admin_count(holdings->libraries, number));
+        fprintf(out, "Libraries of functions: %s\n", admin_count(holdings->libraries).text);
     if (holdings->expired > 0)
-        fprintf(out, "Keys that have expired already: %s\n",
-                admin_count(holdings->expired, number));
+        fprintf(out, "Keys that have expired already: %s\n", admin_count(holdings->expired).text);
     if (holdings->module_notes > 0)
         fprintf(out,
                 "note: the import passes over the notes of modules, such as the definitions of "
                 "search indexes: %s\n",
-                admin_count(holdings->module_notes, number));
+                admin_count(holdings->module_notes).text);
     if (holdings->long_strings > 0) {
         fprintf(out, "warning: strings above value_size_max (%s): ",
-                admin_bytes(holdings->value_size_max, number));
+                admin_bytes(holdings->value_size_max).text);
         fprintf(out, "%s. GETRANGE and the commands on bits read them, but GET does not\n",
-                admin_count(holdings->long_strings, number));
+                admin_count(holdings->long_strings).text);
     }
     if (databases > DATABASES_DEFAULT)
         fprintf(out, "note: routers need the setting `databases: %u` to serve all these keys\n",
@@ -220,15 +216,14 @@ static void keys_print(const struct admin_holdings *holdings, FILE *out)
 
 static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack, FILE *out)
 {
-    char number[ADMIN_NUMBER_SIZE];
     const struct admin_lacking *lacking = &holdings->lacks[lack];
     fprintf(out, "  %s", lacks[lack].text);
     if (lack == RDB_LACK_KEY_SIZE || lack == RDB_LACK_VALUE_SIZE)
         fprintf(out, " of %s",
                 admin_bytes(lack == RDB_LACK_KEY_SIZE ? holdings->key_size_max
-                                                      : holdings->value_size_max,
-                            number));
-    fprintf(out, ": %s\n", admin_count(lacking->count, number));
+                                                      : holdings->value_size_max)
+                    .text);
+    fprintf(out, ": %s\n", admin_count(lacking->count).text);
     for (size_t i = 0; i < lacking->example_count; i++) {
         json_t *name = name_of(&lacking->examples[i]);
         fprintf(out, "    \"%s\"", json_string_value(name));
@@ -263,15 +258,14 @@ void admin_holdings_print(const struct admin_holdings *holdings, FILE *out)
 
 static json_t *file_json(const struct admin_rdb *file)
 {
-    char date[ADMIN_NUMBER_SIZE];
     const struct rdb_facts *facts = &file->facts;
     json_t *path = json_string(file->path); /* NULL: it is no UTF-8. */
-    return json_pack("{s:o, s:I, s:i, s:s, s:s?, s:s?, s:b}", "path",
-                     path != NULL ? path : admin_json_escaped(base_bytes_text(file->path)), "bytes",
-                     (json_int_t)file->size, "rdb_version", (int)facts->version, "server",
-                     server_of(facts), "server_version",
-                     facts->server_version[0] != '\0' ? facts->server_version : NULL, "saved",
-                     admin_date(facts->saved_ms, NULL, date), "has_checksum", facts->has_checksum);
+    return ADMIN_JSON("path", path != NULL ? path : admin_json_escaped(base_bytes_text(file->path)),
+                      "bytes", file->size, "rdb_version", facts->version, "server",
+                      server_of(facts), "server_version",
+                      facts->server_version[0] != '\0' ? facts->server_version : NULL, "saved",
+                      admin_json_label(admin_date(facts->saved_ms, "").text), "has_checksum",
+                      facts->has_checksum);
 }
 
 static json_t *lack_json(const struct admin_lacking *lacking, enum rdb_lack lack)
@@ -279,12 +273,10 @@ static json_t *lack_json(const struct admin_lacking *lacking, enum rdb_lack lack
     json_t *examples = json_array();
     for (size_t i = 0; i < lacking->example_count; i++) {
         const struct admin_example *example = &lacking->examples[i];
-        json_array_append_new(examples,
-                              json_pack("{s:o, s:o}", "name", name_of(example), "database",
-                                        admin_json_number(is_of_keys(lack), example->database)));
+        ADMIN_JSON_APPEND(examples, "name", name_of(example), "database",
+                          admin_json_number(is_of_keys(lack), example->database));
     }
-    return json_pack("{s:s, s:I, s:o}", "kind", lacks[lack].code, "count",
-                     (json_int_t)lacking->count, "examples", examples);
+    return ADMIN_JSON("kind", lacks[lack].code, "count", lacking->count, "examples", examples);
 }
 
 json_t *admin_holdings_json(const struct admin_holdings *holdings)
@@ -294,23 +286,18 @@ json_t *admin_holdings_json(const struct admin_holdings *holdings)
     for (size_t i = 0; i < holdings->file_count; i++)
         json_array_append_new(files, file_json(&holdings->files[i]));
     for (enum base_type type = BASE_TYPE_STRING; type <= BASE_TYPE_STREAM; type++)
-        json_object_set_new(types, base_type_name(type),
-                            json_integer((json_int_t)holdings->types[type]));
+        ADMIN_JSON_SET(types, base_type_name(type), holdings->types[type]);
     for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
-        char name[ADMIN_NUMBER_SIZE];
         if (holdings->databases[i] > 0)
-            json_object_set_new(databases, admin_count(i, name),
-                                json_integer((json_int_t)holdings->databases[i]));
+            ADMIN_JSON_SET(databases, admin_count(i).text, holdings->databases[i]);
     }
     for (enum rdb_lack lack = RDB_LACK_NONE; lack < RDB_LACK_COUNT; lack++) {
         if (holdings->lacks[lack].count > 0)
             json_array_append_new(unsupported, lack_json(&holdings->lacks[lack], lack));
     }
-    return json_pack("{s:o, s:I, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "files", files,
-                     "importable", (json_int_t)holdings->keys, "types", types, "databases",
-                     databases, "expiring", (json_int_t)holdings->expiring, "expired",
-                     (json_int_t)holdings->expired, "libraries", (json_int_t)holdings->libraries,
-                     "hashes_with_expiring_fields", (json_int_t)holdings->timed_hashes,
-                     "long_strings", (json_int_t)holdings->long_strings, "module_notes",
-                     (json_int_t)holdings->module_notes, "unsupported", unsupported);
+    return ADMIN_JSON("files", files, "importable", holdings->keys, "types", types, "databases",
+                      databases, "expiring", holdings->expiring, "expired", holdings->expired,
+                      "libraries", holdings->libraries, "hashes_with_expiring_fields",
+                      holdings->timed_hashes, "long_strings", holdings->long_strings,
+                      "module_notes", holdings->module_notes, "unsupported", unsupported);
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/data/backup/handle.h"
 #include "admin/data/backup/writer.h"
 #include "admin/cli/frame.h"
@@ -250,7 +251,6 @@ static bool keys_write(struct import *import)
 /* Makes the checks that need no file, so that the operator does not wait for them. */
 static int target_check(struct import *import, uint64_t *ret_count)
 {
-    char number[ADMIN_NUMBER_SIZE];
     const struct cluster_map *map = &import->wish->view->map;
     if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
         return admin_loading_refuse(map->settings.loading, "imported");
@@ -260,7 +260,7 @@ static int target_check(struct import *import, uint64_t *ret_count)
     if (*ret_count > 0 && !import->wish->overwrite && !cluster_map_is_loading(map))
         return admin_fail("the cluster has %s keys, so nothing was imported. Import into an empty "
                           "cluster, or add --overwrite to write the files' keys over them",
-                          admin_count(*ret_count, number));
+                          admin_count(*ret_count).text);
     return 0;
 }
 
@@ -326,7 +326,6 @@ static int server_check(const struct import *import, enum admin_import_stage sta
 /* Names the mark and the harms, and asks. */
 static int agree(struct import *import, uint64_t count)
 {
-    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct cluster_map *map = &import->wish->view->map;
     const bool resumes = cluster_map_is_loading(map);
     if (admin_mark_is_of_snapshot(map->settings.loading))
@@ -337,9 +336,9 @@ static int agree(struct import *import, uint64_t count)
     if (resumes && strcmp(map->settings.loading, import->source) != 0)
         return admin_loading_refuse(map->settings.loading, "imported");
     fprintf(admin_out(), "%s keys go into cluster %s, which has %s%s.\n",
-            admin_count(import->holdings.keys, keys),
-            admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
-            count == 0 ? "none" : admin_count(count, number),
+            admin_count(import->holdings.keys).text,
+            admin_id_text(map->cluster.bytes, WIRE_ID_SIZE).text,
+            count == 0 ? "none" : admin_count(count).text,
             resumes ? " after an interrupted import" : "");
     if (count > 0 && admin_mark_is_of_snapshot(import->source))
         admin_harm(ADMIN_DELETES_DATA, "The keys that the cluster has so far are deleted.");
@@ -355,7 +354,6 @@ static int agree(struct import *import, uint64_t count)
 /* `*count` is the number of the cluster's keys, before and afterwards. */
 static int fill(struct import *import, uint64_t *count)
 {
-    char number[ADMIN_NUMBER_SIZE];
     const struct admin_holdings *holdings = &import->holdings;
     const bool resumes = cluster_map_is_loading(&import->wish->view->map);
     /* A snapshot that is stale already must not close a cluster that serves other keys. An empty one closes, so that
@@ -372,14 +370,14 @@ static int fill(struct import *import, uint64_t *count)
         return admin_fail("the import is not complete; run it again");
     if (*count < holdings->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; run it again",
-                          admin_count(*count, number));
+                          admin_count(*count).text);
     if (server_check(import, ADMIN_IMPORT_AFTER_KEYS) != 0)
         return 1;
     if (admin_loading_set(import->wish->view, import->source, false /* begins */) != 0)
         return admin_fail("all keys are imported, but clients may still get LOADING; `torc-admin "
                           "loading end` opens the cluster");
     if (!admin_is_json)
-        printf("Imported. The cluster has %s keys%s.\n", admin_count(*count, number),
+        printf("Imported. The cluster has %s keys%s.\n", admin_count(*count).text,
                *count < holdings->keys ? "; the others have expired" : "");
     return server_check(import, ADMIN_IMPORT_OPENED);
 }
@@ -399,12 +397,11 @@ int admin_import_files(struct admin_import_wish *wish, const struct admin_import
         code = fill(&import, &count);
     if (admin_is_json && import.is_surveyed) {
         json_t *json = admin_holdings_json(&import.holdings);
-        json_object_set_new(json, "excluded", admin_excluded_json(&import.excluded));
-        json_object_set_new(json, "keys",
-                            admin_json_number(code == 0 && !wish->only_checks, count));
-        json_object_set_new(json, "error", admin_json_error(code));
+        ADMIN_JSON_SET(json, "excluded", admin_excluded_json(&import.excluded), "keys",
+                       admin_json_number(code == 0 && !wish->only_checks, count), "error",
+                       admin_json_error(code));
         if (admin_is_dry_run)
-            json_object_set_new(json, "dry_run", json_true());
+            ADMIN_JSON_SET(json, "dry_run", json_true());
         admin_json_print(json);
     }
     if (import.writer != NULL)

@@ -68,9 +68,8 @@ static const char *foreign_text(const uint8_t magic[RDB_MAGIC_SIZE])
 
 static void flaw_print(const char *path, const struct rdb_file *file, int error)
 {
-    char at[ADMIN_NUMBER_SIZE], size[ADMIN_NUMBER_SIZE];
-    admin_count(file->entry_offset, at);
-    admin_count(file->config.source.size, size);
+    struct admin_text at = admin_count(file->entry_offset);
+    struct admin_text size = admin_count(file->config.source.size);
     switch (file->flaw) {
     case RDB_FLAW_UNREADABLE:
         admin_fail("%s cannot be read: %s", path,
@@ -87,25 +86,25 @@ static void flaw_print(const char *path, const struct rdb_file *file, int error)
     case RDB_FLAW_TRUNCATED:
         admin_fail("%s is truncated: it stops after %s bytes, before its end mark and "
                    "checksum. " FETCH_AGAIN,
-                   path, size);
+                   path, size.text);
         break;
     case RDB_FLAW_OVERRUN:
         admin_fail(
             "%s is damaged or truncated: the entry at byte %s reaches past its end. " FETCH_AGAIN,
-            path, at);
+            path, at.text);
         break;
     case RDB_FLAW_CHECKSUM:
         admin_fail("%s is damaged: its checksum does not match its bytes. " FETCH_AGAIN, path);
         break;
     case RDB_FLAW_UNKNOWN_FORM:
-        admin_fail("%s has an entry of the unknown type %u at byte %s%s", path, file->form, at,
+        admin_fail("%s has an entry of the unknown type %u at byte %s%s", path, file->form, at.text,
                    file->facts.has_checksum ? ", and torc cannot pass over it"
                                             : ". It has no checksum, so it may be damaged");
         break;
     case RDB_FLAW_TRAILING:
         admin_fail("%s continues behind its end mark at byte %s, as an append-only file does, and "
                    "torc would miss those writes; `redis-cli --rdb FILE` gets a plain RDB file",
-                   path, at);
+                   path, at.text);
         break;
     case RDB_FLAW_SLOT_IMPORT:
         admin_fail("%s was saved while a slot moved to its node, so it has only a part of that "
@@ -115,7 +114,7 @@ static void flaw_print(const char *path, const struct rdb_file *file, int error)
     default:
         admin_fail("%s is damaged: the entry at byte %s does not decode, or has an element "
                    "twice. " FETCH_AGAIN,
-                   path, at);
+                   path, at.text);
     }
 }
 

@@ -18,6 +18,7 @@ cc_library(
     srcs = [name + ".c" for name in PARSERS],
     hdrs = [name + ".h" for name in PARSERS],
     deps = [
+        "//admin/cli:text",
         "//lib/base",
         "//router/resp",
     ],

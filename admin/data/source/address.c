@@ -12,8 +12,6 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
-#include "admin/data/source/reply.h"
-#include "lib/base/number.h"
 #include "lib/base/slice.h"
 #include "lib/base/text.h"
 #include "lib/base/whole_file.h"
@@ -146,13 +144,13 @@ static int password_read(struct admin_source *source, const char *path)
 
 static int password_ask(struct admin_source *source)
 {
-    char line[ADMIN_SOURCE_PASSWORD_SIZE + 1] = "", prompt[ADMIN_SOURCE_NAME_SIZE + 16];
+    char line[ADMIN_SOURCE_PASSWORD_SIZE + 1] = "";
     if (!admin_has_terminal())
         return admin_refuse("--source-ask-password needs a terminal; use --source-password-file "
                             "or " ADMIN_SOURCE_PASSWORD_VARIABLE);
-    snprintf(prompt, sizeof(prompt), "Password for %s: ", source->name);
+    struct admin_text prompt = admin_text("Password for %s: ", source->name);
     /* OpenSSL catches Ctrl-C, so that it can turn the echo on again, and then returns -2. */
-    if (EVP_read_pw_string(line, sizeof(line) - 1, prompt, 0 /* verify */) == -2)
+    if (EVP_read_pw_string(line, sizeof(line) - 1, prompt.text, 0 /* verify */) == -2)
         (void)raise(SIGINT);
     int code = password_set(source, base_bytes_text(line), "you");
     explicit_bzero(line, sizeof(line));
@@ -234,7 +232,7 @@ static bool path_write(const char *name, const char *path, FILE *out)
     if (path == NULL || stat(path, &facts) != 0 || !S_ISREG(facts.st_mode))
         return false;
     if (path[0] != '/' && getcwd(absolute, sizeof(absolute)) != NULL) {
-        admin_text_add(absolute, sizeof(absolute), "/%s", path);
+        ADMIN_APPEND(absolute, "/%s", path);
         path = absolute;
     }
     option_write(name, path, out);

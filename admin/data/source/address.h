@@ -33,21 +33,21 @@ struct admin_source_options { /* NULL or false: not given. */
 
 /* clang-format off */
 #define ADMIN_SOURCE_OPTIONS(given)                                                                \
-    {"--source-password-file", ADMIN_OPTION_TEXT, "FILE",                                          \
-     "has the password for the address (or set " ADMIN_SOURCE_PASSWORD_VARIABLE ")",               \
-     &(given).password_file, 0, 0},                                                                \
-    {"--source-ask-password", ADMIN_OPTION_FLAG, NULL, "ask for that password at the terminal",    \
-     &(given).asks_password, 0, 0},                                                                \
-    {"--source-ca", ADMIN_OPTION_TEXT, "FILE",                                                     \
-     "rediss://: the CA of the source's certificate (the system's CAs)",                           \
-     &(given).ca_cert_file, 0, 0},                                                                 \
-    {"--source-cert", ADMIN_OPTION_TEXT, "FILE",                                                   \
-     "rediss://: a client certificate, if the source wants one", &(given).cert_file, 0, 0},        \
-    {"--source-key", ADMIN_OPTION_TEXT, "FILE", "rediss://: the key of that certificate",          \
-     &(given).key_file, 0, 0},                                                                     \
-    {"--source-tls-name", ADMIN_OPTION_TEXT, "NAME",                                               \
-     "rediss://: the name in the source's certificate (the address's host)",                       \
-     &(given).tls_name, 0, 0}
+    ADMIN_TEXT_OPTION("--source-password-file", "FILE",                                            \
+        "has the password for the address (or set " ADMIN_SOURCE_PASSWORD_VARIABLE ")",            \
+        &(given).password_file),                                                                   \
+    ADMIN_FLAG_OPTION("--source-ask-password",                                                     \
+        "ask for that password at the terminal", &(given).asks_password),                          \
+    ADMIN_TEXT_OPTION("--source-ca", "FILE",                                                       \
+        "rediss://: the CA of the source's certificate (the system's CAs)",                        \
+        &(given).ca_cert_file),                                                                    \
+    ADMIN_TEXT_OPTION("--source-cert", "FILE",                                                     \
+        "rediss://: a client certificate, if the source wants one", &(given).cert_file),           \
+    ADMIN_TEXT_OPTION("--source-key", "FILE",                                                      \
+        "rediss://: the key of that certificate", &(given).key_file),                              \
+    ADMIN_TEXT_OPTION("--source-tls-name", "NAME",                                                 \
+        "rediss://: the name in the source's certificate (the address's host)",                    \
+        &(given).tls_name)
 /* clang-format on */
 
 struct tls_client_context;

@@ -1,7 +1,6 @@
 #include "admin/data/source/checks.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -41,12 +40,8 @@ __attribute__((format(printf, 4, 5))) static void find(struct examination *exam,
                                                        bool stops, const char *format, ...)
 {
     char text[ADMIN_SOURCE_ERROR_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
-    json_array_append_new(exam->findings,
-                          json_pack("{s:s, s:b, s:s}", "code", code, "stops", stops, "text", text));
+    ADMIN_FORMAT(text, format);
+    ADMIN_JSON_APPEND(exam->findings, "code", code, "stops", stops, "text", text);
     exam->stops |= stops;
 }
 
@@ -58,9 +53,8 @@ static uint64_t figure(struct base_bytes info, const char *name)
 
 static void name_add(char names[NAMES_SIZE], struct base_bytes name)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    admin_text_add(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "",
-                   admin_source_show(name, shown));
+    admin_append(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "",
+                 admin_source_show(name).text);
 }
 
 /* Whether the server has answered, though perhaps with an error. */
@@ -85,7 +79,6 @@ static enum torc_status text_get(struct examination *exam, const char *command,
 
 static void role_check(struct examination *exam, struct base_bytes info)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     if (admin_source_is_sentinel(info)) {
         find(exam, "sentinel", true,
              "The source is a Sentinel, which has no data. Give the address of the primary; "
@@ -94,7 +87,7 @@ static void role_check(struct examination *exam, struct base_bytes info)
         find(exam, "replica", true,
              "The source is a replica, so it cannot tell when the last write has arrived. Give the "
              "address of its primary: host %s, port %" PRIu64 ".",
-             admin_source_show(admin_source_info_text(info, "master_host"), shown),
+             admin_source_show(admin_source_info_text(info, "master_host")).text,
              figure(info, "master_port"));
     }
 }
@@ -103,7 +96,7 @@ static void role_check(struct examination *exam, struct base_bytes info)
 
 static void data_check(struct examination *exam, struct base_bytes info)
 {
-    char modules[NAMES_SIZE] = "", databases[NAMES_SIZE] = "", shown[ADMIN_SOURCE_SHOWN_SIZE];
+    char modules[NAMES_SIZE] = "", databases[NAMES_SIZE] = "";
     struct base_bytes name, value, policy = admin_source_info_text(info, "maxmemory_policy");
     for (struct base_bytes rest = info; admin_source_info_next(&rest, &name, &value);) {
         struct base_bytes module = admin_source_info_part(value, "name");
@@ -136,7 +129,7 @@ static void data_check(struct examination *exam, struct base_bytes info)
              "The source evicts keys (maxmemory-policy %s). torc evicts none, so after the move "
              "only "
              "expiries and deletions limit the data.",
-             admin_source_show(policy, shown));
+             admin_source_show(policy).text);
     if (exam->checks->scans &&
         admin_source_info_text(info, "rdb_changes_since_last_save").size == 0)
         find(exam, "changes_hidden", true,
@@ -233,7 +226,6 @@ static enum torc_status rate_measure(struct examination *exam, struct base_bytes
 
 static void spool_check(struct examination *exam)
 {
-    char needed[ADMIN_NUMBER_SIZE], room[ADMIN_NUMBER_SIZE];
     const struct admin_source_checks *checks = exam->checks;
     uint64_t seconds = exam->memory / TRANSFER_RATE + exam->memory / IMPORT_RATE + OUTAGE_S;
     exam->spool_needed = exam->memory + exam->write_rate * seconds;
@@ -247,7 +239,7 @@ static void spool_check(struct examination *exam)
         find(exam, "spool_room", false,
              "The spool may need %s, but has room for %s. The import stops if the spool is full, "
              "so %s.",
-             admin_bytes(exam->spool_needed, needed), admin_bytes(exam->spool_room, room),
+             admin_bytes(exam->spool_needed).text, admin_bytes(exam->spool_room).text,
              is_limited ? "raise --spool-size-max" : "choose a larger disk for --spool");
 }
 
@@ -259,15 +251,14 @@ static uint64_t advised_mib(uint64_t needed)
 
 static void backlog_check(struct examination *exam, struct base_bytes info)
 {
-    char size[ADMIN_NUMBER_SIZE], duration[ADMIN_NUMBER_SIZE];
     uint64_t backlog = figure(info, "repl_backlog_size"), needed = exam->write_rate * OUTAGE_S;
     if (backlog != 0 && backlog < needed)
         find(exam, "backlog", false,
              "The source's backlog of %s holds only %s of its writes. If the tool is away for "
              "longer, the import must begin anew. Run on the source: CONFIG SET repl-backlog-size "
              "%" PRIu64 "mb",
-             admin_bytes(backlog, size),
-             admin_duration(backlog * 1000 / exam->write_rate, duration), advised_mib(needed));
+             admin_bytes(backlog).text, admin_duration(backlog * 1000 / exam->write_rate).text,
+             advised_mib(needed));
 }
 
 /* Returns the smaller limit for replicas in "normal 0 0 0 slave HARD SOFT SECONDS ...". UINT64_MAX: none. */
@@ -288,7 +279,6 @@ static uint64_t buffer_limit_read(struct base_bytes text)
 /* The source keeps the writes in the tool's output buffer until it has sent the snapshot. */
 static enum torc_status buffer_check(struct examination *exam)
 {
-    char sizes[2][ADMIN_NUMBER_SIZE];
     struct admin_source_reply reply, name, value;
     uint64_t needed = exam->write_rate * (exam->memory / TRANSFER_RATE + TRANSFER_START_S);
     enum torc_status status =
@@ -306,7 +296,7 @@ static enum torc_status buffer_check(struct examination *exam)
              "The source may write %s while it sends the snapshot, but drops a replica that is %s "
              "behind. Run on the source: CONFIG SET client-output-buffer-limit \"replica %" PRIu64
              "mb 0 0\"",
-             admin_bytes(needed, sizes[0]), admin_bytes(buffer_limit_read(value.text), sizes[1]),
+             admin_bytes(needed).text, admin_bytes(buffer_limit_read(value.text)).text,
              advised_mib(needed));
     }
     return TORC_OK;
@@ -341,37 +331,34 @@ static enum torc_status examine(struct examination *exam)
 
 static json_t *report(const struct examination *exam)
 {
-    char version[ADMIN_SOURCE_SHOWN_SIZE], numbers[3][ADMIN_NUMBER_SIZE];
     FILE *out = exam->checks->out;
     struct base_bytes info = base_builder_bytes(&exam->info);
     bool is_valkey = admin_source_info_text(info, "valkey_version").size > 0;
     const char *server = is_valkey ? "Valkey" : "Redis";
-    admin_source_show(admin_source_info_text(info, is_valkey ? "valkey_version" : "redis_version"),
-                      version);
+    struct admin_text version = admin_source_show(
+        admin_source_info_text(info, is_valkey ? "valkey_version" : "redis_version"));
     if (exam->spool_needed != 0 || (exam->checks->scans && !exam->stops))
         fprintf(out,
                 "%s is %s %s, with %s keys in %s of memory. It takes %s of writes per second.\n",
-                exam->checks->source->name, server, version, admin_count(exam->keys, numbers[0]),
-                admin_bytes(exam->memory, numbers[1]), admin_bytes(exam->write_rate, numbers[2]));
+                exam->checks->source->name, server, version.text, admin_count(exam->keys).text,
+                admin_bytes(exam->memory).text, admin_bytes(exam->write_rate).text);
     if (exam->spool_needed != 0) {
         fprintf(out, "The spool needs up to about %s, and has room for %s.\n",
-                admin_bytes(exam->spool_needed, numbers[0]),
+                admin_bytes(exam->spool_needed).text,
                 exam->spool_room == UINT64_MAX ? "an unknown amount"
-                                               : admin_bytes(exam->spool_room, numbers[1]));
+                                               : admin_bytes(exam->spool_room).text);
     }
     for (size_t i = 0; i < json_array_size(exam->findings); i++) {
         const json_t *finding = json_array_get(exam->findings, i);
-        fprintf(out, "%s: %s\n",
-                json_is_true(json_object_get(finding, "stops")) ? "problem" : "warning",
-                json_string_value(json_object_get(finding, "text")));
+        fprintf(out, "%s: %s\n", admin_json_get_truth(finding, "stops") ? "problem" : "warning",
+                admin_json_get_text(finding, "text"));
     }
     fflush(out);
-    return json_pack(
-        "{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:O}", "server", server, "version", version, "keys",
-        (json_int_t)exam->keys, "memory_bytes", (json_int_t)exam->memory, "write_bytes_per_second",
-        (json_int_t)exam->write_rate, "spool_needed_bytes", (json_int_t)exam->spool_needed,
-        "spool_room_bytes", admin_json_number(exam->spool_room != UINT64_MAX, exam->spool_room),
-        "findings", exam->findings);
+    return ADMIN_JSON("server", server, "version", version.text, "keys", exam->keys, "memory_bytes",
+                      exam->memory, "write_bytes_per_second", exam->write_rate,
+                      "spool_needed_bytes", exam->spool_needed, "spool_room_bytes",
+                      admin_json_number(exam->spool_room != UINT64_MAX, exam->spool_room),
+                      "findings", json_incref(exam->findings));
 }
 
 /* Other troubles, such as a server that is still loading, are left to the import itself. */

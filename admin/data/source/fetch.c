@@ -39,12 +39,12 @@ static struct admin_source_link *primary_connect(const struct admin_source *sour
                                                  int cancel_fd,
                                                  char ret_name[ADMIN_SOURCE_NAME_SIZE])
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE], shown[ADMIN_SOURCE_SHOWN_SIZE];
+    char error[ADMIN_SOURCE_ERROR_SIZE];
     struct admin_source server = *source;
     struct admin_source_link *link = NULL;
     if (!admin_source_move(&server, peer->host, peer->port))
         admin_fail("%s names a primary '%s', which is no host", source->name,
-                   admin_source_show(base_bytes_text(peer->host), shown));
+                   admin_source_show(base_bytes_text(peer->host)).text);
     else if (admin_source_link_open(&server, cancel_fd, error, &link) != TORC_OK)
         admin_fail("%s", error);
     memcpy(ret_name, server.name, sizeof(server.name));
@@ -104,7 +104,6 @@ static bool piece_write(void *context, struct base_bytes piece, uint64_t size)
 static int download_run(struct admin_source_link *link, const char *dir,
                         struct admin_source_snapshot *snapshot)
 {
-    char size[ADMIN_NUMBER_SIZE];
     struct download download = {.snapshot = snapshot};
     struct admin_source_reply info;
     struct admin_source_answer answer;
@@ -127,7 +126,7 @@ static int download_run(struct admin_source_link *link, const char *dir,
         return link_fail(link);
     return admin_fail("cannot write more than %s of the snapshot into %s: %s. Choose a directory "
                       "with more room by --temp-dir",
-                      admin_bytes(snapshot->size, size), dir, strerror(download.error_number));
+                      admin_bytes(snapshot->size).text, dir, strerror(download.error_number));
 }
 
 static int download_watch(const struct admin_source *source, const struct admin_source_peer *peer,

@@ -8,12 +8,12 @@
 enum torc_status admin_source_keys_walk(struct admin_source_link *link,
                                         admin_source_key_taker *take, void *context)
 {
-    char cursor[ADMIN_SOURCE_SHOWN_SIZE] = "0";
+    struct admin_text cursor = {"0"};
     struct base_builder page = base_builder_empty(base_allocator_system());
     enum torc_status status;
     do {
         struct admin_source_reply reply, next, names, name;
-        const struct base_bytes words[] = {base_bytes_text("SCAN"), base_bytes_text(cursor),
+        const struct base_bytes words[] = {base_bytes_text("SCAN"), base_bytes_text(cursor.text),
                                            base_bytes_text("COUNT"), base_bytes_text("1000")};
         if ((status = admin_source_call(link, words, 4, &reply)) != TORC_OK)
             break;
@@ -22,13 +22,13 @@ enum torc_status admin_source_keys_walk(struct admin_source_link *link,
                                             "answers SCAN without a cursor and keys");
             break;
         }
-        (void)admin_source_show(next.text, cursor);
+        cursor = admin_source_show(next.text);
         page.size = 0; /* The link's next call overwrites the reply. */
         base_builder_append(&page, names.items);
         names.items = base_builder_bytes(&page);
         while (status == TORC_OK && admin_source_reply_next(&names, &name))
             status = take(context, name.text);
-    } while (status == TORC_OK && strcmp(cursor, "0") != 0);
+    } while (status == TORC_OK && strcmp(cursor.text, "0") != 0);
     base_builder_fini(&page);
     return status;
 }

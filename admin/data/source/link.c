@@ -41,11 +41,8 @@ struct admin_source_link {
 enum torc_status admin_source_link_fail(struct admin_source_link *link, enum torc_status status,
                                         const char *format, ...)
 {
-    va_list arguments;
     size_t size = (size_t)snprintf(link->error, sizeof(link->error), "%s ", link->source.name);
-    va_start(arguments, format);
-    vsnprintf(link->error + size, sizeof(link->error) - size, format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT_SIZED(link->error + size, sizeof(link->error) - size, format);
     return status;
 }
 
@@ -78,7 +75,6 @@ static enum torc_status await(struct admin_source_link *link, short event, uint6
 {
     struct pollfd fds[] = {{link->fd, event, 0}, {link->cancel_fd, POLLIN, 0}};
     uint64_t now_ms = admin_now_ms(), deadline_ms = now_ms + timeout_ms;
-    char duration[ADMIN_NUMBER_SIZE];
     TORC_ASSERT(timeout_ms <= INT32_MAX);
     do {
         if (poll(fds, 2, (int)(deadline_ms - now_ms)) > 0)
@@ -88,7 +84,7 @@ static enum torc_status await(struct admin_source_link *link, short event, uint6
         now_ms = admin_now_ms();
     } while (now_ms < deadline_ms);
     return admin_source_link_fail(link, TORC_TIMEOUT, "has not answered for %s%s",
-                                  admin_duration(timeout_ms, duration), first_contact_advice(link));
+                                  admin_duration(timeout_ms).text, first_contact_advice(link));
 }
 
 /* ---- Bytes ---- */
@@ -184,7 +180,6 @@ void admin_source_link_consume(struct admin_source_link *link, size_t size)
 enum torc_status admin_source_link_refusal(struct admin_source_link *link, const char *command,
                                            struct base_bytes text)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct base_bytes rest = text, code = base_slice_split(&rest, ' ');
     if (base_slice_is(code, "NOAUTH"))
         return admin_source_link_fail(link, TORC_DENIED,
@@ -210,7 +205,7 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
         return admin_source_link_fail(link, TORC_UNSUPPORTED,
                                       "has no command %s: it is renamed or disabled", command);
     return admin_source_link_fail(link, TORC_CONDITION, "answers %s with an error: %s", command,
-                                  admin_source_show(text, shown));
+                                  admin_source_show(text).text);
 }
 
 /* Notes the command as ACL rules name it. It has no argument, so no key and no password. */
@@ -218,12 +213,10 @@ static void command_note(struct admin_source_link *link, const struct base_bytes
                          size_t count)
 {
     static const char *const containers[] = {"client", "cluster", "command", "config", "object"};
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    admin_source_show(words[0], link->command);
+    ADMIN_STORE(link->command, "%s", admin_source_show(words[0]).text);
     for (size_t i = 0; count > 1 && i < sizeof(containers) / sizeof(containers[0]); i++) {
         if (base_word_is(words[0], containers[i]))
-            admin_text_add(link->command, sizeof(link->command), "|%s",
-                           admin_source_show(words[1], shown));
+            ADMIN_APPEND(link->command, "|%s", admin_source_show(words[1]).text);
     }
     for (char *at = link->command; *at != '\0'; at++)
         *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
@@ -321,9 +314,8 @@ static enum torc_status dial(struct admin_source_link *link)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *all = NULL;
-    char port[8];
-    snprintf(port, sizeof(port), "%u", link->source.port);
-    int result = getaddrinfo(link->source.host, port, &hints, &all);
+    struct admin_text port = admin_text("%u", link->source.port);
+    int result = getaddrinfo(link->source.host, port.text, &hints, &all);
     if (result != 0)
         return admin_source_link_fail(link, TORC_IO, "cannot be reached: %s", gai_strerror(result));
     enum torc_status status = TORC_IO;

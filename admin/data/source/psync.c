@@ -1,9 +1,8 @@
 #include "admin/data/source/psync.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "lib/base/number.h"
 #include "lib/base/slice.h"
 #include "router/rdb/file.h"
@@ -19,10 +18,9 @@ enum {
 
 static enum torc_status malformed(struct admin_source_link *link, struct base_bytes line)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     return admin_source_link_fail(link, TORC_MALFORMED,
                                   "does not follow Redis's replication protocol: it has sent '%s'",
-                                  admin_source_show(line, shown));
+                                  admin_source_show(line).text);
 }
 
 /* Reads the next line that is not empty. It is valid until the link's next call. */
@@ -55,7 +53,6 @@ static enum torc_status refused(struct admin_source_link *link, enum torc_status
 {
     static const char *const passing[] = {"LOADING", "NOMASTERLINK", "MASTERDOWN",
                                           "BUSY",    "TRYAGAIN",     "ERR BGSAVE failed"};
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
     if (admin_source_text_has(text, "while failing over"))
@@ -70,7 +67,7 @@ static enum torc_status refused(struct admin_source_link *link, enum torc_status
     return admin_source_link_fail(link, TORC_UNSUPPORTED,
                                   "takes no replicas: it answers %s with '%s'. A rename-command or "
                                   "a hosted service forbids that, and --scan does without",
-                                  command, admin_source_show(text, shown));
+                                  command, admin_source_show(text).text);
 }
 
 static enum torc_status capabilities_send(struct admin_source_link *link)
@@ -120,7 +117,7 @@ enum torc_status admin_source_psync(struct admin_source_link *link,
                                     struct admin_source_answer *ret_answer)
 {
     const struct admin_source_position *from = request->from;
-    char wanted[ADMIN_NUMBER_SIZE] = "-1";
+    struct admin_text wanted = {"-1"};
     bool is_valkey = admin_source_info_text(request->info, "valkey_version").size > 0;
     enum torc_status status = capabilities_send(link);
     /* For a replica of an unknown version, Valkey writes an old format that lacks the expiries of fields. */
@@ -131,10 +128,10 @@ enum torc_status admin_source_psync(struct admin_source_link *link,
     if (status != TORC_OK)
         return status;
     if (from != NULL)
-        snprintf(wanted, sizeof(wanted), "%" PRIu64, from->offset + 1);
+        wanted = admin_text("%" PRIu64, from->offset + 1);
     const struct base_bytes words[] = {base_bytes_text("PSYNC"),
                                        base_bytes_text(from != NULL ? from->id : "?"),
-                                       base_bytes_text(wanted)};
+                                       base_bytes_text(wanted.text)};
     admin_source_send(link, words, 3);
     /* A new replica counts as having acknowledged offset 0, which is all of a stream that is still empty. */
     status = admin_source_info_number(request->info, "master_repl_offset", UINT64_MAX) == 0
@@ -169,11 +166,10 @@ enum torc_status admin_source_psync_probe(struct admin_source_link *link, struct
 
 enum torc_status admin_source_psync_ack(struct admin_source_link *link, uint64_t offset)
 {
-    char number[ADMIN_NUMBER_SIZE];
     /* An empty stream has no byte to leave out. No command is as short as one byte, so 1 claims none. */
-    snprintf(number, sizeof(number), "%" PRIu64, offset == 0 ? 1 : offset - 1);
+    struct admin_text number = admin_text("%" PRIu64, offset == 0 ? 1 : offset - 1);
     const struct base_bytes words[] = {base_bytes_text("REPLCONF"), base_bytes_text("ACK"),
-                                       base_bytes_text(number)};
+                                       base_bytes_text(number.text)};
     admin_source_send(link, words, 3);
     return admin_source_link_flush(link);
 }

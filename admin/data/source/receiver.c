@@ -103,11 +103,11 @@ static enum outcome snapshot_failure(struct receiver *receiver, enum torc_status
         return FATAL;
     if (++receiver->snapshot_tries < SNAPSHOT_TRIES_MAX)
         return INTERRUPTED;
-    admin_text_add(receiver->error, sizeof(receiver->error),
-                   ". The snapshot has now failed %d times, and the source's log says why. Often "
-                   "its client-output-buffer-limit for replicas is too small for the writes that "
-                   "come meanwhile, or it lacks the memory to fork",
-                   SNAPSHOT_TRIES_MAX);
+    ADMIN_APPEND(receiver->error,
+                 ". The snapshot has now failed %d times, and the source's log says why. Often "
+                 "its client-output-buffer-limit for replicas is too small for the writes that "
+                 "come meanwhile, or it lacks the memory to fork",
+                 SNAPSHOT_TRIES_MAX);
     return FATAL;
 }
 

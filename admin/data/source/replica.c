@@ -223,12 +223,11 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
     }
     if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    snprintf(
+    admin_store(
         error, ADMIN_SOURCE_ERROR_SIZE,
         "the source's write at offset %" PRIu64 " is larger than %d MiB or malformed (%s). torc "
         "cannot apply it. Keep the application from making such writes, and begin the import anew",
         replica->stream.offset, COMMAND_SIZE_MAX >> 20,
-        admin_source_show(base_bytes_text(replica->stream.flaw), shown));
+        admin_source_show(base_bytes_text(replica->stream.flaw)).text);
     return TORC_MALFORMED;
 }

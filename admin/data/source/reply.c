@@ -131,11 +131,12 @@ bool admin_source_text_has(struct base_bytes text, const char *part)
     return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
 }
 
-const char *admin_source_show(struct base_bytes text, char shown[ADMIN_SOURCE_SHOWN_SIZE])
+struct admin_text admin_source_show(struct base_bytes text)
 {
+    struct admin_text shown = {""};
     size_t size = text.size < ADMIN_SOURCE_SHOWN_SIZE ? text.size : ADMIN_SOURCE_SHOWN_SIZE - 1;
     for (size_t i = 0; i < size; i++)
-        shown[i] = (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
-    shown[size] = '\0';
+        shown.text[i] = (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
+    shown.text[size] = '\0';
     return shown;
 }

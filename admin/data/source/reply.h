@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_DATA_SOURCE_REPLY_H
 #define TORC_ADMIN_DATA_SOURCE_REPLY_H
 
+#include "admin/cli/text.h"
 #include "lib/base/bytes.h"
 #include "router/resp/token.h"
 
@@ -60,7 +61,7 @@ uint64_t admin_source_info_part_number(struct base_bytes value, const char *name
 bool admin_source_text_has(struct base_bytes text, const char *part);
 
 enum { ADMIN_SOURCE_SHOWN_SIZE = 256 };
-/* Writes a server's bytes for a message: cut short, and with '?' for all but printable ASCII. Returns `shown`. */
-const char *admin_source_show(struct base_bytes text, char shown[ADMIN_SOURCE_SHOWN_SIZE]);
+/* Returns a server's bytes for a message: cut short, and with '?' for all but printable ASCII. */
+struct admin_text admin_source_show(struct base_bytes text);
 
 #endif /* TORC_ADMIN_DATA_SOURCE_REPLY_H */

@@ -1,7 +1,5 @@
 #include "admin/data/source/sentinel.h"
 
-#include <string.h>
-
 #include "lib/base/number.h"
 #include "lib/base/slice.h"
 #include "lib/net/address.h"

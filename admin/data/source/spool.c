@@ -11,9 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/data/source/disk.h"
-#include "admin/data/source/reply.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
 #include "lib/base/entropy.h"
@@ -303,9 +302,8 @@ static enum torc_status recover(struct admin_source_spool *spool,
 
 static enum torc_status lock(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char parent[PATH_MAX];
-    snprintf(parent, sizeof(parent), "%s/..", spool->dir);
-    if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(parent) : errno != EEXIST) {
+    if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(admin_text("%s/..", spool->dir).text)
+                                     : errno != EEXIST) {
         (void)fail(spool, "make", error);
         return TORC_IO;
     }
@@ -380,17 +378,16 @@ static bool file_begin(struct admin_source_spool *spool, const char *name,
 static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes,
                        char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char size[ADMIN_NUMBER_SIZE];
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     if (facts.size + bytes.size > spool->size_max) {
-        snprintf(error, ADMIN_SOURCE_ERROR_SIZE,
-                 "the spool %.1000s is full: %s. Run the command again with a larger "
-                 "--spool-size-max than %s%s",
-                 spool->dir,
-                 facts.id == 0 ? "the snapshot does not fit"
-                               : "the source has written more than the cluster has applied",
-                 admin_bytes(spool->size_max, size),
-                 facts.id == 0 ? "" : ", before the source's backlog has been overwritten");
+        admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
+                    "the spool %.1000s is full: %s. Run the command again with a larger "
+                    "--spool-size-max than %s%s",
+                    spool->dir,
+                    facts.id == 0 ? "the snapshot does not fit"
+                                  : "the source has written more than the cluster has applied",
+                    admin_bytes(spool->size_max).text,
+                    facts.id == 0 ? "" : ", before the source's backlog has been overwritten");
         return false;
     }
     if (!admin_source_disk_write(spool->fd, bytes))

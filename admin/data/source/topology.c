@@ -1,8 +1,8 @@
 #include "admin/data/source/topology.h"
 
-#include <stdarg.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/source/promotions.h"
 #include "lib/base/slice.h"
 #include "lib/net/address.h"
@@ -15,19 +15,14 @@ enum { HELLO_WAIT_MS = 8000 };
 __attribute__((format(printf, 2, 3))) static bool refuse(struct admin_source_topology *topology,
                                                          const char *format, ...)
 {
-    va_list words;
-    va_start(words, format);
-    vsnprintf(topology->error, sizeof(topology->error), format, words);
-    va_end(words);
+    ADMIN_FORMAT(topology->error, format);
     return false;
 }
 
-static const char *peer_show(const struct admin_source_peer *peer,
-                             char shown[ADMIN_SOURCE_SHOWN_SIZE])
+static struct admin_text peer_show(const struct admin_source_peer *peer)
 {
     char address[NET_ADDRESS_TEXT_SIZE];
-    return admin_source_show(base_bytes_text(net_address_join(peer->host, peer->port, address)),
-                             shown);
+    return admin_source_show(base_bytes_text(net_address_join(peer->host, peer->port, address)));
 }
 
 /* ---- Servers ---- */
@@ -60,7 +55,8 @@ static bool primary_check(struct admin_source_topology *topology)
     const struct base_bytes state = admin_source_info_text(visit.info, "master_failover_state");
     bool stays = !admin_source_is_replica(visit.info) &&
                  (state.size == 0 || base_slice_is(state, "no-failover"));
-    (void)admin_source_show(admin_source_info_text(visit.info, "master_replid"), topology->id);
+    ADMIN_STORE(topology->id, "%s",
+                admin_source_show(admin_source_info_text(visit.info, "master_replid")).text);
     neighbours_note(topology, &visit);
     admin_source_visit_end(&visit);
     return stays || refuse(topology, "%s is failing over. Run this command again afterwards", name);
@@ -69,7 +65,6 @@ static bool primary_check(struct admin_source_topology *topology)
 static bool replica_check(struct admin_source_topology *topology,
                           struct admin_source_member *replica)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_source_visit visit;
     const struct admin_source_peer *at = &replica->address;
     bool is_related = false, is_replica = false, is_writable = false;
@@ -93,16 +88,16 @@ static bool replica_check(struct admin_source_topology *topology,
         fprintf(stderr,
                 "warning: this command cannot check or pause the source's replica %s. Make sure "
                 "that it takes no writes\n",
-                peer_show(at, shown));
+                peer_show(at).text);
     else if (!is_replica)
         return refuse(topology,
                       ADMIN_SOURCE_PROMOTED ": %s. Run this command again after the failover",
-                      peer_show(at, shown));
+                      peer_show(at).text);
     else if (is_writable)
         return refuse(topology,
                       "the source's replica %s takes writes, and these never reach the cluster. "
                       "Send it CONFIG SET replica-read-only yes",
-                      peer_show(at, shown));
+                      peer_show(at).text);
     return true;
 }
 
@@ -127,7 +122,6 @@ static bool is_source(const struct admin_source_topology *topology,
 /* After a failover, the old primary remains one for about ten seconds, or while no Sentinel reaches it. */
 static bool sentinel_ask(struct admin_source_topology *topology)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_source_visit visit;
     struct admin_source_peer named = {.port = 0};
     const char *name = topology->source->name;
@@ -153,7 +147,7 @@ static bool sentinel_ask(struct admin_source_topology *topology)
                       "Sentinel names %s as the primary, and not %s. Run this command again "
                       "after the failover. If both are one server, give this command Sentinel's "
                       "address for it, or send each Sentinel SENTINEL REMOVE <name>",
-                      peer_show(&named, shown), name);
+                      peer_show(&named).text, name);
     return true;
 }
 
@@ -195,7 +189,6 @@ bool admin_source_topology_check(struct admin_source_topology *topology)
 void admin_source_topology_pause(const struct admin_source_topology *topology, uint64_t pause_ms)
 {
     for (size_t i = 0; i < topology->replica_count; i++) {
-        char shown[ADMIN_SOURCE_SHOWN_SIZE];
         struct admin_source_visit visit;
         struct admin_source_reply reply;
         const struct admin_source_peer *at = &topology->replicas[i].address;
@@ -212,6 +205,6 @@ void admin_source_topology_pause(const struct admin_source_topology *topology, u
                     ? "The replica %s is paused too. To use Redis again, also send that server "
                       "CLIENT UNPAUSE.\n"
                     : "warning: the replica %s is not paused, so it must not be promoted\n",
-                peer_show(at, shown));
+                peer_show(at).text);
     }
 }

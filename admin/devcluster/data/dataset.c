@@ -196,7 +196,7 @@ int admin_dataset_read_file(const char *path, bool verbatim, struct admin_datase
         return line == 0 ? admin_refuse("%s: %s", path, flaw)
                          : admin_refuse("%s:%zu: %s", path, line, flaw);
     }
-    snprintf(ret_dataset->source, sizeof(ret_dataset->source), "%s", path);
+    ADMIN_STORE(ret_dataset->source, "%s", path);
     return 0;
 }
 
@@ -209,7 +209,7 @@ bool admin_dataset_read_sample(struct admin_dataset *ret_dataset)
     if (in != NULL && pclose(in) != 0)
         good = false;
     if (good && admin_dataset_parse(text, size, true /* verbatim */, ret_dataset, &line) == NULL) {
-        snprintf(ret_dataset->source, sizeof(ret_dataset->source), "apt-cache dumpavail");
+        ADMIN_STORE(ret_dataset->source, "apt-cache dumpavail");
         return true;
     }
     free(text);

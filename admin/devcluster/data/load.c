@@ -271,15 +271,14 @@ int admin_load_check(const struct admin_load_target *target, const struct admin_
                      size_t sample_count)
 {
     TORC_ASSERT(digest->count > 0);
-    char counts[2][ADMIN_NUMBER_SIZE];
     struct torc *torc = handle_open(target);
     if (torc == NULL)
         return 1;
     uint64_t count;
     int code = keys_count(torc, &count);
     if (code == 0) {
-        printf("the cluster holds %s keys; %s were loaded from %s\n", admin_count(count, counts[0]),
-               admin_count(digest->count, counts[1]), digest->source);
+        printf("the cluster holds %s keys; %s were loaded from %s\n", admin_count(count).text,
+               admin_count(digest->count).text, digest->source);
         fflush(stdout);
         code = sample_compare(torc, digest,
                               sample_count < digest->count ? sample_count : digest->count);

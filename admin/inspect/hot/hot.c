@@ -47,14 +47,12 @@ json_t *admin_hot_gather(const struct admin_status *status, size_t limit)
         if (asking.reasons[i] == NULL)
             answers[answer_count++] = asking.replies[i]->hot;
         else
-            json_array_append_new(missing,
-                                  json_pack("{s:I, s:o, s:s}", "node",
-                                            (json_int_t)admin_status_node_id(node), "address",
-                                            admin_json_escaped(base_bytes_text(node->address)),
-                                            "why", asking.reasons[i]));
+            ADMIN_JSON_APPEND(missing, "node", admin_status_node_id(node), "address",
+                              admin_json_escaped(base_bytes_text(node->address)), "why",
+                              asking.reasons[i]);
     }
     json_t *result = admin_hot_merge(status, answers, answer_count, limit);
-    json_object_set_new(result, "missing", missing);
+    ADMIN_JSON_SET(result, "missing", missing);
     for (size_t i = 0; i < status->count; i++)
         torc__wire__status_reply__free_unpacked(asking.replies[i], NULL);
     return result;

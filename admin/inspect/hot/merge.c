@@ -86,25 +86,20 @@ static json_t *key_json(const struct merging *merging, const Torc__Wire__HotKey 
     double error = 0;
     for (size_t i = 0; i < merging->answer_count; i++)
         error += rate_of(merging->answers[i], error_of(merging->answers[i], key));
-    return json_pack("{s:o, s:b, s:I, s:I, s:I, s:I}", "key",
-                     admin_json_escaped(base_bytes_of(key->name.data, key->name.len)), "cut",
-                     key->name_size > key->name.len, "size", (json_int_t)key->name_size, "database",
-                     (json_int_t)key->database, "vnode", (json_int_t)key->vnode, "error_per_second",
-                     rounded(error));
+    return ADMIN_JSON("key", admin_json_escaped(base_bytes_of(key->name.data, key->name.len)),
+                      "cut", json_boolean(key->name_size > key->name.len), "size", key->name_size,
+                      "database", key->database, "vnode", key->vnode, "error_per_second",
+                      rounded(error));
 }
 
 static json_t *row_json(const struct merging *merging, const struct row *row)
 {
     uint32_t shard = row->key != NULL ? row->key->group : (uint32_t)row->id;
-    size_t node;
-    json_t *leader = admin_status_leader(merging->status, shard, &node) == NULL
-                         ? json_null()
-                         : json_integer(admin_status_node_id(&merging->status->nodes[node]));
+    const uint32_t leader = admin_status_leader(merging->status, shard).node;
     json_t *json = row->key != NULL ? key_json(merging, row->key) : json_object();
-    json_object_update_new(
-        json, json_pack("{s:I, s:o, s:I, s:I, s:I}", "shard", (json_int_t)shard, "leader", leader,
-                        "operations_per_second", operations_of(row), "reads_per_second",
-                        rounded(row->reads), "writes_per_second", rounded(row->writes)));
+    ADMIN_JSON_SET(json, "shard", shard, "leader", admin_json_number(leader != 0, leader),
+                   "operations_per_second", operations_of(row), "reads_per_second",
+                   rounded(row->reads), "writes_per_second", rounded(row->writes));
     return json;
 }
 
@@ -145,10 +140,9 @@ json_t *admin_hot_merge(const struct admin_status *status, const Torc__Wire__Hot
     for (size_t i = 0; i < shard_count; i++)
         total += (double)operations_of(&shards[i]);
     json_t *result =
-        json_pack("{s:I, s:I, s:I, s:o, s:o}", "operations_per_second", rounded(total), "key_count",
-                  (json_int_t)key_count, "shard_count", (json_int_t)shard_count, "keys",
-                  rows_json(&merging, keys, key_count, limit), "shards",
-                  rows_json(&merging, shards, shard_count, limit));
+        ADMIN_JSON("operations_per_second", rounded(total), "key_count", key_count, "shard_count",
+                   shard_count, "keys", rows_json(&merging, keys, key_count, limit), "shards",
+                   rows_json(&merging, shards, shard_count, limit));
     free(keys);
     free(shards);
     return result;

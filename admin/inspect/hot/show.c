@@ -5,6 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/client/figures_show.h"
 #include "admin/client/look.h"
 #include "admin/inspect/hot/commands.h"
@@ -12,36 +13,25 @@
 
 enum { EXIT_INCOMPLETE = 3, LIMIT = 10, LIMIT_MAX = 100000 };
 
-static long long number_of(const json_t *object, const char *name)
+static struct admin_text count_text(const json_t *row, const char *name)
 {
-    return json_integer_value(json_object_get(object, name));
+    return admin_count((uint64_t)admin_json_get_number(row, name));
 }
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    return json_string_value(json_object_get(object, name));
-}
+#define COLUMNS ">shard\tleader\t>share\t>ops/s\t>reads/s\t>writes/s"
 
-static void count_print(const json_t *row, const char *name)
+/* Begins a row with the COLUMNS, which keys and shards have alike. */
+static void row_begin(const json_t *row, long long total, struct admin_table *table)
 {
-    char text[ADMIN_NUMBER_SIZE];
-    printf("  %9s", admin_count((uint64_t)number_of(row, name), text));
-}
-
-#define COLUMNS "shard  leader      share      ops/s    reads/s   writes/s"
-
-/* Prints the COLUMNS, which keys and shards have alike. */
-static void columns_print(const json_t *row, long long total)
-{
-    char leader[ADMIN_NUMBER_SIZE] = "none";
+    struct admin_text leader = {"none"};
     if (!json_is_null(json_object_get(row, "leader")))
-        snprintf(leader, sizeof(leader), "node %lld", number_of(row, "leader"));
-    double operations = (double)number_of(row, "operations_per_second");
-    printf("%5lld  %-8s  %5.1f %%", number_of(row, "shard"), leader,
-           operations < (double)total ? 100 * operations / (double)total : 100);
-    count_print(row, "operations_per_second");
-    count_print(row, "reads_per_second");
-    count_print(row, "writes_per_second");
+        leader = admin_text("node %lld", admin_json_get_number(row, "leader"));
+    double operations = (double)admin_json_get_number(row, "operations_per_second");
+    admin_table_row(
+        table, "%lld\t%s\t%.1f %%\t%s\t%s\t%s", admin_json_get_number(row, "shard"), leader.text,
+        operations < (double)total ? 100 * operations / (double)total : 100,
+        count_text(row, "operations_per_second").text, count_text(row, "reads_per_second").text,
+        count_text(row, "writes_per_second").text);
 }
 
 static void rest_print(long long count, size_t listed)
@@ -53,36 +43,35 @@ static void rest_print(long long count, size_t listed)
 static void keys_print(const json_t *result, long long total)
 {
     const json_t *keys = json_object_get(result, "keys");
-    printf("\n%s\n",
-           json_array_size(keys) == 0 ? "no key stands out" : COLUMNS "    error/s   db  key");
+    struct admin_table table = admin_table(COLUMNS "\t>error/s\t>db\tkey");
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const json_t *key = json_array_get(keys, i);
-        columns_print(key, total);
-        count_print(key, "error_per_second");
-        printf("  %3lld  \"%s\"", number_of(key, "database"), text_of(key, "key"));
-        if (json_is_true(json_object_get(key, "cut")))
-            printf("... (%lld bytes)", number_of(key, "size"));
-        printf("\n");
+        row_begin(key, total, &table);
+        admin_table_add(&table, "\t%s\t%lld\t\"%s\"", count_text(key, "error_per_second").text,
+                        admin_json_get_number(key, "database"), admin_json_get_text(key, "key"));
+        if (admin_json_get_truth(key, "cut"))
+            admin_table_add(&table, "... (%lld bytes)", admin_json_get_number(key, "size"));
     }
-    rest_print(number_of(result, "key_count"), json_array_size(keys));
+    puts(table.row_count == 0 ? "\nno key stands out" : "");
+    admin_table_print(&table, stdout);
+    rest_print(admin_json_get_number(result, "key_count"), json_array_size(keys));
 }
 
 static void result_print(const json_t *result)
 {
-    char text[ADMIN_NUMBER_SIZE];
-    long long total = number_of(result, "operations_per_second");
+    long long total = admin_json_get_number(result, "operations_per_second");
     const json_t *shards = json_object_get(result, "shards");
     if (total == 0) {
         printf("no recent operations were found\n");
         return;
     }
-    printf("about %s operations per second, mostly of the last 20 s\n\n" COLUMNS "\n",
-           admin_count((uint64_t)total, text));
-    for (size_t i = 0; i < json_array_size(shards); i++) {
-        columns_print(json_array_get(shards, i), total);
-        printf("\n");
-    }
-    rest_print(number_of(result, "shard_count"), json_array_size(shards));
+    printf("about %s operations per second, mostly of the last 20 s\n\n",
+           admin_count((uint64_t)total).text);
+    struct admin_table table = admin_table(COLUMNS);
+    for (size_t i = 0; i < json_array_size(shards); i++)
+        row_begin(json_array_get(shards, i), total, &table);
+    admin_table_print(&table, stdout);
+    rest_print(admin_json_get_number(result, "shard_count"), json_array_size(shards));
     keys_print(result, total);
 }
 
@@ -103,19 +92,16 @@ static void figures_add(json_t *result, const struct admin_figures *figures, siz
     {
         /* A node may still count the operations of a shard that was removed. */
         const struct admin_figure *figure =
-            admin_figures_shard(figures, (uint32_t)number_of(shard, "shard"));
-        json_object_set_new(shard, "usage",
-                            figure == NULL ? json_null() : admin_figure_json(figure));
+            admin_figures_shard(figures, (uint32_t)admin_json_get_number(shard, "shard"));
+        ADMIN_JSON_SET(shard, "usage", figure == NULL ? json_null() : admin_figure_json(figure));
     }
     struct admin_figure *top =
         admin_figures_top(figures->vnodes, figures->vnode_count, CLUSTER_BY_LOAD, limit, &count);
     for (i = 0; i < count; i++)
-        json_array_append_new(
-            vnodes, json_pack("{s:I, s:I, s:o}", "vnode", (json_int_t)top[i].vnode, "shard",
-                              (json_int_t)top[i].shard, "usage", admin_figure_json(&top[i])));
+        ADMIN_JSON_APPEND(vnodes, "vnode", top[i].vnode, "shard", top[i].shard, "usage",
+                          admin_figure_json(&top[i]));
     free(top);
-    json_object_set_new(result, "vnodes", vnodes);
-    json_object_set_new(result, "usage_missing", admin_json_label(figures->missing));
+    ADMIN_JSON_SET(result, "vnodes", vnodes, "usage_missing", admin_json_label(figures->missing));
 }
 
 static void missing_print(const json_t *missing)
@@ -123,11 +109,11 @@ static void missing_print(const json_t *missing)
     fflush(stdout);
     for (size_t i = 0; i < json_array_size(missing); i++) {
         const json_t *node = json_array_get(missing, i);
-        char name[ADMIN_NUMBER_SIZE] = "the node";
-        if (number_of(node, "node") != 0)
-            snprintf(name, sizeof(name), "node %lld", number_of(node, "node"));
-        admin_print(stderr, "%s at %s %s, so its operations are missing\n", name,
-                    text_of(node, "address"), text_of(node, "why"));
+        struct admin_text name = {"the node"};
+        if (admin_json_get_number(node, "node") != 0)
+            name = admin_text("node %lld", admin_json_get_number(node, "node"));
+        admin_print(stderr, "%s at %s %s, so its operations are missing\n", name.text,
+                    admin_json_get_text(node, "address"), admin_json_get_text(node, "why"));
     }
 }
 
@@ -165,11 +151,9 @@ int admin_hot_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many shards, vnodes and keys (10)",
          &limit, 1, LIMIT_MAX},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_look(&where, &target, &status);

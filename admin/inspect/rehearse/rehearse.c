@@ -3,6 +3,7 @@
  */
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/client/names.h"
 #include "admin/inspect/rehearse/commands.h"
 #include "admin/inspect/rehearse/forecast.h"
@@ -68,60 +69,63 @@ static void print_stops(const struct cluster_map *map, const struct admin_foreca
 
 static void print_rebuilds(const struct admin_forecast *forecast)
 {
-    char size[ADMIN_NUMBER_SIZE], begins[ADMIN_NUMBER_SIZE], ends[ADMIN_NUMBER_SIZE];
     bool knows_all = true;
-    printf("\nReplicas that would be rebuilt:\nshard  from node  on node  data (estimate)\n");
+    struct admin_table table = admin_table(">shard\t>from node\t>on node\t>data (estimate)");
     for (size_t i = 0; i < forecast->replica_count; i++) {
         const struct admin_forecast_replica *replica = &forecast->replicas[i];
-        char from[ADMIN_NUMBER_SIZE] = "under way";
+        struct admin_text from = {"under way"};
         if (replica->to == 0)
             continue;
         if (replica->from != 0)
-            (void)snprintf(from, sizeof(from), "%u", replica->from);
-        printf("%5u  %9s  %7u  %15s\n", replica->group, from, replica->to,
-               replica->knows_bytes ? admin_bytes(replica->bytes, size) : "?");
+            from = admin_text("%u", replica->from);
+        admin_table_row(&table, "%u\t%s\t%u\t%s", replica->group, from.text, replica->to,
+                        replica->knows_bytes ? admin_bytes(replica->bytes).text : "?");
         knows_all &= replica->knows_bytes;
     }
+    puts("\nReplicas that would be rebuilt:");
+    admin_table_print(&table, stdout);
     printf("The copies would begin %s after the loss. At the rate of busy nodes, they would take "
            "about %s.\n",
-           admin_duration(forecast->begins_ms, begins),
-           admin_duration(forecast->ends_ms - forecast->begins_ms, ends));
+           admin_duration(forecast->begins_ms).text,
+           admin_duration(forecast->ends_ms - forecast->begins_ms).text);
     if (!knows_all)
         printf("The time and the disks leave out the shards whose size is not known yet.\n");
 }
 
 static void print_disks(const struct admin_view *view, const struct admin_forecast *forecast)
 {
-    char gets[ADMIN_NUMBER_SIZE], free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
-    printf("\n node  would get   disk free      needed\n");
+    struct admin_table table = admin_table(">node\t>would get\t>disk free\t>needed\t");
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         const struct admin_forecast_node *node = &forecast->nodes[at];
-        char missing[ADMIN_NUMBER_SIZE];
         if (node->rebuilds > 0 || node->missing > 0)
-            printf("%5u %10s  %10s  %10s  %s%s\n", view->map.nodes[at].id,
-                   admin_bytes(node->bytes, gets),
-                   admin_bytes(view->replies[at]->disk_free_bytes, free),
-                   admin_bytes(view->replies[at]->disk_needed_bytes, needed),
-                   node->missing > 0 ? "lacks " : "fits",
-                   node->missing > 0 ? admin_bytes(node->missing, missing) : "");
+            admin_table_row(&table, "%u\t%s\t%s\t%s\t%s%s", view->map.nodes[at].id,
+                            admin_bytes(node->bytes).text,
+                            admin_bytes(view->replies[at]->disk_free_bytes).text,
+                            admin_bytes(view->replies[at]->disk_needed_bytes).text,
+                            node->missing > 0 ? "lacks " : "fits",
+                            node->missing > 0 ? admin_bytes(node->missing).text : "");
     }
+    putchar('\n');
+    admin_table_print(&table, stdout);
 }
 
 static void print_waits(const struct admin_forecast *forecast)
 {
-    printf("\nReplicas that would not be rebuilt:\nshard  node  why\n");
+    struct admin_table table = admin_table(">shard\t>node\twhy");
+    table.has_messages = true;
     for (size_t i = 0; i < forecast->replica_count; i++) {
         const struct admin_forecast_replica *replica = &forecast->replicas[i];
         if (replica->to == 0)
-            admin_print(stdout, "%5u  %4u  %s\n", replica->group, replica->from,
-                        waits[replica->wait].text);
+            admin_table_row(&table, "%u\t%u\t%s", replica->group, replica->from,
+                            waits[replica->wait].text);
     }
+    puts("\nReplicas that would not be rebuilt:");
+    admin_table_print(&table, stdout);
 }
 
 static void print_text(const struct rehearsal *rehearsal)
 {
     const struct admin_forecast *forecast = &rehearsal->forecast;
-    char took[ADMIN_NUMBER_SIZE];
     print_nodes(&rehearsal->view.map, "Nodes lost in this rehearsal:", rehearsal->lost);
     print_nodes(&rehearsal->view.map, "Nodes that are down already:", rehearsal->down);
     print_stops(&rehearsal->view.map, forecast);
@@ -142,7 +146,7 @@ static void print_text(const struct rehearsal *rehearsal)
                "replaced.\n");
     else if (forecast->rebuild_count > 0)
         printf("\nThe cluster would serve, and have all its replicas again after about %s.\n",
-               admin_duration(forecast->ends_ms, took));
+               admin_duration(forecast->ends_ms).text);
     else
         printf("\nThe cluster would serve, and have nothing to rebuild.\n");
 }
@@ -175,13 +179,10 @@ static json_t *disks_json(const struct admin_view *view, const struct admin_fore
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         const struct admin_forecast_node *node = &forecast->nodes[at];
         if (node->rebuilds > 0 || node->missing > 0)
-            json_array_append_new(
-                list, json_pack("{s:I, s:I, s:I, s:I, s:b, s:I}", "node",
-                                (json_int_t)view->map.nodes[at].id, "estimated_bytes",
-                                (json_int_t)node->bytes, "disk_free_bytes",
-                                (json_int_t)view->replies[at]->disk_free_bytes, "disk_needed_bytes",
-                                (json_int_t)view->replies[at]->disk_needed_bytes, "fits",
-                                node->missing == 0, "missing_bytes", (json_int_t)node->missing));
+            ADMIN_JSON_APPEND(list, "node", view->map.nodes[at].id, "estimated_bytes", node->bytes,
+                              "disk_free_bytes", view->replies[at]->disk_free_bytes,
+                              "disk_needed_bytes", view->replies[at]->disk_needed_bytes, "fits",
+                              json_boolean(node->missing == 0), "missing_bytes", node->missing);
     }
     return list;
 }
@@ -194,27 +195,23 @@ static void print_json(const struct rehearsal *rehearsal)
     for (size_t i = 0; i < forecast->replica_count; i++) {
         const struct admin_forecast_replica *replica = &forecast->replicas[i];
         if (replica->to == 0)
-            json_array_append_new(
-                waiting, json_pack("{s:I, s:I, s:s, s:s}", "group", (json_int_t)replica->group,
-                                   "node", (json_int_t)replica->from, "reason",
-                                   waits[replica->wait].code, "text", waits[replica->wait].text));
+            ADMIN_JSON_APPEND(waiting, "group", replica->group, "node", replica->from, "reason",
+                              waits[replica->wait].code, "text", waits[replica->wait].text);
         else
-            json_array_append_new(
-                rebuilds, json_pack("{s:I, s:o, s:I, s:o}", "group", (json_int_t)replica->group,
-                                    "from", admin_json_number(replica->from != 0, replica->from),
-                                    "to", (json_int_t)replica->to, "estimated_bytes",
-                                    admin_json_number(replica->knows_bytes, replica->bytes)));
+            ADMIN_JSON_APPEND(rebuilds, "group", replica->group, "from",
+                              admin_json_number(replica->from != 0, replica->from), "to",
+                              replica->to, "estimated_bytes",
+                              admin_json_number(replica->knows_bytes, replica->bytes));
     }
     enum outcome outcome = outcome_of(forecast);
     const char *name = outcome == HEALS ? "heals" : outcome == STOPS ? "stops" : "degraded";
     bool copies = forecast->rebuild_count > 0;
-    admin_json_print(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "outcome", name,
-                               "lost", nodes_json(map, rehearsal->lost), "down",
-                               nodes_json(map, rehearsal->down), "stopped",
-                               stops_json(map, forecast), "rebuilds", rebuilds, "waiting", waiting,
-                               "disks", disks_json(&rehearsal->view, forecast), "begins_ms",
-                               admin_json_number(copies, forecast->begins_ms), "ends_ms",
-                               admin_json_number(copies, forecast->ends_ms)));
+    admin_json_print(ADMIN_JSON("outcome", name, "lost", nodes_json(map, rehearsal->lost), "down",
+                                nodes_json(map, rehearsal->down), "stopped",
+                                stops_json(map, forecast), "rebuilds", rebuilds, "waiting", waiting,
+                                "disks", disks_json(&rehearsal->view, forecast), "begins_ms",
+                                admin_json_number(copies, forecast->begins_ms), "ends_ms",
+                                admin_json_number(copies, forecast->ends_ms)));
 }
 
 /* ---- The command ---- */
@@ -257,14 +254,13 @@ int admin_rehearse_main(int argc, char **argv)
     struct admin_texts names = {.count = 0};
     bool json = false;
     const struct admin_option options[] = {
-        {"--lose", ADMIN_OPTION_TEXTS, "NAME", "a node's number, a host or a zone; more may follow",
-         &names, 0, 0},
+        ADMIN_TEXTS_OPTION("--lose", "NAME", "a node's number, a host or a zone; more may follow",
+                           &names),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     size_t further;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &further);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &further);
     if (code >= 0)
         return code;
     if (names.count == 0)

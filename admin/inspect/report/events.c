@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "lib/base/log_json.h"
 
 enum { LINE_SIZE = 8192 }; /* Twice that of torc's longest line. */
@@ -10,7 +11,7 @@ enum { LINE_SIZE = 8192 }; /* Twice that of torc's longest line. */
 static void conceal(json_t *event, const char *field)
 {
     if (json_object_get(event, field) != NULL)
-        json_object_set_new(event, field, json_string("(left out)"));
+        ADMIN_JSON_SET(event, field, "(left out)");
 }
 
 static json_t *parse(const char *line)
@@ -30,11 +31,11 @@ static json_t *parse(const char *line)
 json_t *admin_report_event(const char *line)
 {
     json_t *event = parse(line);
-    const char *name = json_string_value(json_object_get(event, "event"));
+    const char *name = admin_json_get_text(event, "event");
     if (name == NULL || json_object_get(event, "level") == NULL) {
         const char *assertion = event == NULL ? strstr(line, "assertion failed: ") : NULL;
         json_decref(event);
-        return assertion == NULL ? NULL : json_pack("{s:s}", "assertion", assertion);
+        return assertion == NULL ? NULL : ADMIN_JSON("assertion", assertion);
     }
     if (strncmp(name, "audit_", strlen("audit_")) == 0) {
         conceal(event, "user");
@@ -70,6 +71,6 @@ json_t *admin_report_events(FILE *log)
         if (json_array_size(events) > ADMIN_REPORT_EVENTS_MAX)
             json_array_remove(events, 0);
     }
-    return json_pack("{s:o, s:I}", "events", events, "lines_left_out",
-                     line_count - (json_int_t)json_array_size(events));
+    return ADMIN_JSON("events", events, "lines_left_out",
+                      line_count - (json_int_t)json_array_size(events));
 }

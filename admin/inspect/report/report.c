@@ -18,7 +18,6 @@
 #include "lib/base/slice.h"
 #include "lib/base/version.h"
 #include "lib/base/whole_file.h"
-#include "ring/cluster/map.h"
 
 enum { ASK_MS = 3000 };
 
@@ -51,7 +50,7 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
 static json_t *events_json(ProtobufCBinaryData text)
 {
     if (text.len == 0)
-        return json_pack("{s:[], s:i}", "events", "lines_left_out", 0);
+        return ADMIN_JSON("events", json_array(), "lines_left_out", json_integer(0));
     FILE *log = fmemopen(text.data, text.len, "r");
     TORC_ASSERT(log != NULL);
     json_t *json = admin_report_events(log);
@@ -84,9 +83,8 @@ static json_t *nodes_json(struct report *report)
                                                                 report->failures[i]));
             continue;
         }
-        json_t *json =
-            json_pack("{s:I, s:s, s:o}", "node", (json_int_t)admin_status_node_id(node), "address",
-                      node->address, "metrics", metrics_json(answer->metrics));
+        json_t *json = ADMIN_JSON("node", admin_status_node_id(node), "address", node->address,
+                                  "metrics", metrics_json(answer->metrics));
         json_object_update_new(json, events_json(answer->events));
         json_array_append_new(nodes, json);
         torc__wire__diagnostics__free_unpacked(answer, NULL);
@@ -116,7 +114,7 @@ static bool log_add(struct report *report, const char *path)
         return false;
     json_t *json = admin_report_events(log);
     bool is_read = ferror(log) == 0;
-    json_object_set_new(json, "file", json_string(path));
+    ADMIN_JSON_SET(json, "file", path);
     json_array_append_new(report->logs, json);
     if (log != stdin)
         fclose(log);
@@ -127,12 +125,11 @@ static bool log_add(struct report *report, const char *path)
 static void dev_logs_add(struct report *report, const char *dir)
 {
     static struct admin_dev dev;
-    char path[PATH_MAX];
     if (admin_dev_load(dir, &dev) != ADMIN_DEV_FOUND)
         return;
     for (size_t i = 0; i < admin_dev_process_count(&dev); i++) {
-        admin_dev_path(&dev, i, ".log", path);
-        (void)log_add(report, path); /* A process that never ran has none. */
+        (void)log_add(
+            report, admin_dev_path(&dev, i, ".log").text); /* A process that never ran has none. */
     }
 }
 
@@ -168,21 +165,19 @@ static void summary_print(const struct report *report, const char *path)
 
 static int collect(struct report *report, const char *path, bool is_json)
 {
-    char date[ADMIN_NUMBER_SIZE];
     struct utsname system = {0};
     (void)uname(&system);
     admin_status_discover(&report->target, &report->status);
     json_t *status = status_json(&report->status), *nodes = nodes_json(report);
-    json_t *json =
-        json_pack("{s:s, s:{s:s, s:s, s:s}, s:O, s:o?, s:o, s:O}", "made",
-                  admin_date(admin_unix_ms(), "", date), "tool", "version", TORC_VERSION, "kernel",
-                  system.release, "machine", system.machine, "missing", report->missing, "status",
-                  status, "nodes", nodes, "logs", report->logs);
+    json_t *json = ADMIN_JSON(
+        "made", admin_date(admin_unix_ms(), "").text, "tool",
+        ADMIN_JSON("version", TORC_VERSION, "kernel", system.release, "machine", system.machine),
+        "missing", json_incref(report->missing), "status", status != NULL ? status : json_null(),
+        "nodes", nodes, "logs", json_incref(report->logs));
     TORC_ASSERT(json != NULL);
     int code = file_write(path, json);
     if (code == 0 && is_json)
-        admin_json_print(
-            json_pack("{s:o?, s:O}", "file", json_string(path), "missing", report->missing));
+        admin_json_print(ADMIN_JSON("file", path, "missing", json_incref(report->missing)));
     else if (code == 0)
         summary_print(report, path);
     json_decref(json);
@@ -211,20 +206,19 @@ int admin_report_main(int argc, char **argv)
     struct admin_texts logs = {.count = 0};
     bool is_json = false;
     const struct admin_option options[] = {
-        {"--log", ADMIN_OPTION_TEXTS, "FILE",
-         "also take the newest 5,000 events of this log; -: standard input", &logs, 0, 0},
+        ADMIN_TEXTS_OPTION("--log", "FILE",
+                           "also take the newest 5,000 events of this log; -: standard input",
+                           &logs),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &is_json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &is_json),
     };
     size_t count;
-    char name[PATH_MAX];
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
-    snprintf(name, sizeof(name), "torc-report-%llu.json",
-             (unsigned long long)(admin_unix_ms() / 1000));
-    const char *path = count == 1 ? argv[1] : name;
+    struct admin_text name =
+        admin_text("torc-report-%llu.json", (unsigned long long)(admin_unix_ms() / 1000));
+    const char *path = count == 1 ? argv[1] : name.text;
     if (access(path, F_OK) == 0)
         return admin_refuse("%s exists already; name a new file", path);
     code = admin_target_find(&where, &report.target);

@@ -69,59 +69,43 @@ static const char *profile_word(char text[PATH_SIZE])
     return fclose(out) == 0 && fits ? text : "PROFILE";
 }
 
-const char *admin_advice_start(const char *address, char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_start(const char *address)
 {
     char host[CLUSTER_HOST_SIZE];
     struct admin_pod pod;
     const size_t process = admin_advice_dev_process(address);
     if (is_dev_router(address))
-        return "run `torc-admin dev restart r1`";
-    if (process != 0) {
-        (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `torc-admin dev restart s%zu`", process);
-        return text;
-    }
-    if (admin_names_pod(address, &pod)) {
-        (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `kubectl describe pod %s --namespace %s`",
-                       pod.name, pod.namespace);
-        return text;
-    }
-    if (is_in_pods(&pod)) {
-        (void)snprintf(text, ADMIN_ADVICE_SIZE, "find its pod with " LIST_PODS, pod.namespace);
-        return text;
-    }
+        return admin_text("run `torc-admin dev restart r1`");
+    if (process != 0)
+        return admin_text("run `torc-admin dev restart s%zu`", process);
+    if (admin_names_pod(address, &pod))
+        return admin_text("run `kubectl describe pod %s --namespace %s`", pod.name, pod.namespace);
+    if (is_in_pods(&pod))
+        return admin_text("find its pod with " LIST_PODS, pod.namespace);
     if (ssh_host(address, host) == NULL)
-        return "start it again";
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `ssh %s sudo torc-setup start`", host);
-    return text;
+        return admin_text("start it again");
+    return admin_text("run `ssh %s sudo torc-setup start`", host);
 }
 
-const char *admin_advice_start_router(const struct admin_machines *machines,
-                                      char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_start_router(const struct admin_machines *machines)
 {
     char host[CLUSTER_HOST_SIZE];
     struct admin_pod pod;
     if (advised.dev)
-        return "start a router with `torc-admin dev restart r1`";
-    if (is_in_pods(&pod)) {
-        (void)snprintf(text, ADMIN_ADVICE_SIZE, "look at the routers' pods with " LIST_PODS,
-                       pod.namespace);
-        return text;
-    }
+        return admin_text("start a router with `torc-admin dev restart r1`");
+    if (is_in_pods(&pod))
+        return admin_text("look at the routers' pods with " LIST_PODS, pod.namespace);
     if (machines->routers.count == 0 || ssh_host(machines->routers.list[0].address, host) == NULL)
-        return "start a router";
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "start a router with `ssh %s sudo torc-setup start`",
-                   host);
-    return text;
+        return admin_text("start a router");
+    return admin_text("start a router with `ssh %s sudo torc-setup start`", host);
 }
 
 /* Without a name the command would forget all routers that are down. */
-const char *admin_advice_forget(const struct admin_router *router, char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_forget(const struct admin_router *router)
 {
-    char instance[ADMIN_ROUTER_INSTANCE_SIZE];
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `torc-admin router forget %s`",
-                   admin_names_is_plain(router->address) ? router->address
-                                                         : admin_router_instance(router, instance));
-    return text;
+    return admin_text("run `torc-admin router forget %s`",
+                      admin_names_is_plain(router->address) ? router->address
+                                                            : admin_router_instance(router).text);
 }
 
 /* Lists the machines with routers that have nodes too, or those that have none. False: they cannot all be named. */
@@ -144,26 +128,28 @@ static bool hosts_write(const struct admin_machines *machines, bool with_nodes,
                 machines->of_node[i] == machine ? machines->status->nodes[i].address : address;
         if (ssh_host(address, host) == NULL || strlen(hosts) + strlen(host) + 2 > HOSTS_SIZE)
             return false;
-        admin_text_add(hosts, HOSTS_SIZE, " %s", host);
+        admin_append(hosts, HOSTS_SIZE, " %s", host);
     }
     return true;
 }
 
-const char *admin_advice_renew(const struct admin_machines *machines, char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_renew(const struct admin_machines *machines)
 {
     char hosts[2][HOSTS_SIZE], profile[PATH_SIZE];
     struct admin_pod pod;
     if (is_in_pods(&pod))
-        return "put a new certificate into the routers' Secret (docs/run/kubernetes.md)";
+        return admin_text(
+            "put a new certificate into the routers' Secret (docs/run/kubernetes.md)");
     if (admin_keys_profile() == NULL || !hosts_write(machines, true /* with_nodes */, hosts[0]) ||
         !hosts_write(machines, false /* with_nodes */, hosts[1]))
-        return "run `torc-admin cluster cert`, and give the new invite to torc-setup on each "
-               "machine";
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `torc-admin cluster cert`");
+        return admin_text(
+            "run `torc-admin cluster cert`, and give the new invite to torc-setup on each "
+            "machine");
+    struct admin_text text = admin_text("run `torc-admin cluster cert`");
     /* The full invite has the cluster key, which a machine without nodes must never get. */
     for (size_t i = 0; i < 2; i++) {
         if (hosts[i][0] != '\0')
-            admin_text_add(text, ADMIN_ADVICE_SIZE,
+            admin_text_add(&text,
                            ", then `for host in%s; do ssh $host sudo torc-setup <%s/%s; done`",
                            hosts[i], profile_word(profile), i == 0 ? "invite" : "invite-router");
     }
@@ -171,24 +157,20 @@ const char *admin_advice_renew(const struct admin_machines *machines, char text[
 }
 
 /* admin_print adds no option to `init`, whose --nodes has another form. */
-const char *admin_advice_init(char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_init(void)
 {
     char profile[PATH_SIZE];
     if (admin_keys_profile() == NULL)
-        return "run `torc-admin init`";
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "run `torc-admin init --profile %s`",
-                   profile_word(profile));
-    return text;
+        return admin_text("run `torc-admin init`");
+    return admin_text("run `torc-admin init --profile %s`", profile_word(profile));
 }
 
-const char *admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node,
-                              char text[ADMIN_ADVICE_SIZE])
+struct admin_text admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node)
 {
     static const char placeholders[] = " GROUP NODE`"; /* As in BASE_ADVICE_REPLICA. */
     const char *trouble = replica->trouble, *at = strstr(trouble, placeholders);
     if (at == NULL)
-        return trouble;
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "%.*s %u %u`%s", (int)(at - trouble), trouble,
-                   replica->group, node, at + strlen(placeholders));
-    return text;
+        return admin_text("%s", trouble);
+    return admin_text("%.*s %u %u`%s", (int)(at - trouble), trouble, replica->group, node,
+                      at + strlen(placeholders));
 }

@@ -9,9 +9,8 @@
 #ifndef TORC_ADMIN_INSPECT_STATUS_ADVICE_H
 #define TORC_ADMIN_INSPECT_STATUS_ADVICE_H
 
+#include "admin/cli/text.h"
 #include "admin/client/machines.h"
-
-enum { ADMIN_ADVICE_SIZE = 1024 };
 
 /* Tells the advice which cluster it is about. The user of a dev cluster then gets the commands of `torc-admin dev`. */
 void admin_advice_set_target(const struct admin_target *target);
@@ -20,22 +19,20 @@ bool admin_advice_is_for_dev(void);
 /* Returns N if the node at this address is the process sN of that dev cluster, or else 0. */
 size_t admin_advice_dev_process(const char *address);
 
-/* All others return `text`, or a text that they borrow. Those that say how to do something begin with a verb. */
+/* The texts that say how to do something begin with a verb. */
 
 /* How to start the node or router that has this address. */
-const char *admin_advice_start(const char *address, char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_start(const char *address);
 /* How to start a router, if none serves. */
-const char *admin_advice_start_router(const struct admin_machines *machines,
-                                      char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_start_router(const struct admin_machines *machines);
 /* How to forget a router that is gone. */
-const char *admin_advice_forget(const struct admin_router *router, char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_forget(const struct admin_router *router);
 /* How to give all routers a new certificate. */
-const char *admin_advice_renew(const struct admin_machines *machines, char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_renew(const struct admin_machines *machines);
 /* How to create the cluster. */
-const char *admin_advice_init(char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_init(void);
 
 /* Returns a replica's trouble, with the numbers in place of the placeholders of its command. */
-const char *admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node,
-                              char text[ADMIN_ADVICE_SIZE]);
+struct admin_text admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_ADVICE_H */

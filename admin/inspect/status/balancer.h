@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "ring/cluster/balancing.h"
 
@@ -22,10 +23,8 @@
     "  most               the highest multiple of a share that it sees, or null\n"                 \
     "  recommendation     null, or a decision without a number\n"
 
-enum { ADMIN_BALANCER_TEXT_SIZE = 640 };
-/* Writes, and returns, the mode and the state. NULL: the mode is off, or there is no map. */
-const char *admin_balancer_text(const struct admin_status *status,
-                                char text[ADMIN_BALANCER_TEXT_SIZE]);
+/* Returns the mode and the state. Empty: the mode is off, or there is no map. */
+struct admin_text admin_balancer_text(const struct admin_status *status);
 /* Prints that text as a line, if there is one. */
 void admin_balancer_print(const struct admin_status *status, FILE *out);
 /* Returns the fields above, or null if there is no map. */
@@ -33,9 +32,7 @@ json_t *admin_balancer_json(const struct admin_status *status);
 /* Returns only the fields from mode to window, for these settings. */
 json_t *admin_balancer_settings_json(const struct cluster_balancing *balancing);
 
-enum { ADMIN_WINDOW_TEXT_SIZE = 32 };
-/* Writes, and returns, "22:00-06:00". NULL: the window is the whole day. */
-const char *admin_window_text(const struct cluster_auto_balance *automatic,
-                              char text[ADMIN_WINDOW_TEXT_SIZE]);
+/* Returns "22:00-06:00". Empty: the window is the whole day. */
+struct admin_text admin_window_text(const struct cluster_auto_balance *automatic);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_BALANCER_H */

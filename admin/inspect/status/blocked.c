@@ -1,6 +1,6 @@
 #include "admin/inspect/status/blocked.h"
 
-#include "ring/cluster/codec.h"
+#include "admin/client/map.h"
 
 static enum cluster_liveness liveness_of(const struct admin_status *status,
                                          const Torc__Wire__StatusReply *judge, uint32_t id)
@@ -38,11 +38,12 @@ static struct admin_blocked blocked_on(const struct cluster_spread *spread,
 bool admin_blocked_liveness(const struct admin_status *status, const struct cluster_map *map,
                             enum cluster_liveness ret_liveness[CLUSTER_MAP_NODES_MAX])
 {
-    size_t leader;
-    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
+    const Torc__Wire__StatusReply *judge =
+        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    if (judge == NULL)
         return false;
     for (uint32_t i = 0; i < map->node_count; i++)
-        ret_liveness[i] = liveness_of(status, status->nodes[leader].reply, map->nodes[i].id);
+        ret_liveness[i] = liveness_of(status, judge, map->nodes[i].id);
     return true;
 }
 
@@ -50,20 +51,19 @@ size_t admin_blocked_find(const struct admin_status *status,
                           struct admin_blocked ret_blocked[CLUSTER_MAP_NODES_MAX])
 {
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
-    struct cluster_map map;
+    const struct cluster_map *map = status->map;
     struct cluster_spread spread;
     size_t count = 0;
-    cluster_map_init(&map, base_allocator_system());
-    if (status->map == NULL || cluster_map_read(status->map, &map) != TORC_OK)
+    if (map == NULL || !admin_map_is_whole(map))
         return 0;
-    cluster_spread_init(&spread, &map);
-    bool has_leader = admin_blocked_liveness(status, &map, liveness);
-    for (uint32_t i = 0; has_leader && i < map.node_count; i++) {
-        if (liveness[i] != CLUSTER_DEAD && map.nodes[i].state == CLUSTER_NODE_ACTIVE)
+    cluster_spread_init(&spread, map);
+    bool has_leader = admin_blocked_liveness(status, map, liveness);
+    for (uint32_t i = 0; has_leader && i < map->node_count; i++) {
+        if (liveness[i] != CLUSTER_DEAD && map->nodes[i].state == CLUSTER_NODE_ACTIVE)
             continue;
-        ret_blocked[count] = blocked_on(&spread, liveness, map.nodes[i].id);
+        ret_blocked[count] = blocked_on(&spread, liveness, map->nodes[i].id);
         count += ret_blocked[count].replicas > 0;
     }
-    cluster_map_fini(&map);
+
     return count;
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/inspect/status/health.h"
 
 /* ---- What follows from what ---- */
@@ -152,7 +152,7 @@ static struct admin_cause cause_of(const struct admin_causes *causes, enum admin
     }
     sentence_add(causes, code, &cause);
     if (outage != code) {
-        admin_text_add(cause.title, sizeof(cause.title), ", so ");
+        ADMIN_APPEND(cause.title, ", so ");
         sentence_add(causes, outage, &cause);
     }
     cause.title[0] = (char)toupper((unsigned char)cause.title[0]);
@@ -230,10 +230,9 @@ static json_t *cause_json(const struct admin_causes *causes, const struct admin_
             json_array_append_new(problem->code == cause->code ? problems : effects,
                                   json_integer((json_int_t)i));
     }
-    return json_pack("{s:s, s:o, s:s, s:o, s:o, s:o}", "code", admin_code_row(cause->code)->code,
-                     "title", admin_json_label(cause->title), "health",
-                     admin_health_name(cause->state), "machines", machines, "problems", problems,
-                     "effects", effects);
+    return ADMIN_JSON("code", admin_code_row(cause->code)->code, "title",
+                      admin_json_label(cause->title), "health", admin_health_name(cause->state),
+                      "machines", machines, "problems", problems, "effects", effects);
 }
 
 json_t *admin_causes_json(const struct admin_causes *causes)

@@ -2,11 +2,9 @@
 
 #include <stdlib.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/monitor/failures.h"
-
-enum { TEXT_SIZE = ADMIN_ROUTER_ADDRESS_SIZE + 64 };
 
 struct sum { /* One kind of failures of one shard, over all routers. */
     const struct admin_router *first;
@@ -38,17 +36,16 @@ static struct shard *shard_find(const struct shards *shards, uint32_t id)
 /* Adds only shards with a leader: the others have a problem already, or do not exist. */
 static void shard_add(struct shards *shards, const struct admin_status *status, uint32_t id)
 {
-    size_t at;
-    const Torc__Wire__ReplicaStatus *leader =
-        shard_find(shards, id) == NULL ? admin_status_leader(status, id, &at) : NULL;
-    if (leader == NULL)
+    if (shard_find(shards, id) != NULL)
         return;
-    const Torc__Wire__StatusReply *node = status->nodes[at].reply;
+    const struct admin_leader leader = admin_status_leader(status, id);
+    if (leader.replica == NULL)
+        return;
     struct shard *list = realloc(shards->list, (shards->count + 1) * sizeof(*list));
     TORC_ASSERT(list != NULL);
     shards->list = list;
-    list[shards->count++] =
-        (struct shard){.id = id, .leader_node = node->node, .is_settled = !leader->is_new_leader};
+    list[shards->count++] = (struct shard){
+        .id = id, .leader_node = leader.node, .is_settled = !leader.replica->is_new_leader};
 }
 
 static bool is_settled(const void *shards, uint32_t id)
@@ -86,23 +83,21 @@ static bool sums_add(struct shards *shards, const struct admin_status *status,
 
 /* ---- Texts ---- */
 
-static const char *routers_text(const struct sum *sum, char text[TEXT_SIZE])
+static struct admin_text routers_text(const struct sum *sum)
 {
-    text[0] = '\0';
-    admin_text_add(text, TEXT_SIZE, "the router at %s", sum->first->address);
+    struct admin_text text = {""};
+    admin_text_add(&text, "the router at %s", sum->first->address);
     if (sum->routers > 1)
-        admin_text_add(text, TEXT_SIZE, " and %zu more", sum->routers - 1);
+        admin_text_add(&text, " and %zu more", sum->routers - 1);
     return text;
 }
 
-static const char *commands_text(const struct sum *sum, char text[TEXT_SIZE])
+static struct admin_text commands_text(const struct sum *sum)
 {
-    char reads[ADMIN_NUMBER_SIZE], writes[ADMIN_NUMBER_SIZE], time[ADMIN_NUMBER_SIZE];
-    text[0] = '\0';
-    admin_text_add(text, TEXT_SIZE, "%s read%s and %s write%s in %s",
-                   admin_count(sum->reads, reads), sum->reads == 1 ? "" : "s",
-                   admin_count(sum->writes, writes), sum->writes == 1 ? "" : "s",
-                   admin_duration(sum->seconds * UINT64_C(1000), time));
+    struct admin_text text = {""};
+    admin_text_add(&text, "%s and %s in %s", admin_counted(sum->reads, "read").text,
+                   admin_counted(sum->writes, "write").text,
+                   admin_duration(sum->seconds * UINT64_C(1000)).text);
     return text;
 }
 
@@ -126,7 +121,6 @@ static const char *timeouts_advice(const struct shard *shard, const struct admin
 
 static void shard_judge(const struct shard *shard, struct admin_health *health)
 {
-    char routers[TEXT_SIZE], commands[TEXT_SIZE], time[ADMIN_NUMBER_SIZE];
     struct admin_about about = {.code = ADMIN_GROUP_UNREACHABLE, .group = shard->id};
     const struct sum *sum = &shard->sums[MONITOR_FAILURE_UNREACHABLE];
     if (sum->routers > 0)
@@ -134,8 +128,8 @@ static void shard_judge(const struct shard *shard, struct admin_health *health)
             health, admin_about_outage(about),
             "shard %u has not answered %s for %s, though node %u leads it: " ADMIN_ADVICE
             "check the network between them, and send clients to other routers",
-            shard->id, routers_text(sum, routers),
-            admin_duration(sum->seconds * UINT64_C(1000), time), shard->leader_node);
+            shard->id, routers_text(sum).text, admin_duration(sum->seconds * UINT64_C(1000)).text,
+            shard->leader_node);
     about.code = ADMIN_COMMANDS_FAILING;
     sum = &shard->sums[MONITOR_FAILURE_TIMEOUTS];
     if (sum->routers > 0)
@@ -143,7 +137,7 @@ static void shard_judge(const struct shard *shard, struct admin_health *health)
             health, admin_about_outage(about),
             "commands on shard %u, which node %u leads, keep timing out in %s (%s): " ADMIN_ADVICE
             "%s",
-            shard->id, shard->leader_node, routers_text(sum, routers), commands_text(sum, commands),
+            shard->id, shard->leader_node, routers_text(sum).text, commands_text(sum).text,
             timeouts_advice(shard, health));
     about.code = ADMIN_GROUP_OVERLOADED;
     sum = &shard->sums[MONITOR_FAILURE_OVERLOAD];
@@ -152,14 +146,13 @@ static void shard_judge(const struct shard *shard, struct admin_health *health)
             health, about,
             "shard %u is so overloaded that commands keep failing in %s (%s): " ADMIN_ADVICE
             "send less, or add machines. `torc-admin hot` shows the busiest keys",
-            shard->id, routers_text(sum, routers), commands_text(sum, commands));
+            shard->id, routers_text(sum).text, commands_text(sum).text);
 }
 
 /* A node that is down, or has only just started, explains why the router does not reach it. */
 static void links_judge(const struct admin_routers *routers, const struct admin_status_node *node,
                         struct admin_health *health)
 {
-    char text[TEXT_SIZE];
     struct sum sum = {0};
     if (node->reply == NULL || node->reply->uptime_ms < MONITOR_NEW_LEADER_MS)
         return;
@@ -175,7 +168,7 @@ static void links_judge(const struct admin_routers *routers, const struct admin_
         admin_health_add(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->reply->node),
                          "node %u answers %s only through other nodes: " ADMIN_ADVICE
                          "check the network and the firewall between the router and %s",
-                         node->reply->node, routers_text(&sum, text), node->address);
+                         node->reply->node, routers_text(&sum).text, node->address);
 }
 
 void admin_failures_judge(const struct admin_status *status, const struct admin_routers *routers,

@@ -1,13 +1,12 @@
 #include "admin/inspect/status/health.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/lag.h"
 #include "admin/client/level.h"
-#include "admin/client/lookup.h"
 #include "admin/client/machines.h"
+#include "admin/client/map.h"
 #include "admin/client/mark.h"
 #include "admin/client/members.h"
 #include "admin/client/names.h"
@@ -34,7 +33,6 @@ enum {
     /* A failover and a request's usual timeout are both shorter. problems.def names both limits. */
     LOCK_AGE_MS_MAX = 10000,
     LOST_NAMED_MAX = 16,
-    HELP_SIZE = 480,
 };
 
 const char *admin_health_name(enum admin_health_state state)
@@ -77,9 +75,7 @@ static void contradiction_judge(const struct admin_status *status, uint32_t node
                                 const Torc__Wire__ReplicaStatus *replica,
                                 struct admin_health *health)
 {
-    size_t leader_node;
-    const Torc__Wire__ReplicaStatus *leader =
-        admin_status_leader(status, replica->group, &leader_node);
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, replica->group).replica;
     uint32_t other = replica->contradicted_by;
     if (leader == replica) {
         other = node;
@@ -124,20 +120,19 @@ static const char *other_address(const struct admin_status *status, uint32_t id)
 }
 
 /* Returns the advice for a cluster that has lost a majority, with the nodes that are missing. */
-static const char *no_majority_help(const struct admin_status *status, char text[HELP_SIZE])
+static struct admin_text no_majority_help(const struct admin_status *status)
 {
-    char lost[HELP_SIZE] = "";
+    struct admin_text lost = {""};
     size_t count = 0;
-    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
-        const Torc__Wire__Node *node = status->map->nodes[i];
+    for (size_t i = 0; status->map != NULL && i < status->map->node_count; i++) {
+        const struct cluster_map_node *node = &status->map->nodes[i];
         if (!node->lost && other_address(status, node->id) == NULL && count++ < LOST_NAMED_MAX)
-            admin_text_add(lost, sizeof(lost), "%s%u", count == 1 ? "" : ",", node->id);
+            admin_text_add(&lost, "%s%u", count == 1 ? "" : ",", node->id);
     }
-    snprintf(text, HELP_SIZE,
-             "No node can be replaced without a majority. If the data of the missing nodes is "
-             "gone, `torc-admin recover --lost %.200s` prints a plan",
-             count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost);
-    return text;
+    return admin_text(
+        "No node can be replaced without a majority. If the data of the missing nodes is "
+        "gone, `torc-admin recover --lost %.200s` prints a plan",
+        count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost.text);
 }
 
 /* Returns a node whose replica follows this member of the group, or 0. */
@@ -155,11 +150,11 @@ static uint32_t follower_of(const struct admin_status *status, uint32_t group, u
 
 /* If no proxy is found, a broken link may hide a leader that serves all clients. The usual advice would then
  * point to `recover`. The problem stays an outage, since a leader that has just died looks the same. */
-static bool hidden_leader_judge(const struct admin_status *status, const Torc__Wire__Group *group,
-                                struct admin_health *health)
+static bool hidden_leader_judge(const struct admin_status *status,
+                                const struct cluster_map_group *group, struct admin_health *health)
 {
-    for (size_t i = 0; i < group->n_replicas; i++) {
-        const Torc__Wire__Replica *member = group->replicas[i];
+    for (size_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_replica *member = &group->replicas[i];
         uint32_t follower = follower_of(status, group->id, member->id);
         if (follower == 0 || other_address(status, member->node) != NULL)
             continue;
@@ -177,29 +172,27 @@ static bool hidden_leader_judge(const struct admin_status *status, const Torc__W
 /* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
-    const Torc__Wire__Group *group = admin_status_map_group(status, id);
-    size_t leader_node;
-    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
+    const struct cluster_map_group *group = admin_map_group(status->map, id);
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id).replica;
     if (leader != NULL) {
-        uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
+        uint32_t node = admin_status_leader(status, id).node;
         if (leader->trouble[0] != '\0')
             admin_health_add(health,
                              admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
                              "node %u, group %u: %s", node, id, leader->trouble);
         copies_judge(leader, health);
-        char offset[ADMIN_NUMBER_SIZE];
         if (leader->clock_ahead_ms > 0)
             admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                              "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                              "expire late (docs/run/repair.md)",
-                             id, admin_duration(leader->clock_ahead_ms, offset));
+                             id, admin_duration(leader->clock_ahead_ms).text);
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
             admin_health_add(
                 health, of_group(ADMIN_TRANSACTION_OLD, id),
                 "a transaction that group %u coordinates has held locks in group %u "
                 "for %s: " ADMIN_ADVICE
                 "`torc-admin txn list` says what it waits for (docs/run/troubleshooting.md)",
-                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms, offset));
+                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text);
         return;
     }
     if (admin_redundancy_group_starts(status, id))
@@ -209,8 +202,8 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     if (group != NULL && tally.present > voters / 2 && hidden_leader_judge(status, group, health))
         return;
     struct admin_about about = admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id));
-    for (size_t i = 0; group != NULL && i < group->n_replicas; i++)
-        about.lacks_node |= other_address(status, group->replicas[i]->node) == NULL;
+    for (size_t i = 0; group != NULL && i < group->replica_count; i++)
+        about.lacks_node |= other_address(status, group->replicas[i].node) == NULL;
     if (missing == 0)
         admin_health_add(health, about, "group %u has no leader that serves", id);
     else
@@ -221,36 +214,33 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
             id, missing, voters, voters / 2 + 1);
 }
 
-/* Writes since when the other nodes have not heard the node, and when they replace its replicas. */
-static const char *silence_text(const struct admin_status *status, uint32_t id,
-                                char text[HELP_SIZE])
+/* Says since when the other nodes have not heard the node, and when they replace its replicas. */
+static struct admin_text silence_text(const struct admin_status *status, uint32_t id)
 {
-    char silent[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE];
-    size_t at;
-    text[0] = '\0';
-    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
-        return text;
-    const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
+    const Torc__Wire__StatusReply *judge =
+        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    if (judge == NULL)
+        return admin_text("");
+
     uint64_t unheard_ms = admin_status_unheard_ms(judge, id);
     if (unheard_ms != 0 && judge->replace_after_ms > 0)
-        snprintf(text, HELP_SIZE,
-                 ". It has been unreachable for %s; after %s, other nodes take its replicas if "
-                 "there are enough of them",
-                 admin_duration(unheard_ms, silent),
-                 admin_duration(judge->replace_after_ms, after));
-    return text;
+        return admin_text(
+            ". It has been unreachable for %s; after %s, other nodes take its replicas if "
+            "there are enough of them",
+            admin_duration(unheard_ms).text, admin_duration(judge->replace_after_ms).text);
+    return admin_text("");
 }
 
-static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
+static uint32_t state_of(const struct cluster_map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = admin_lookup_node(map, id);
+    const struct cluster_map_node *node = admin_map_node(map, id);
     return node == NULL ? CLUSTER_NODE_ACTIVE : node->state;
 }
 
 /* Whether a recovery has left the node out. Its replicas in the map only keep places for their replacements. */
-static bool is_lost(const Torc__Wire__Map *map, uint32_t id)
+static bool is_lost(const struct cluster_map *map, uint32_t id)
 {
-    const Torc__Wire__Node *node = admin_lookup_node(map, id);
+    const struct cluster_map_node *node = admin_map_node(map, id);
     return node != NULL && node->lost;
 }
 
@@ -278,8 +268,8 @@ static bool is_newcomer(const struct admin_status *status, const struct admin_st
 {
     if (node->reply != NULL ? node->reply->initialised : !seems_new(status, node))
         return false;
-    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
-        const Torc__Wire__Node *known = status->map->nodes[i];
+    for (size_t i = 0; status->map != NULL && i < status->map->node_count; i++) {
+        const struct cluster_map_node *known = &status->map->nodes[i];
         if (known->id == admin_status_node_id(node) || strcmp(known->address, node->address) == 0)
             return false;
     }
@@ -297,17 +287,16 @@ static const char *replacement_of(const struct admin_status *status)
 }
 
 /* `grow` refuses while a node is unreachable, and a new machine is then most likely meant to replace that node. */
-static const char *newcomer_help(const struct admin_status *status, const char *address,
-                                 char text[ADMIN_ADVICE_SIZE])
+static struct admin_text newcomer_help(const struct admin_status *status, const char *address)
 {
     char name[CLUSTER_HOST_SIZE];
-    (void)snprintf(text, ADMIN_ADVICE_SIZE, "`torc-admin grow %s` takes it in", address);
-    for (size_t i = 0; i < status->map->n_nodes; i++) {
-        const uint32_t id = status->map->nodes[i]->id;
-        if (other_address(status, id) != NULL || admin_lookup_replicas_on(status->map, id) == 0)
+    struct admin_text text = admin_text("`torc-admin grow %s` takes it in", address);
+    for (size_t i = 0; i < status->map->node_count; i++) {
+        const uint32_t id = status->map->nodes[i].id;
+        if (other_address(status, id) != NULL || admin_map_replicas_on(status->map, id) == 0)
             continue;
         const bool is_machine = admin_names_dead_machine(status, id, name);
-        admin_text_add(text, ADMIN_ADVICE_SIZE,
+        admin_text_add(&text,
                        ". If %s %s is gone for good, run `torc-admin replace %s --with %s` instead",
                        is_machine ? "machine" : "node", name, name, address);
         break;
@@ -325,21 +314,22 @@ static void disk_judge(const struct admin_status *status, const struct admin_sta
 {
 #define LARGER_DISK_HELP "`torc-admin replace %u --with %s` moves the node to a larger one"
     const Torc__Wire__StatusReply *reply = node->reply;
-    char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
-    admin_bytes(reply->disk_free_bytes, free);
-    admin_bytes(reply->disk_needed_bytes, needed);
+    struct admin_text free = admin_bytes(reply->disk_free_bytes);
+    struct admin_text needed = admin_bytes(reply->disk_needed_bytes);
     if (reply->disk_full)
         admin_health_add(
             health, admin_about_node(ADMIN_DISK_FULL, reply->node),
             "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
             "delete keys or free space before other disks are full too. " LARGER_DISK_HELP,
-            reply->node, node->address, free, needed, reply->node, replacement_of(status));
+            reply->node, node->address, free.text, needed.text, reply->node,
+            replacement_of(status));
     else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
         admin_health_add(
             health, admin_about_node(ADMIN_DISK_LOW, reply->node),
             "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
             "it counts as full; " ADMIN_ADVICE "free space, or enlarge the disk. " LARGER_DISK_HELP,
-            reply->node, node->address, free, needed, reply->node, replacement_of(status));
+            reply->node, node->address, free.text, needed.text, reply->node,
+            replacement_of(status));
 #undef LARGER_DISK_HELP
 }
 
@@ -349,13 +339,12 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
                           struct admin_health *health)
 {
 #define MAPLESS "node %u at %s has no map"
-    char help[ADMIN_ADVICE_SIZE];
     const ProtobufCBinaryData storage = node->reply->storage;
     const uint32_t id = node->reply->node;
     const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
-    const Torc__Wire__Node *known = admin_lookup_node(status->map, id);
-    bool is_same = known != NULL && known->storage.len == storage.len &&
-                   memcmp(known->storage.data, storage.data, storage.len) == 0;
+    const struct cluster_map_node *known = admin_map_node(status->map, id);
+    bool is_same = known != NULL && storage.len == WIRE_ID_SIZE &&
+                   memcmp(known->storage.bytes, storage.data, storage.len) == 0;
     if (status->map == NULL)
         admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE ADMIN_MAPLESS_HELP, id,
                          node->address);
@@ -374,7 +363,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
                                  "%s",
                          id, node->address,
                          admin_members_allow_repair(status, id) ? ADMIN_LOST_HELP
-                                                                : no_majority_help(status, help));
+                                                                : no_majority_help(status).text);
     else if (!admin_members_allow_repair(status, id))
         admin_health_add(health, about,
                          MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
@@ -384,7 +373,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
         admin_health_add(health, about,
                          MAPLESS ", and the cluster's map does not have this node: " ADMIN_ADVICE
                                  "%s",
-                         id, node->address, newcomer_help(status, node->address, help));
+                         id, node->address, newcomer_help(status, node->address).text);
 #undef MAPLESS
 }
 
@@ -392,7 +381,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
 static void numberless_judge(const struct admin_status *status,
                              const struct admin_status_node *node, struct admin_health *health)
 {
-    char help[ADMIN_ADVICE_SIZE], host[CLUSTER_HOST_SIZE];
+    char host[CLUSTER_HOST_SIZE];
     struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
     about.machine = node->reply != NULL && admin_names_is_plain(node->reply->host)
                         ? node->reply->host
@@ -402,25 +391,25 @@ static void numberless_judge(const struct admin_status *status,
                          "the node at %s is new, and waits for `init` of a new cluster, or for "
                          "`grow` or `replace` of one that exists. " ADMIN_ADVICE
                          "For a new cluster, %s",
-                         node->address, admin_advice_init(help));
+                         node->address, admin_advice_init().text);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         admin_health_add(health, about, "the node at %s %s new: " ADMIN_ADVICE "%s", node->address,
                          node->reply != NULL ? "is" : "does not admit this key, so it is probably",
-                         newcomer_help(status, node->address, help));
+                         newcomer_help(status, node->address).text);
 }
 
 /* Reports a node of the map at whose address a node with an empty data directory runs. */
 static void wiped_judge(const struct admin_status *status, const struct admin_status_node *node,
                         struct admin_health *health)
 {
-    char help[HELP_SIZE] = "", name[CLUSTER_HOST_SIZE];
+    char name[CLUSTER_HOST_SIZE];
+    struct admin_text help = {""};
     admin_names_dead_machine(status, node->id, name);
     if (admin_members_allow_repair(status, node->id))
-        admin_text_add(help, sizeof(help),
-                       "If the data is lost, run `torc-admin replace %s --with %s`", name,
+        admin_text_add(&help, "If the data is lost, run `torc-admin replace %s --with %s`", name,
                        node->address);
     else
-        no_majority_help(status, help);
+        help = no_majority_help(status);
     admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
                      "node %u at %s %s. " ADMIN_ADVICE
                      "If the disk is only not mounted, mount it and restart the node. %s",
@@ -429,13 +418,13 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
                          ? "does not admit this key, though other nodes do, so its data directory "
                            "is probably empty"
                          : "does not answer, but a new node with an empty data directory does",
-                     help);
+                     help.text);
 }
 
 static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
                        struct admin_health *health)
 {
-    char start[ADMIN_ADVICE_SIZE], more[HELP_SIZE], name[CLUSTER_HOST_SIZE];
+    char name[CLUSTER_HOST_SIZE];
     const bool is_machine = admin_names_dead_machine(status, node->id, name);
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *with = replacement_of(status);
@@ -445,14 +434,14 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
                          "%s; if it exits, its log says why. If it has another address now, run "
                          "`torc-admin node address %u ADDRESS`. %s",
                          node->id, node->address, node->reason,
-                         admin_advice_start(node->address, start), node->id,
-                         no_majority_help(status, more));
-    else if (status->map != NULL && admin_lookup_replicas_on(status->map, node->id) == 0)
+                         admin_advice_start(node->address).text, node->id,
+                         no_majority_help(status).text);
+    else if (status->map != NULL && admin_map_replicas_on(status->map, node->id) == 0)
         admin_health_add(health, silent,
                          "node %u at %s %s, and has no replicas: " ADMIN_ADVICE
                          "%s, or run `torc-admin %s %s --dead`",
                          node->id, node->address, node->reason,
-                         admin_advice_start(node->address, start),
+                         admin_advice_start(node->address).text,
                          is_machine ? "shrink" : "node remove", name);
     else if (strcmp(with, "MACHINE") == 0 && admin_advice_dev_process(node->address) != 0)
         admin_health_add(
@@ -460,8 +449,8 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
             "node %u at %s %s: " ADMIN_ADVICE
             "%s; if it exits, its log says why. If its data is lost, run "
             "`torc-admin dev replace s%zu`%s",
-            node->id, node->address, node->reason, admin_advice_start(node->address, start),
-            admin_advice_dev_process(node->address), silence_text(status, node->id, more));
+            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+            admin_advice_dev_process(node->address), silence_text(status, node->id).text);
     else
         admin_health_add(health, silent,
                          "node %u at %s %s: " ADMIN_ADVICE
@@ -469,11 +458,11 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
                          "firewall. If it is gone for good, %srun "
                          "`torc-admin replace %s --with %s`%s",
                          node->id, node->address, node->reason,
-                         admin_advice_start(node->address, start),
+                         admin_advice_start(node->address).text,
                          strcmp(with, "MACHINE") == 0
                              ? "set up a new machine (docs/run/growing.md#adding-machines) and "
                              : "",
-                         name, with, silence_text(status, node->id, more));
+                         name, with, silence_text(status, node->id).text);
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -568,7 +557,6 @@ static void proxies_judge(const struct admin_status *status, const Torc__Wire__S
 static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
                            struct admin_health *health)
 {
-    char text[ADMIN_REBUILDS_TEXT_SIZE];
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
     if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
@@ -576,10 +564,10 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                          "node %u is %s. " ADMIN_ADVICE
                          "Free space there, or choose another node with `torc-admin replica "
                          "replace SHARD %u --to NODE`",
-                         reply->node, admin_rebuilds_text(&rebuilds, text), reply->node);
+                         reply->node, admin_rebuilds_text(&rebuilds).text, reply->node);
     else if (rebuilds.count > 0)
         admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s",
-                         reply->node, admin_rebuilds_text(&rebuilds, text));
+                         reply->node, admin_rebuilds_text(&rebuilds).text);
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (reply->replicas[i]->count_differs)
             admin_health_add(
@@ -618,7 +606,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
         admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
                          "the clock of node %u is %s %s the others (docs/run/repair.md)",
-                         reply->node, admin_duration(offset_ms, text),
+                         reply->node, admin_duration(offset_ms).text,
                          reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {
         const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
@@ -631,7 +619,7 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                     "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
                     "check the "
                     "network between them, and that node %u finds node %u at its address",
-                    reply->node, peer->node, admin_duration(silent->silent_ms, text), peer->node,
+                    reply->node, peer->node, admin_duration(silent->silent_ms).text, peer->node,
                     reply->node);
         }
     }
@@ -641,19 +629,17 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
 static void lag_judge(const struct admin_status *status, uint32_t node,
                       const Torc__Wire__ReplicaStatus *replica, struct admin_health *health)
 {
-    char time[ADMIN_NUMBER_SIZE];
-    size_t leader_node;
     if (replica->trouble[0] != '\0' || replica->rebuild != NULL)
         return;
     const struct admin_lag lag =
-        admin_lag_of(admin_status_leader(status, replica->group, &leader_node), replica->replica);
+        admin_lag_of(admin_status_leader(status, replica->group).replica, replica->replica);
     if (lag.is_behind)
         admin_health_add(health, of_replica(ADMIN_REPLICA_BEHIND, node, replica->group),
                          "node %u needs about %s to catch up with shard %u, and writes would wait "
                          "that long if another node failed: " ADMIN_ADVICE
                          "stop no other node. If the time does not fall, check the node's disk and "
                          "link (docs/run/repair.md#a-replica-that-is-behind)",
-                         node, admin_duration(lag.catch_up_ms, time), replica->group);
+                         node, admin_duration(lag.catch_up_ms).text, replica->group);
 }
 
 /* Reports what keeps a node from taking part. Returns whether it has a number and answers. */
@@ -670,13 +656,13 @@ static bool presence_judge(const struct admin_status *status, const struct admin
         return false;
     }
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE &&
-        admin_lookup_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
+        admin_map_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
         admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
                          "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
                          "`torc-admin node drain %u` "
                          "follows that, and says what blocks it",
                          id, node->reply == NULL ? ", which is unreachable," : "",
-                         admin_lookup_replicas_on(status->map, id), id);
+                         admin_map_replicas_on(status->map, id), id);
     if (node->reply == NULL && id != 0) {
         silent_judge(status, node, health);
         return false;
@@ -705,8 +691,6 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     proxies_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
-        char trouble[ADMIN_ADVICE_SIZE];
-        size_t leader_node;
         if (replica->contradicted_by != 0)
             contradiction_judge(status, id, replica, health);
         lag_judge(status, id, replica, health);
@@ -718,10 +702,10 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
             replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED &&
             (admin_redundancy_group_starts(status, replica->group) ||
              (replica->decided == 0 && admin_redundancy_group_is_empty(status, replica->group)));
-        if (!is_new && admin_status_leader(status, replica->group, &leader_node) != replica)
+        if (!is_new && admin_status_leader(status, replica->group).replica != replica)
             admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
                              "node %u, group %u: %s", id, replica->group,
-                             admin_advice_fill(replica, id, trouble));
+                             admin_advice_fill(replica, id).text);
     }
 }
 
@@ -750,17 +734,17 @@ static void groups_judge(const struct admin_status *status, struct admin_health 
 
 /* Reports shards whose new replicas do not vote yet. Between two steps of a rebuild no node reports
  * anything, so only the map shows that such a shard would not survive a further loss. */
-static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health)
+static void voters_judge(const struct cluster_map *map, struct admin_health *health)
 {
-    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
-        const Torc__Wire__Group *group = map->groups[g];
+    for (size_t g = 0; map != NULL && g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
         size_t voters = 0, wanted = 0, places = 0;
-        for (size_t i = 0; i < group->n_replicas; i++) {
+        for (size_t i = 0; i < group->replica_count; i++) {
             /* A shard that has kept its majority still lists the voter of a lost node. */
-            const bool is_gone = is_lost(map, group->replicas[i]->node);
-            voters += !is_gone && (group->order == 0 || group->replicas[i]->voter);
-            wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
-            places += group->replicas[i]->fate != CLUSTER_LEAVES && is_gone;
+            const bool is_gone = is_lost(map, group->replicas[i].node);
+            voters += !is_gone && (group->order == 0 || group->replicas[i].voter);
+            wanted += group->replicas[i].fate != CLUSTER_LEAVES;
+            places += group->replicas[i].fate != CLUSTER_LEAVES && is_gone;
         }
         if (voters < wanted && places > 0)
             admin_health_add(
@@ -798,41 +782,34 @@ static void replacements_judge(const struct admin_status *status, struct admin_h
                          blocked->node, blocked->group, reasons[blocked->obstacle]);
 }
 
-const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
+struct admin_text admin_loading_text(const struct cluster_map *map)
 {
-    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0' ||
-        map->settings->mark == WIRE_MARK_PAUSED)
-        return NULL;
-    if (admin_map_is_standby(map)) {
-        (void)snprintf(text, ADMIN_LOADING_TEXT_SIZE,
-                       "the cluster is a standby, which may be between two points, and clients get "
-                       "LOADING. `torc-admin standby pause` lets them read");
-        return text;
-    }
-    if (admin_map_follows_redis(map)) {
-        (void)snprintf(
-            text, ADMIN_LOADING_TEXT_SIZE,
+    if (map == NULL || map->settings.loading[0] == '\0' || map->settings.mark == WIRE_MARK_PAUSED)
+        return admin_text("");
+    if (admin_map_is_standby(map))
+        return admin_text(
+            "the cluster is a standby, which may be between two points, and clients get "
+            "LOADING. `torc-admin standby pause` lets them read");
+    if (admin_map_follows_redis(map))
+        return admin_text(
             "the cluster follows %s, and clients get LOADING. Once it has caught up, stop "
             "the source's writers, and run `torc-admin import --finish` with the follower's "
             "--source- options",
-            map->settings->loading);
-        return text;
-    }
-    const struct admin_mark_words words = admin_mark_words(map->settings->loading);
-    snprintf(text, ADMIN_LOADING_TEXT_SIZE,
-             "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
-             "the %s no longer runs, repeat it with the same %s. `torc-admin loading end` "
-             "opens the cluster as it is",
-             words.command, map->settings->loading, words.command, words.input);
-    return text;
+            map->settings.loading);
+    const struct admin_mark_words words = admin_mark_words(map->settings.loading);
+    return admin_text(
+        "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
+        "the %s no longer runs, repeat it with the same %s. `torc-admin loading end` "
+        "opens the cluster as it is",
+        words.command, map->settings.loading, words.command, words.input);
 }
 
 static void loading_judge(const struct admin_status *status, struct admin_health *health)
 {
-    char text[ADMIN_LOADING_TEXT_SIZE];
-    if (!admin_map_is_standby(status->map) && admin_loading_text(status->map, text) != NULL)
+    const struct admin_text text = admin_loading_text(status->map);
+    if (!admin_map_is_standby(status->map) && text.text[0] != '\0')
         admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
-                         "%s", text);
+                         "%s", text.text);
 }
 
 static void users_judge(const struct admin_status *status, struct admin_health *health)
@@ -873,7 +850,6 @@ static bool has_refusal(const struct admin_status *status, enum net_refusal refu
 /* Reports that no node has given its status. A node that refuses the key runs, so it needs other advice. */
 static void unknown_judge(const struct admin_status *status, struct admin_health *health)
 {
-    char help[ADMIN_ADVICE_SIZE];
     const struct admin_about about =
         admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE));
     if (has_refusal(status, NET_REFUSAL_STRANGER))
@@ -882,7 +858,7 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
                          "If the cluster is new, set up all its machines and %s"
                          ". Otherwise the key was revoked or never added, or the nodes' disks "
                          "are empty: --key-file with the cluster key shows which",
-                         admin_advice_init(help));
+                         admin_advice_init().text);
     else if (has_refusal(status, NET_REFUSAL_CLOSED))
         admin_health_add(
             health, about,
@@ -903,9 +879,10 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
 /* Whether nodes of earlier versions keep an old cluster serving. Those of this version do not, even as leaders. */
 static bool is_served_by_old_nodes(const struct admin_status *status)
 {
-    for (size_t i = 0, at; i < status->map->n_groups; i++) {
-        if (admin_status_leader(status, status->map->groups[i]->id, &at) == NULL ||
-            status->nodes[at].reply->level_max > TORC_LEVEL_SERVED)
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        const Torc__Wire__StatusReply *leader =
+            admin_status_leader(status, status->map->groups[i].id).reply;
+        if (leader == NULL || leader->level_max > TORC_LEVEL_SERVED)
             return false;
     }
     return true;

@@ -4,11 +4,12 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
 #include "lib/wire/op.h"
 #include "lib/wire/superseded.h"
+#include "ring/cluster/settings.h"
 
 /* The times and the percentage are in problems.def too. */
 enum {
@@ -66,30 +67,29 @@ static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolRe
     return tool;
 }
 
-bool admin_map_has_history(const Torc__Wire__Map *map)
+bool admin_map_has_history(const struct cluster_map *map)
 {
-    return map != NULL && map->settings != NULL && map->settings->history != 0;
+    return map != NULL && map->settings.history.id != 0;
 }
 
-bool admin_map_is_standby(const Torc__Wire__Map *map)
+bool admin_map_is_standby(const struct cluster_map *map)
 {
-    return map != NULL && map->settings != NULL &&
-           (map->settings->mark == WIRE_MARK_STANDBY || map->settings->mark == WIRE_MARK_PAUSED);
+    return map != NULL && cluster_map_is_standby(map);
 }
 
-bool admin_map_follows_redis(const Torc__Wire__Map *map)
+bool admin_map_follows_redis(const struct cluster_map *map)
 {
-    return map != NULL && map->settings != NULL && map->settings->mark == WIRE_MARK_FOLLOWS;
+    return map != NULL && map->settings.mark == WIRE_MARK_FOLLOWS;
 }
 
-static bool is_superseded(const Torc__Wire__Map *map)
+static bool is_superseded(const struct cluster_map *map)
 {
-    return admin_map_is_standby(map) && strcmp(map->settings->loading, WIRE_SUPERSEDED_SOURCE) == 0;
+    return admin_map_is_standby(map) && strcmp(map->settings.loading, WIRE_SUPERSEDED_SOURCE) == 0;
 }
 
-static bool is_paused(const Torc__Wire__Map *map)
+static bool is_paused(const struct cluster_map *map)
 {
-    return map->settings->mark == WIRE_MARK_PAUSED;
+    return map->settings.mark == WIRE_MARK_PAUSED;
 }
 
 uint64_t admin_history_point_ms(const struct admin_status *status)
@@ -111,7 +111,7 @@ static struct journal fullest_journal(const struct admin_status *status)
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (admin_status_leads(replica) && replica->journal_bytes > fullest.bytes)
+            if (admin_replica_leads(replica) && replica->journal_bytes > fullest.bytes)
                 fullest = (struct journal){replica->journal_bytes, replica->group};
         }
     }
@@ -120,17 +120,16 @@ static struct journal fullest_journal(const struct admin_status *status)
 
 /* ---- For people ---- */
 
-/* Writes, and returns, what the tool is busy with, as the end of a sentence. It may be empty. */
-static const char *work_text(const struct tool *tool, char text[TEXT_SIZE])
+/* Returns what the tool is busy with, as the end of a sentence. It may be empty. */
+static struct admin_text work_text(const struct tool *tool)
 {
-    char count[ADMIN_NUMBER_SIZE];
+    struct admin_text text = {""};
     uint32_t missing = tool->report->vnodes_missing;
-    text[0] = '\0';
     if (missing > 0)
-        admin_text_add(text, TEXT_SIZE, "; %s %s an image", admin_count(missing, count),
+        admin_text_add(&text, "; %s %s an image", admin_count(missing).text,
                        missing == 1 ? "vnode needs" : "vnodes need");
     if (tool->trouble[0] != '\0')
-        admin_text_add(text, TEXT_SIZE, "; the last try failed");
+        admin_text_add(&text, "; the last try failed");
     return text;
 }
 
@@ -141,18 +140,15 @@ static uint64_t verified_age_ms(const struct tool *tool)
                : tool->report->verified_age_ms + tool->silent_ms;
 }
 
-static const char *verified_text(const struct tool *tool, char text[TEXT_SIZE])
+static struct admin_text verified_text(const struct tool *tool)
 {
-    char age[ADMIN_NUMBER_SIZE];
     if (verified_age_ms(tool) == 0)
-        return "not verified yet";
-    (void)snprintf(text, TEXT_SIZE, "verified %s ago", admin_duration(verified_age_ms(tool), age));
-    return text;
+        return admin_text("not verified yet");
+    return admin_text("verified %s ago", admin_duration(verified_age_ms(tool)).text);
 }
 
 static void history_show(const struct tool *tool, const char *archive, struct admin_screen *screen)
 {
-    char oldest[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE], verified[TEXT_SIZE];
     if (tool->report == NULL)
         admin_screen_text(screen, "history:  no report from a recorder; archive %s", archive);
     else if (tool->report->is_damaged || tool->report->is_unreadable)
@@ -162,12 +158,12 @@ static void history_show(const struct tool *tool, const char *archive, struct ad
                           archive);
     else if (!tool->has_point)
         admin_screen_text(screen, "history:  no complete point yet%s; archive %s",
-                          work_text(tool, work), archive);
+                          work_text(tool).text, archive);
     else /* The oldest time is rounded up, since `--at` takes the last point before a time. */
         admin_screen_text(screen, "history:  restorable from %s until %s ago%s; %s; archive %s",
-                          admin_date((tool->report->oldest_ms + 999) / 1000 * 1000, "?", oldest),
-                          admin_duration(tool->lag_ms, lag), work_text(tool, work),
-                          verified_text(tool, verified), archive);
+                          admin_date((tool->report->oldest_ms + 999) / 1000 * 1000, "?").text,
+                          admin_duration(tool->lag_ms).text, work_text(tool).text,
+                          verified_text(tool).text, archive);
 }
 
 struct promotion {
@@ -178,16 +174,13 @@ struct promotion {
 /* The loader notices a shard without a leader only after some time. Loaders before version 0.20 report nothing. */
 static struct promotion promotion_of(const struct admin_status *status, const struct tool *tool)
 {
-    char lag[ADMIN_NUMBER_SIZE];
     struct promotion promotion = {.is_known = true};
     if (is_superseded(status->map))
         return (struct promotion){true, "its own standby was promoted"};
-    for (size_t i = 0, node; i < status->map->n_groups; i++) {
-        if (admin_status_leader(status, status->map->groups[i]->id, &node) == NULL) {
-            admin_text_add(promotion.obstacle, TEXT_SIZE, "shard %u has no leader",
-                           status->map->groups[i]->id);
-            return promotion;
-        }
+    const struct cluster_map_group *leaderless = admin_status_leaderless(status);
+    if (leaderless != NULL) {
+        ADMIN_STORE(promotion.obstacle, "shard %u has no leader", leaderless->id);
+        return promotion;
     }
     if (tool->report == NULL || tool->silent_ms >= SILENT_MS)
         return (struct promotion){.is_known = false};
@@ -201,9 +194,9 @@ static struct promotion promotion_of(const struct admin_status *status, const st
     case TORC__WIRE__TOOL_REPORT__PROMOTION__BETWEEN_POINTS:
         return (struct promotion){true, "it is between two points"};
     case TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND:
-        admin_text_add(promotion.obstacle, TEXT_SIZE,
-                       "the clocks of the source's shards are %s ahead of its own",
-                       admin_duration(tool->report->promotion_wait_ms, lag));
+        admin_append(promotion.obstacle, TEXT_SIZE,
+                     "the clocks of the source's shards are %s ahead of its own",
+                     admin_duration(tool->report->promotion_wait_ms).text);
         return promotion;
     default:
         return (struct promotion){.is_known = false};
@@ -217,7 +210,6 @@ static void standby_show(const struct admin_status *status, const struct tool *t
     const char *verdict = !promotion.is_known             ? ""
                           : promotion.obstacle[0] == '\0' ? "; can be promoted"
                                                           : "; cannot be promoted now: ";
-    char date[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE], work[TEXT_SIZE];
     const char *state = is_paused(status->map) ? "paused, clients may read" : "following";
     if (is_superseded(status->map))
         admin_screen_text(screen, "standby:  closed; its own standby was promoted");
@@ -227,11 +219,11 @@ static void standby_show(const struct admin_status *status, const struct tool *t
         admin_screen_text(screen, "standby:  %s; no report from a loader", state);
     else if (!tool->has_point)
         admin_screen_text(screen, "standby:  %s; no complete point yet%s", state,
-                          work_text(tool, work));
+                          work_text(tool).text);
     else
         admin_screen_text(screen, "standby:  %s; at point %" PRIu64 " of %s, %s behind%s%s%s",
-                          state, tool->report->point, admin_date(tool->report->point_ms, "?", date),
-                          admin_duration(tool->lag_ms, lag), work_text(tool, work), verdict,
+                          state, tool->report->point, admin_date(tool->report->point_ms, "?").text,
+                          admin_duration(tool->lag_ms).text, work_text(tool).text, verdict,
                           promotion.obstacle);
 }
 
@@ -248,7 +240,6 @@ static bool import_catches_up(const struct tool *tool)
 
 static void import_show(const struct tool *tool, const char *source, struct admin_screen *screen)
 {
-    char bytes[ADMIN_NUMBER_SIZE], lag[ADMIN_NUMBER_SIZE];
     if (tool->report == NULL) {
         admin_screen_text(screen, "import:   from %s; no report from a follower", source);
         return;
@@ -258,8 +249,8 @@ static void import_show(const struct tool *tool, const char *source, struct admi
                         : import_lag_ms(tool) < IMPORT_CLOSE_MS ? "caught up"
                                                                 : "catching up";
     admin_screen_text(screen, "import:   from %s; %s, %s and %s behind", source, state,
-                      admin_bytes(tool->report->lag_bytes, bytes),
-                      admin_duration(import_lag_ms(tool), lag));
+                      admin_bytes(tool->report->lag_bytes).text,
+                      admin_duration(import_lag_ms(tool)).text);
 }
 
 void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
@@ -267,7 +258,7 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
 {
     if (admin_map_has_history(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
-        history_show(&tool, status->map->settings->archive, screen);
+        history_show(&tool, status->map->settings.archive, screen);
     }
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
@@ -275,7 +266,7 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
     }
     if (admin_map_follows_redis(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
-        import_show(&tool, status->map->settings->loading, screen);
+        import_show(&tool, status->map->settings.loading, screen);
     }
 }
 
@@ -293,39 +284,33 @@ static json_t *tool_json(const struct tool *tool)
     static const Torc__Wire__ToolReport none = TORC__WIRE__TOOL_REPORT__INIT;
     const bool is_known = tool->report != NULL;
     const Torc__Wire__ToolReport *report = is_known ? tool->report : &none;
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "point",
-                     admin_json_number(tool->has_point, report->point), "point_ms",
-                     admin_json_number(tool->has_point, report->point_ms), "lag_ms",
-                     admin_json_number(tool->has_point, tool->lag_ms), "report_age_ms",
-                     admin_json_number(is_known, report->age_ms), "interval_ms",
-                     admin_json_number(report->interval_ms != 0, report->interval_ms),
-                     "vnodes_missing", admin_json_number(is_known, report->vnodes_missing), "phase",
-                     admin_json_label(tool->phase), "trouble", admin_json_label(tool->trouble));
+    return ADMIN_JSON("point", admin_json_number(tool->has_point, report->point), "point_ms",
+                      admin_json_number(tool->has_point, report->point_ms), "lag_ms",
+                      admin_json_number(tool->has_point, tool->lag_ms), "report_age_ms",
+                      admin_json_number(is_known, report->age_ms), "interval_ms",
+                      admin_json_number(report->interval_ms != 0, report->interval_ms),
+                      "vnodes_missing", admin_json_number(is_known, report->vnodes_missing),
+                      "phase", admin_json_label(tool->phase), "trouble",
+                      admin_json_label(tool->trouble));
 }
 
 static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
 {
-    const Torc__Wire__MapSettings *settings = status->map->settings;
+    const struct cluster_map_settings *settings = &status->map->settings;
     const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
     json_t *json = tool_json(&tool);
-    json_object_set_new(json, "archive", printable_json(settings->archive));
-    json_object_set_new(json, "oldest_ms",
-                        tool.has_point ? admin_json_number(true, tool.report->oldest_ms)
-                                       : json_null());
+    ADMIN_JSON_SET(json, "archive", printable_json(settings->archive), "oldest_ms",
+                   tool.has_point ? admin_json_number(true, tool.report->oldest_ms) : json_null());
     uint64_t keep_ms = tool.report != NULL ? tool.report->keep_ms : 0;
     uint64_t damaged_count = tool.report != NULL ? tool.report->damaged_objects : 0;
     bool is_verified = verified_age_ms(&tool) != 0;
-    json_object_set_new(json, "verified_age_ms",
-                        admin_json_number(is_verified, verified_age_ms(&tool)));
-    json_object_set_new(json, "damaged_objects",
-                        admin_json_number(is_verified || damaged_count > 0, damaged_count));
-    json_object_set_new(json, "keep_ms",
-                        keep_ms == UINT64_MAX ? json_integer(-1)
-                                              : admin_json_number(keep_ms != 0, keep_ms));
-    json_object_set_new(json, "journal_bytes",
-                        admin_json_number(true, fullest_journal(status).bytes));
-    json_object_set_new(json, "journal_size_max",
-                        admin_json_number(true, settings->journal_size_max));
+    ADMIN_JSON_SET(json, "verified_age_ms", admin_json_number(is_verified, verified_age_ms(&tool)),
+                   "damaged_objects",
+                   admin_json_number(is_verified || damaged_count > 0, damaged_count), "keep_ms",
+                   keep_ms == UINT64_MAX ? json_integer(-1)
+                                         : admin_json_number(keep_ms != 0, keep_ms),
+                   "journal_bytes", admin_json_number(true, fullest_journal(status).bytes),
+                   "journal_size_max", admin_json_number(true, settings->history.journal_size_max));
     return json;
 }
 
@@ -334,11 +319,10 @@ static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
     const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
     json_t *json = tool_json(&tool);
     const struct promotion promotion = promotion_of(status, &tool);
-    json_object_set_new(json, "promotable",
-                        promotion.is_known ? json_boolean(promotion.obstacle[0] == '\0')
-                                           : json_null());
-    json_object_set_new(json, "promotion_obstacle", admin_json_label(promotion.obstacle));
-    json_object_set_new(json, "paused", json_boolean(is_paused(status->map)));
+    ADMIN_JSON_SET(json, "promotable",
+                   promotion.is_known ? json_boolean(promotion.obstacle[0] == '\0') : json_null(),
+                   "promotion_obstacle", admin_json_label(promotion.obstacle), "paused",
+                   is_paused(status->map));
     return json;
 }
 
@@ -346,26 +330,21 @@ static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
 {
     const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
     const bool is_known = tool.report != NULL;
-    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:o, s:o}", "source",
-                     printable_json(status->map->settings->loading), "lag_bytes",
-                     admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
-                     admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0), "catches_up",
-                     is_known && import_catches_up(&tool), "report_age_ms",
-                     admin_json_number(is_known, tool.silent_ms), "phase",
-                     admin_json_label(tool.phase), "trouble", admin_json_label(tool.trouble));
+    return ADMIN_JSON("source", printable_json(status->map->settings.loading), "lag_bytes",
+                      admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
+                      admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0),
+                      "catches_up", json_boolean(is_known && import_catches_up(&tool)),
+                      "report_age_ms", admin_json_number(is_known, tool.silent_ms), "phase",
+                      admin_json_label(tool.phase), "trouble", admin_json_label(tool.trouble));
 }
 
 void admin_history_json_add(json_t *json, const struct admin_status *status, uint64_t unix_ms)
 {
-    json_object_set_new(json, "import",
-                        admin_map_follows_redis(status->map) ? import_json(status, unix_ms)
-                                                             : json_null());
-    json_object_set_new(json, "history",
-                        admin_map_has_history(status->map) ? history_json(status, unix_ms)
-                                                           : json_null());
-    json_object_set_new(json, "standby",
-                        admin_map_is_standby(status->map) ? standby_json(status, unix_ms)
-                                                          : json_null());
+    ADMIN_JSON_SET(
+        json, "import",
+        admin_map_follows_redis(status->map) ? import_json(status, unix_ms) : json_null(),
+        "history", admin_map_has_history(status->map) ? history_json(status, unix_ms) : json_null(),
+        "standby", admin_map_is_standby(status->map) ? standby_json(status, unix_ms) : json_null());
 }
 
 /* ---- Problems ---- */
@@ -394,24 +373,20 @@ static enum state state_of(const struct tool *tool)
     return is_late(tool, is_standby ? LOAD_MS : 0) ? LATE : WELL;
 }
 
-static const char *silence_text(const struct tool *tool, char text[TEXT_SIZE])
+static struct admin_text silence_text(const struct tool *tool)
 {
-    char time[ADMIN_NUMBER_SIZE];
-    (void)snprintf(text, TEXT_SIZE, "%s %s", tool->report != NULL ? "for" : "since the nodes",
-                   tool->report != NULL ? admin_duration(tool->silent_ms, time) : "started");
-    return text;
+    return admin_text("%s %s", tool->report != NULL ? "for" : "since the nodes",
+                      tool->report != NULL ? admin_duration(tool->silent_ms).text : "started");
 }
 
 /* Like work_text, for a recorder whose newest point is old. */
-static const char *delay_text(const struct tool *tool, char text[TEXT_SIZE])
+static struct admin_text delay_text(const struct tool *tool)
 {
-    char silence[TEXT_SIZE];
-    (void)work_text(tool, text);
+    struct admin_text text = work_text(tool);
     if (tool->silent_ms >= QUIET_MS)
-        admin_text_add(text, TEXT_SIZE, "; no recorder has reported %s",
-                       silence_text(tool, silence));
+        admin_text_add(&text, "; no recorder has reported %s", silence_text(tool).text);
     else if (tool->phase[0] != '\0')
-        admin_text_add(text, TEXT_SIZE, "; the recorder is %s", tool->phase);
+        admin_text_add(&text, "; the recorder is %s", tool->phase);
     return text;
 }
 
@@ -444,7 +419,6 @@ static bool archive_judge(const struct tool *tool, const char *archive, struct a
 static void recorder_judge(const struct tool *tool, const char *archive,
                            struct admin_health *health)
 {
-    char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
     if (archive_judge(tool, archive, health))
         return;
     switch (state_of(tool)) {
@@ -453,7 +427,7 @@ static void recorder_judge(const struct tool *tool, const char *archive,
                          "no recorder has reported %s, so new writes cannot be "
                          "restored: " ADMIN_ADVICE "start the recorder of %s again%s, or turn the "
                          "history off with `torc-admin history stop`",
-                         silence_text(tool, text), archive,
+                         silence_text(tool).text, archive,
                          admin_advice_is_for_dev() ? " (`torc-admin dev up --detach`)" : "");
         break;
     case STUCK:
@@ -464,13 +438,13 @@ static void recorder_judge(const struct tool *tool, const char *archive,
         admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_INCOMPLETE),
                          "the history has no complete point yet, so nothing can be restored from "
                          "it%s: " ADMIN_ADVICE "wait until the recorder has read all vnodes",
-                         work_text(tool, text));
+                         work_text(tool).text);
         break;
     case LATE:
         admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_BEHIND),
                          "the newest complete point of the history is %s old, and later writes "
                          "cannot be restored yet%s",
-                         admin_duration(tool->lag_ms, lag), delay_text(tool, text));
+                         admin_duration(tool->lag_ms).text, delay_text(tool).text);
         break;
     case WELL:
         break;
@@ -479,9 +453,8 @@ static void recorder_judge(const struct tool *tool, const char *archive,
 
 static void journals_judge(const struct admin_status *status, struct admin_health *health)
 {
-    char sizes[2][ADMIN_NUMBER_SIZE];
     const struct journal fullest = fullest_journal(status);
-    const uint64_t size_max = status->map->settings->journal_size_max;
+    const uint64_t size_max = status->map->settings.history.journal_size_max;
     struct admin_about about = admin_about_cluster(ADMIN_JOURNAL_FULL);
     about.group = fullest.group;
     if (fullest.bytes > size_max / 100 * FULL_PERCENT)
@@ -490,27 +463,26 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
                          "when it overflows: " ADMIN_ADVICE
                          "get the recorder to store points again, or give it a larger "
                          "--journal-size",
-                         fullest.group, admin_bytes(fullest.bytes, sizes[0]),
-                         admin_bytes(size_max, sizes[1]));
+                         fullest.group, admin_bytes(fullest.bytes).text,
+                         admin_bytes(size_max).text);
 }
 
-static void lineage_judge(const struct tool *tool, const Torc__Wire__Map *map, uint64_t unix_ms,
+static void lineage_judge(const struct tool *tool, const struct cluster_map *map, uint64_t unix_ms,
                           struct admin_health *health)
 {
-    char lead[ADMIN_NUMBER_SIZE];
     if (tool->report != NULL && tool->report->is_superseded && !is_superseded(map))
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
                          "a standby of this cluster was promoted, so two clusters may take writes "
                          "and grant the same locks: " ADMIN_ADVICE
                          "stop this cluster's routers, and make it a standby of the other one. If "
                          "the promotion was a test, delete %s/promoted",
-                         map->settings->archive);
+                         map->settings.archive);
     if (tool->has_point && tool->report->point_ms > unix_ms + AHEAD_MS)
         admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
                          "the time of the history's newest point is %s in the future, so --at does "
                          "not find recent points: " ADMIN_ADVICE
                          "check the clocks. Restore with --point, or begin a new archive",
-                         admin_duration(tool->report->point_ms - unix_ms, lead));
+                         admin_duration(tool->report->point_ms - unix_ms).text);
 }
 
 static void standby_judge(const struct admin_status *status, const struct tool *tool,
@@ -518,7 +490,6 @@ static void standby_judge(const struct admin_status *status, const struct tool *
 {
     const struct promotion promotion = promotion_of(status, tool);
     bool paused = is_paused(status->map);
-    char lag[ADMIN_NUMBER_SIZE], text[TEXT_SIZE];
     enum state state = state_of(tool);
     if (paused)
         admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
@@ -540,26 +511,25 @@ static void standby_judge(const struct admin_status *status, const struct tool *
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
                          "the standby's loader has not reported %s, so the standby falls "
                          "behind: " ADMIN_ADVICE "start `torc-admin standby follow ARCHIVE` again",
-                         silence_text(tool, text));
+                         silence_text(tool).text);
     else if (state == STUCK)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
                          "the standby loads no new point: %s", tool->trouble);
     else if (state == INCOMPLETE)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
                          "the standby has no complete point yet, so it cannot take over%s",
-                         work_text(tool, text));
+                         work_text(tool).text);
     else if (promotion.obstacle[0] != '\0')
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_NOT_PROMOTABLE),
                          "the standby cannot be promoted now: %s", promotion.obstacle);
     else if (state == LATE && !paused)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
-                         "the standby is %s behind its source%s", admin_duration(tool->lag_ms, lag),
-                         work_text(tool, text));
+                         "the standby is %s behind its source%s", admin_duration(tool->lag_ms).text,
+                         work_text(tool).text);
 }
 
 static void import_judge(const struct tool *tool, struct admin_health *health)
 {
-    char text[TEXT_SIZE];
     const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
     if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, "stopped") != 0)
         admin_health_add(health, about,
@@ -567,7 +537,7 @@ static void import_judge(const struct tool *tool, struct admin_health *health)
                          "for a while: " ADMIN_ADVICE
                          "start `torc-admin import ADDRESS --follow` again, "
                          "with the same spool",
-                         silence_text(tool, text));
+                         silence_text(tool).text);
     else if (tool->trouble[0] != '\0')
         admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);
 }
@@ -581,7 +551,7 @@ void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
     }
     if (admin_map_has_history(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
-        recorder_judge(&tool, status->map->settings->archive, health);
+        recorder_judge(&tool, status->map->settings.archive, health);
         journals_judge(status, health);
         lineage_judge(&tool, status->map, unix_ms, health);
     }

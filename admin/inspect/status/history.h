@@ -11,6 +11,7 @@
 #include "admin/client/status.h"
 #include "admin/inspect/status/problems.h"
 #include "admin/inspect/status/screen.h"
+#include "ring/cluster/map.h"
 
 /* For --help. */
 #define ADMIN_HISTORY_JSON_HELP                                                                    \
@@ -28,9 +29,9 @@
     "              catches_up, report_age_ms, trouble\n"
 
 /* `map` may be NULL. A paused standby is a standby too. */
-bool admin_map_has_history(const Torc__Wire__Map *map);
-bool admin_map_is_standby(const Torc__Wire__Map *map);
-bool admin_map_follows_redis(const Torc__Wire__Map *map);
+bool admin_map_has_history(const struct cluster_map *map);
+bool admin_map_is_standby(const struct cluster_map *map);
+bool admin_map_follows_redis(const struct cluster_map *map);
 /* The Unix time of the newest complete point that the recorder has reported. 0: there is none. */
 uint64_t admin_history_point_ms(const struct admin_status *status);
 

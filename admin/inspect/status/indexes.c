@@ -1,11 +1,11 @@
 #include "admin/inspect/status/indexes.h"
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 
 void admin_indexes_show(const struct admin_status *status, struct admin_screen *screen)
 {
     struct admin_indexes indexes;
-    char text[128] = "", rows[ADMIN_NUMBER_SIZE];
+    struct admin_text text = {""};
     uint32_t ready_count = 0, least_percent = 100;
     admin_indexes_of(status, &indexes);
     if (indexes.definitions.count == 0 && !indexes.is_removing)
@@ -16,10 +16,10 @@ void admin_indexes_show(const struct admin_status *status, struct admin_screen *
             least_percent = admin_index_percent(&indexes, i);
     }
     if (ready_count < indexes.definitions.count)
-        admin_text_add(text, sizeof(text), ", %u filling (%u%%)",
-                       indexes.definitions.count - ready_count, least_percent);
-    admin_screen_row(screen, "indexes:  %u ready%s; %s rows%s", ready_count, text,
-                     admin_count(indexes.rows, rows),
+        admin_text_add(&text, ", %u filling (%u%%)", indexes.definitions.count - ready_count,
+                       least_percent);
+    admin_screen_row(screen, "indexes:  %u ready%s; %s rows%s", ready_count, text.text,
+                     admin_count(indexes.rows).text,
                      indexes.is_removing ? ", some of which are being deleted" : "");
 }
 

@@ -3,12 +3,10 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/client/map.h"
 #include "admin/client/read.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
@@ -24,7 +22,7 @@ struct key_facts {
     uint64_t token;
     uint32_t vnode, group;
     uint64_t epoch;
-    const Torc__Wire__Group *replicas;
+    const struct cluster_map_group *replicas;
     uint32_t leader; /* Node id. 0: no known leader. */
     const char *problem;
     bool exists;
@@ -58,26 +56,27 @@ static const char *value_ask(const struct admin_target *target, const char *addr
     return problem;
 }
 
-static void facts_gather(const struct admin_target *target, const Torc__Wire__Map *map,
+static void facts_gather(const struct admin_target *target, const struct cluster_map *map,
                          struct key_facts *facts)
 {
     static struct admin_status status;
-    facts->token = ring_token(facts->key, map->ring->vnode_bits);
-    facts->vnode = ring_vnode(facts->token, map->ring->vnode_bits);
-    facts->group = map->ring->owners[facts->vnode];
-    facts->epoch = facts->vnode < map->ring->n_epochs ? map->ring->epochs[facts->vnode] : 0;
-    facts->replicas = admin_lookup_group(map, facts->group);
+    facts->token = ring_token(facts->key, map->vnode_bits);
+    facts->vnode = ring_vnode(facts->token, map->vnode_bits);
+    facts->group = map->owners[facts->vnode];
+    facts->epoch = map->epochs[facts->vnode];
+    facts->replicas = admin_map_group(map, facts->group);
     admin_status_gather(target, &status);
-    const char *address = admin_read_leader(&status, map, facts->group, &facts->leader);
+    facts->leader = admin_status_leader(&status, facts->group).node;
+    const struct cluster_map_node *node = admin_map_node(map, facts->leader);
     facts->problem = facts->leader == 0 ? "no replica leads the group"
-                     : address == NULL  ? "the leader is not in the map"
-                                        : value_ask(target, address, facts);
+                     : node == NULL     ? "the leader is not in the map"
+                                        : value_ask(target, node->address, facts);
     admin_status_free(&status);
 }
 
 static void facts_print(const struct key_facts *facts)
 {
-    char key[512], size[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
+    char key[512];
     base_log_quote(key, sizeof(key), (const char *)facts->key.data, facts->key.size);
     printf("key      %s\ntoken    %016" PRIx64 "\nvnode    %u (epoch %" PRIu64 ")\nshard    %u\n",
            key, facts->token, facts->vnode, facts->epoch, facts->group);
@@ -86,8 +85,8 @@ static void facts_print(const struct key_facts *facts)
     else
         printf("leader   node %u\n", facts->leader);
     printf("replicas");
-    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->n_replicas; i++)
-        printf("%s node %u", i == 0 ? "" : ",", facts->replicas->replicas[i]->node);
+    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->replica_count; i++)
+        printf("%s node %u", i == 0 ? "" : ",", facts->replicas->replicas[i].node);
     printf("\n");
     if (facts->problem != NULL) {
         admin_print(stdout, "value    not known: %s\n", facts->problem);
@@ -95,39 +94,38 @@ static void facts_print(const struct key_facts *facts)
         printf("value    absent (version %" PRIu64 ")\n", facts->version);
     } else {
         printf("type     %s\nvalue    %s\nversion  %" PRIu64 "\n", base_type_name(facts->type),
-               admin_bytes(facts->size, size), facts->version);
+               admin_bytes(facts->size).text, facts->version);
         uint64_t now_ms = base_hlc_to_ms(facts->version);
         if (facts->expiry_ms == 0)
             printf("expiry   none\n");
         else
             printf("expiry   Unix time %" PRIu64 " ms (%s after its last write)\n",
                    facts->expiry_ms,
-                   admin_duration(facts->expiry_ms > now_ms ? facts->expiry_ms - now_ms : 0, left));
+                   admin_duration(facts->expiry_ms > now_ms ? facts->expiry_ms - now_ms : 0).text);
     }
 }
 
 /* Returns 0, or 1 after it has printed what is wrong. */
 static int facts_print_json(const struct key_facts *facts)
 {
+    json_t *key = json_stringn((const char *)facts->key.data, facts->key.size);
+    if (key == NULL)
+        return admin_fail("the key is not UTF-8 and cannot stand in JSON");
     json_t *replicas = json_array();
-    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->n_replicas; i++)
-        json_array_append_new(replicas, json_integer(facts->replicas->replicas[i]->node));
+    for (size_t i = 0; facts->replicas != NULL && i < facts->replicas->replica_count; i++)
+        json_array_append_new(replicas, json_integer(facts->replicas->replicas[i].node));
     json_t *value = json_null();
     if (facts->problem == NULL)
-        value = json_pack("{s:b, s:s, s:I, s:I, s:o}", "exists", (int)facts->exists, "type",
-                          base_type_name(facts->type), "size", (json_int_t)facts->size, "version",
-                          (json_int_t)facts->version, "expiry_ms",
-                          facts->expiry_ms == 0 ? json_null()
-                                                : json_integer((json_int_t)facts->expiry_ms));
-    json_t *json = json_pack(
-        "{s:o, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:s}", "key",
-        json_stringn((const char *)facts->key.data, facts->key.size), "token",
-        json_sprintf("%016" PRIx64, facts->token), "vnode", (json_int_t)facts->vnode, "epoch",
-        (json_int_t)facts->epoch, "group", (json_int_t)facts->group, "leader",
-        facts->leader == 0 ? json_null() : json_integer(facts->leader), "replicas", replicas,
-        "value", value, "problem", facts->problem == NULL ? "" : facts->problem);
-    if (json == NULL)
-        return admin_fail("the key is not UTF-8 and cannot stand in JSON");
+        value =
+            ADMIN_JSON("exists", json_boolean(facts->exists), "type", base_type_name(facts->type),
+                       "size", facts->size, "version", facts->version, "expiry_ms",
+                       admin_json_number(facts->expiry_ms != 0, facts->expiry_ms));
+    json_t *json =
+        ADMIN_JSON("key", key, "token", json_sprintf("%016" PRIx64, facts->token), "vnode",
+                   facts->vnode, "epoch", facts->epoch, "group", facts->group, "leader",
+                   admin_json_number(facts->leader != 0, facts->leader), "replicas", replicas,
+                   "value", value, "problem", facts->problem == NULL ? "" : facts->problem);
+
     admin_json_write(json, JSON_INDENT(2), stdout);
     return 0;
 }
@@ -156,7 +154,7 @@ int admin_key_main(int argc, char **argv)
     if (code >= 0)
         return code;
     static struct admin_target target;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct key_facts facts = {.key = base_bytes_text(argv[1])};
     if (facts.key.size == 0 || facts.key.size > 4096)
         return admin_refuse("the key has %zu bytes; it must have 1 to 4096", facts.key.size);
@@ -170,6 +168,6 @@ int admin_key_main(int argc, char **argv)
         code = facts_print_json(&facts);
     else
         facts_print(&facts);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     return facts.problem == NULL ? code : 1;
 }

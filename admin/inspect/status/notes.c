@@ -2,9 +2,10 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "admin/client/machines.h"
+#include "admin/client/map.h"
 #include "admin/client/pacing.h"
 #include "admin/inspect/status/order.h"
 #include "admin/inspect/status/rebuilds.h"
@@ -24,24 +25,22 @@ static bool has_problem(const struct admin_health *health, enum admin_code code)
  * differs pauses the moves too. To resume them then would delete the old copy, so no note advises that. */
 static void pause_note(const struct admin_status *status, struct admin_health *health)
 {
-    const Torc__Wire__Map *map = status->map;
-    char waiting[ADMIN_NUMBER_SIZE];
-    if (map == NULL || map->moves == NULL || !map->moves->paused ||
-        has_problem(health, ADMIN_COPY_DIFFERS))
+    const struct cluster_map *map = status->map;
+    if (map == NULL || !map->moves.paused || has_problem(health, ADMIN_COPY_DIFFERS))
         return;
-    uint32_t count = admin_ring_moves_left(map->ring);
+    uint32_t count = admin_map_moves_left(map);
     admin_health_note(health,
                       "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
                       "resumes them",
-                      count == 0 ? "no" : admin_count(count, waiting),
+                      count == 0 ? "no" : admin_count(count).text,
                       count == 1 ? "vnode waits" : "vnodes wait");
 }
 
 /* `node add` takes replicas only from nodes that have at least two more than the added node. */
-static bool has_replicas_to_share(const Torc__Wire__Map *map)
+static bool has_replicas_to_share(const struct cluster_map *map)
 {
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (admin_lookup_replicas_on(map, map->nodes[i]->id) > 1)
+    for (size_t i = 0; i < map->node_count; i++) {
+        if (admin_map_replicas_on(map, map->nodes[i].id) > 1)
             return true;
     }
     return false;
@@ -49,12 +48,12 @@ static bool has_replicas_to_share(const Torc__Wire__Map *map)
 
 /* Names the command that gives replicas to a node of the map that runs and has none. The cluster does
  * that by itself only for an order. */
-static void idle_note(const struct admin_status *status, const Torc__Wire__Node *node,
+static void idle_note(const struct admin_status *status, const struct cluster_map_node *node,
                       struct admin_health *health)
 {
     const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
     if (reply == NULL || !reply->initialised || node->state == CLUSTER_NODE_REMOVED ||
-        admin_lookup_replicas_on(status->map, node->id) > 0 ||
+        admin_map_replicas_on(status->map, node->id) > 0 ||
         admin_status_order_has_node(status->map, node->id))
         return;
     if (node->state != CLUSTER_NODE_ACTIVE)
@@ -86,10 +85,9 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
         for (int has_idle = 1; has_idle >= 0; has_idle--) {
             for (size_t i = 0; i < json_array_size(list); i++) {
                 const json_t *item = json_array_get(list, i);
-                if (strcmp(json_string_value(json_object_get(item, "limit")), name) == 0 &&
+                if (strcmp(admin_json_get_text(item, "limit"), name) == 0 &&
                     json_is_integer(json_object_get(item, "idle_cpus")) == has_idle)
-                    admin_health_note_of_kind(health, name,
-                                              json_string_value(json_object_get(item, "text")));
+                    admin_health_note_of_kind(health, name, admin_json_get_text(item, "text"));
             }
         }
     }
@@ -99,13 +97,13 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
 /* No timer raises the level, because that ends the way back. But the next release needs it raised. */
 static void level_note(const struct admin_status *status, struct admin_health *health)
 {
-    const Torc__Wire__Map *map = status->map;
+    const struct cluster_map *map = status->map;
     size_t able = 0;
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
-        const Torc__Wire__StatusReply *reply = admin_status_reply(status, map->nodes[i]->id);
+    for (size_t i = 0; map != NULL && i < map->node_count; i++) {
+        const Torc__Wire__StatusReply *reply = admin_status_reply(status, map->nodes[i].id);
         able += reply != NULL && reply->level_max > map->feature_level;
     }
-    if (able > 0 && able == map->n_nodes)
+    if (able > 0 && able == map->node_count)
         admin_health_note(health,
                           "all nodes support a higher feature level than %u; `torc-admin upgrade` "
                           "raises it, and no node can go back to an older version afterwards",
@@ -136,9 +134,9 @@ void admin_notes_add(const struct admin_status *status, struct admin_health *hea
                               status->nodes[i].reply->node, status->nodes[i].proxy,
                               status->nodes[i].address);
     }
-    const Torc__Wire__Map *map = status->map;
-    for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
-        idle_note(status, map->nodes[i], health);
+    const struct cluster_map *map = status->map;
+    for (size_t i = 0; map != NULL && i < map->node_count; i++)
+        idle_note(status, &map->nodes[i], health);
     admin_rebuilds_note_large(status, health);
     pacing_notes(status, health);
 }

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "admin/client/names.h"
 #include "ring/cluster/order_change.h"
-#include "ring/cluster/order_codec.h"
 
 enum {
     NAMES_MAX = 4,
@@ -14,12 +14,9 @@ enum {
 };
 
 /* All zero if the map has none. */
-static struct cluster_order order_of(const Torc__Wire__Map *map)
+static struct cluster_order order_of(const struct cluster_map *map)
 {
-    struct cluster_order order;
-    return map != NULL && map->order != NULL && cluster_order_read(map->order, &order)
-               ? order
-               : (struct cluster_order){0};
+    return map != NULL ? map->order : (struct cluster_order){0};
 }
 
 /* ---- Progress ---- */
@@ -39,9 +36,9 @@ static enum order_wait wait_named(const char *name)
 static void set_texts(struct admin_order_progress *progress, const char *step, const char *wait,
                       const char *text)
 {
-    snprintf(progress->step, sizeof(progress->step), "%s", step);
-    snprintf(progress->wait_name, sizeof(progress->wait_name), "%s", wait);
-    snprintf(progress->text, sizeof(progress->text), "%s", text);
+    ADMIN_STORE(progress->step, "%s", step);
+    ADMIN_STORE(progress->wait_name, "%s", wait);
+    ADMIN_STORE(progress->text, "%s", text);
     progress->wait = wait_named(wait);
 }
 
@@ -50,16 +47,16 @@ static void advise_on_node(const struct admin_status *status, struct admin_order
 {
     char name[CLUSTER_HOST_SIZE], *text = progress->text;
     admin_names_dead_machine(status, progress->subject, name);
-    snprintf(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
+    admin_store(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
     if (progress->is_blocked && admin_status_reply(status, progress->subject) != NULL)
-        admin_text_add(text, ORDER_TEXT_SIZE,
-                       ", which runs, but does not report to the leader of shard 0. Check its log, "
-                       "and that the other nodes reach its address");
+        admin_append(text, ORDER_TEXT_SIZE,
+                     ", which runs, but does not report to the leader of shard 0. Check its log, "
+                     "and that the other nodes reach its address");
     else if (progress->is_blocked)
-        admin_text_add(text, ORDER_TEXT_SIZE,
-                       ", which does not answer. Start it; if it is gone for good, run `torc-admin "
-                       "replace %s --with MACHINE` or `torc-admin shrink %s --dead`",
-                       name, name);
+        admin_append(text, ORDER_TEXT_SIZE,
+                     ", which does not answer. Start it; if it is gone for good, run `torc-admin "
+                     "replace %s --with MACHINE` or `torc-admin shrink %s --dead`",
+                     name, name);
 }
 
 static bool is_copying(const struct admin_order_progress *progress)
@@ -72,7 +69,6 @@ static bool is_copying(const struct admin_order_progress *progress)
 static void note_missing_room(const struct admin_status *status,
                               struct admin_order_progress *progress)
 {
-    char bytes[ADMIN_NUMBER_SIZE];
     for (size_t i = 0; i < status->count && !progress->lacks_room; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         if (reply == NULL)
@@ -82,9 +78,8 @@ static void note_missing_room(const struct admin_status *status,
                                      : admin_status_counter(reply, "rebuilds_missing_bytes");
         progress->lacks_room = missing > 0;
         if (progress->lacks_room)
-            admin_text_add(progress->text, sizeof(progress->text),
-                           ", and the disk of node %u lacks %s of room", reply->node,
-                           admin_bytes(missing, bytes));
+            ADMIN_APPEND(progress->text, ", and the disk of node %u lacks %s of room", reply->node,
+                         admin_bytes(missing).text);
     }
 }
 
@@ -92,9 +87,10 @@ void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress)
 {
-    size_t at;
-    const bool is_led = admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) != NULL;
-    const Torc__Wire__OrderStatus *told = is_led ? status->nodes[at].reply->order : NULL;
+    const Torc__Wire__StatusReply *leader =
+        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const bool is_led = leader != NULL;
+    const Torc__Wire__OrderStatus *told = is_led ? leader->order : NULL;
     if (told == NULL || told->number != order->number) {
         *ret_progress = (struct admin_order_progress){.is_blocked = !is_led};
         set_texts(ret_progress, cluster_step_name(order->step), "unknown",
@@ -122,23 +118,21 @@ static bool is_leaver(enum cluster_role role)
 }
 
 /* Returns the node's host if the order names all nodes of that host, or else NULL. */
-static const char *machine_of(const Torc__Wire__Map *map, const struct cluster_order *order,
+static const char *machine_of(const struct cluster_map *map, const struct cluster_order *order,
                               uint32_t node)
 {
-    const char *host = NULL;
-    for (size_t i = 0; i < map->n_nodes; i++)
-        host = map->nodes[i]->id == node && map->nodes[i]->host[0] != '\0' ? map->nodes[i]->host
-                                                                           : host;
-    for (size_t i = 0; i < map->n_nodes && host != NULL; i++) {
-        if (strcmp(map->nodes[i]->host, host) == 0 &&
-            cluster_order_role(order, map->nodes[i]->id) == CLUSTER_ROLE_NONE)
+    const struct cluster_map_node *known = cluster_map_find_node(map, node);
+    const char *host = known != NULL && known->host[0] != '\0' ? known->host : NULL;
+    for (size_t i = 0; i < map->node_count && host != NULL; i++) {
+        if (strcmp(map->nodes[i].host, host) == 0 &&
+            cluster_order_role(order, map->nodes[i].id) == CLUSTER_ROLE_NONE)
             return NULL;
     }
     return host;
 }
 
-static void add_names(const Torc__Wire__Map *map, const struct cluster_order *order,
-                      bool of_leavers, const char *lead, char text[ADMIN_ORDER_TITLE_SIZE])
+static void add_names(const struct cluster_map *map, const struct cluster_order *order,
+                      bool of_leavers, const char *lead, struct admin_text *text)
 {
     const char *hosts[CLUSTER_ORDER_NODES_MAX];
     size_t count = 0;
@@ -151,26 +145,26 @@ static void add_names(const Torc__Wire__Map *map, const struct cluster_order *or
             continue;
         const char *gap = count == 0 ? lead : ", ";
         if (count < NAMES_MAX && host != NULL)
-            admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, "%s%s", gap, host);
+            admin_text_add(text, "%s%s", gap, host);
         else if (count < NAMES_MAX)
-            admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, "%snode %u", gap, order->nodes[i]);
+            admin_text_add(text, "%snode %u", gap, order->nodes[i]);
         hosts[count++] = host;
     }
     if (count > NAMES_MAX)
-        admin_text_add(text, ADMIN_ORDER_TITLE_SIZE, " and %zu more", count - NAMES_MAX);
+        admin_text_add(text, " and %zu more", count - NAMES_MAX);
 }
 
-const char *admin_status_order_title(const Torc__Wire__Map *map, const struct cluster_order *order,
-                                     char text[ADMIN_ORDER_TITLE_SIZE])
+struct admin_text admin_status_order_title(const struct cluster_map *map,
+                                           const struct cluster_order *order)
 {
     const bool grows = order->kind == CLUSTER_ORDER_GROW;
-    snprintf(text, ADMIN_ORDER_TITLE_SIZE, "%s", cluster_order_kind_name(order->kind));
-    add_names(map, order, !grows /* of_leavers */, " ", text);
+    struct admin_text text = admin_text("%s", cluster_order_kind_name(order->kind));
+    add_names(map, order, !grows /* of_leavers */, " ", &text);
     add_names(map, order, grows /* of_leavers */,
               grows                                 ? ", and remove "
               : order->kind == CLUSTER_ORDER_SHRINK ? ", and add "
                                                     : " with ",
-              text);
+              &text);
     return text;
 }
 
@@ -195,50 +189,41 @@ static const char *step_words(const char *name)
     return "working";
 }
 
-const char *admin_status_order_line(const struct admin_order_progress *progress,
-                                    char text[ADMIN_ORDER_LINE_SIZE])
+struct admin_text admin_status_order_line(const struct admin_order_progress *progress)
 {
-    char number[ADMIN_NUMBER_SIZE];
-    snprintf(text, ADMIN_ORDER_LINE_SIZE, "%s%s: %s", progress->is_blocked ? "blocked while " : "",
-             step_words(progress->step), progress->text);
+    struct admin_text text = admin_text("%s%s: %s", progress->is_blocked ? "blocked while " : "",
+                                        step_words(progress->step), progress->text);
     if (progress->bytes_left > 0 && !progress->is_blocked)
-        admin_text_add(text, ADMIN_ORDER_LINE_SIZE, "; %s left",
-                       admin_bytes(progress->bytes_left, number));
+        admin_text_add(&text, "; %s left", admin_bytes(progress->bytes_left).text);
     if (progress->left_ms > 0 && !progress->is_blocked)
-        admin_text_add(text, ADMIN_ORDER_LINE_SIZE, ", about %s",
-                       admin_duration(progress->left_ms, number));
+        admin_text_add(&text, ", about %s", admin_duration(progress->left_ms).text);
     return text;
 }
 
-const char *admin_status_order_hint(const struct cluster_order *order,
-                                    char text[ADMIN_ORDER_TITLE_SIZE])
+struct admin_text admin_status_order_hint(const struct cluster_order *order)
 {
     const char *command = cluster_order_kind_name(order->kind);
-    snprintf(text, ADMIN_ORDER_TITLE_SIZE,
-             "`torc-admin %s --watch` follows the order, and `torc-admin %s --cancel%s", command,
-             command,
-             order->state == CLUSTER_ORDER_CANCELLING ? " --force` ends it as it stands"
-                                                      : "` takes it back");
-    return text;
+    return admin_text("`torc-admin %s --watch` follows the order, and `torc-admin %s --cancel%s",
+                      command, command,
+                      order->state == CLUSTER_ORDER_CANCELLING ? " --force` ends it as it stands"
+                                                               : "` takes it back");
 }
 
 void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen)
 {
-    char title[ADMIN_ORDER_TITLE_SIZE], hint[ADMIN_ORDER_TITLE_SIZE], line[ADMIN_ORDER_LINE_SIZE];
     const struct cluster_order order = order_of(status->map);
     struct admin_order_progress progress;
     if (!cluster_order_is_under_way(&order))
         return;
     admin_status_order_progress(status, &order, &progress);
     admin_screen_text(
-        screen, "order:    %s%s; %s. %s", admin_status_order_title(status->map, &order, title),
+        screen, "order:    %s%s; %s. %s", admin_status_order_title(status->map, &order).text,
         order.state == CLUSTER_ORDER_CANCELLING ? " is being taken back" : "",
-        admin_status_order_line(&progress, line), admin_status_order_hint(&order, hint));
+        admin_status_order_line(&progress).text, admin_status_order_hint(&order).text);
 }
 
 void admin_status_order_judge(const struct admin_status *status, struct admin_health *health)
 {
-    char title[ADMIN_ORDER_TITLE_SIZE], hint[ADMIN_ORDER_TITLE_SIZE], waited[ADMIN_NUMBER_SIZE];
     const struct cluster_order order = order_of(status->map);
     struct admin_order_progress progress;
     if (!cluster_order_is_under_way(&order))
@@ -256,19 +241,18 @@ void admin_status_order_judge(const struct admin_status *status, struct admin_he
         admin_about_node(ADMIN_ORDER_BLOCKED, is_of_node ? progress.subject : ADMIN_NO_NODE),
         "the order \"%s\" has waited for %s: %s. " ADMIN_ADVICE
         "The cluster continues when that cause is gone; %s",
-        admin_status_order_title(status->map, &order, title),
-        admin_duration(progress.waited_ms, waited), progress.text,
-        admin_status_order_hint(&order, hint));
+        admin_status_order_title(status->map, &order).text, admin_duration(progress.waited_ms).text,
+        progress.text, admin_status_order_hint(&order).text);
 }
 
-bool admin_status_order_has_node(const Torc__Wire__Map *map, uint32_t node)
+bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node)
 {
     const struct cluster_order order = order_of(map);
     return cluster_order_is_under_way(&order) &&
            cluster_order_role(&order, node) != CLUSTER_ROLE_NONE;
 }
 
-int admin_status_order_refuse(const Torc__Wire__Map *map)
+int admin_status_order_refuse(const struct cluster_map *map)
 {
     const struct cluster_order order = order_of(map);
     return cluster_order_is_under_way(&order) ? admin_fail("%s", cluster_order_busy_text(&order))
@@ -290,7 +274,6 @@ static json_t *nodes_json(const struct cluster_order *order, enum cluster_role f
 
 json_t *admin_status_order_json(const struct admin_status *status)
 {
-    char title[ADMIN_ORDER_TITLE_SIZE];
     const struct cluster_order order = order_of(status->map);
     const bool runs = cluster_order_is_under_way(&order);
     struct admin_order_progress progress = {.is_blocked = false};
@@ -298,25 +281,17 @@ json_t *admin_status_order_json(const struct admin_status *status)
         return json_null();
     if (runs)
         admin_status_order_progress(status, &order, &progress);
-    json_t *json = json_pack("{s:I, s:s, s:o, s:I, s:s}", "number", (json_int_t)order.number,
-                             "kind", cluster_order_kind_name(order.kind), "title",
-                             admin_json_label(admin_status_order_title(status->map, &order, title)),
-                             "began_ms", (json_int_t)order.began_ms, "state",
-                             cluster_order_state_name(order.state));
-    json_object_set_new(json, "joining",
-                        nodes_json(&order, CLUSTER_ROLE_JOINS, CLUSTER_ROLE_GAINS));
-    json_object_set_new(json, "leaving",
-                        nodes_json(&order, CLUSTER_ROLE_LEAVES, CLUSTER_ROLE_DEAD));
-    json_object_set_new(json, "dead", nodes_json(&order, CLUSTER_ROLE_DEAD, CLUSTER_ROLE_DEAD));
-    json_object_set_new(json, "shards", admin_json_number(order.shards != 0, order.shards));
-    json_object_set_new(json, "step", admin_json_label(progress.step));
-    json_object_set_new(json, "wait", admin_json_label(progress.wait_name));
-    json_object_set_new(json, "text", admin_json_label(progress.text));
-    json_object_set_new(json, "blocked", runs ? json_boolean(progress.is_blocked) : json_null());
-    json_object_set_new(json, "waited_ms", admin_json_number(runs, progress.waited_ms));
-    json_object_set_new(json, "bytes_left",
-                        admin_json_number(progress.bytes_left != 0, progress.bytes_left));
-    json_object_set_new(json, "left_ms",
-                        admin_json_number(progress.left_ms != 0, progress.left_ms));
-    return json;
+    return ADMIN_JSON("number", order.number, "kind", cluster_order_kind_name(order.kind), "title",
+                      admin_json_label(admin_status_order_title(status->map, &order).text),
+                      "began_ms", order.began_ms, "state", cluster_order_state_name(order.state),
+                      "joining", nodes_json(&order, CLUSTER_ROLE_JOINS, CLUSTER_ROLE_GAINS),
+                      "leaving", nodes_json(&order, CLUSTER_ROLE_LEAVES, CLUSTER_ROLE_DEAD), "dead",
+                      nodes_json(&order, CLUSTER_ROLE_DEAD, CLUSTER_ROLE_DEAD), "shards",
+                      admin_json_number(order.shards != 0, order.shards), "step",
+                      admin_json_label(progress.step), "wait", admin_json_label(progress.wait_name),
+                      "text", admin_json_label(progress.text), "blocked",
+                      runs ? json_boolean(progress.is_blocked) : json_null(), "waited_ms",
+                      admin_json_number(runs, progress.waited_ms), "bytes_left",
+                      admin_json_number(progress.bytes_left != 0, progress.bytes_left), "left_ms",
+                      admin_json_number(progress.left_ms != 0, progress.left_ms));
 }

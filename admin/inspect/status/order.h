@@ -8,9 +8,11 @@
 #include <jansson.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "admin/inspect/status/problems.h"
 #include "admin/inspect/status/screen.h"
+#include "ring/cluster/map.h"
 #include "ring/order/verdict.h"
 
 #define ADMIN_ORDER_JSON_HELP                                                                      \
@@ -19,10 +21,10 @@
     "              leaving[] and dead[] (nodes), shards; while it is under way, else null:\n"      \
     "              step, wait, text, blocked, waited_ms, bytes_left, left_ms\n"
 
-enum { ADMIN_ORDER_TITLE_SIZE = 256, ADMIN_ORDER_LINE_SIZE = ORDER_TEXT_SIZE + 128 };
+enum { ADMIN_ORDER_WORD_SIZE = 32, ADMIN_ORDER_LINE_SIZE = ORDER_TEXT_SIZE + 128 };
 
 struct admin_order_progress {
-    char step[ADMIN_NUMBER_SIZE], wait_name[ADMIN_NUMBER_SIZE], text[ORDER_TEXT_SIZE];
+    char step[ADMIN_ORDER_WORD_SIZE], wait_name[ADMIN_ORDER_WORD_SIZE], text[ORDER_TEXT_SIZE];
     enum order_wait wait; /* NONE also if this version does not know the name. */
     uint32_t subject;
     uint64_t bytes_left, left_ms, waited_ms; /* 0: not known. */
@@ -35,15 +37,13 @@ void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress);
 
-/* These three return `text`. The title is such as "replace db2 with db4". */
-const char *admin_status_order_title(const Torc__Wire__Map *map, const struct cluster_order *order,
-                                     char text[ADMIN_ORDER_TITLE_SIZE]);
+/* The title is such as "replace db2 with db4". */
+struct admin_text admin_status_order_title(const struct cluster_map *map,
+                                           const struct cluster_order *order);
 /* The step, the work or the obstacle, and what is left. */
-const char *admin_status_order_line(const struct admin_order_progress *progress,
-                                    char text[ADMIN_ORDER_LINE_SIZE]);
+struct admin_text admin_status_order_line(const struct admin_order_progress *progress);
 /* The commands that follow and end the order. */
-const char *admin_status_order_hint(const struct cluster_order *order,
-                                    char text[ADMIN_ORDER_TITLE_SIZE]);
+struct admin_text admin_status_order_hint(const struct cluster_order *order);
 
 /* Prints nothing unless an order is under way. */
 void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen);
@@ -52,9 +52,9 @@ json_t *admin_status_order_json(const struct admin_status *status);
 void admin_status_order_judge(const struct admin_status *status, struct admin_health *health);
 
 /* Whether an order is under way that fills or empties the node. */
-bool admin_status_order_has_node(const Torc__Wire__Map *map, uint32_t node);
+bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node);
 
 /* For commands that would work against an order. Returns 1, after it has said why, while one is under way. */
-int admin_status_order_refuse(const Torc__Wire__Map *map);
+int admin_status_order_refuse(const struct cluster_map *map);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_ORDER_H */

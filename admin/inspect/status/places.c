@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
-#include "ring/cluster/codec.h"
+#include "admin/cli/text.h"
+#include "admin/client/map.h"
 #include "ring/cluster/spread.h"
 #include "lib/net/address.h"
 
@@ -40,7 +40,7 @@ static json_t *place_json(const struct cluster_map *map, const struct kind *kind
         if (!cluster_spread_survives(map, &map->groups[g], lost))
             json_array_append_new(stops, json_integer(map->groups[g].id));
     }
-    return json_pack("{s:s, s:o, s:o}", kind->name, label, "nodes", nodes, "loss_stops", stops);
+    return ADMIN_JSON(kind->name, label, "nodes", nodes, "loss_stops", stops);
 }
 
 static json_t *places_json(const struct cluster_map *map, const struct kind *kind)
@@ -71,17 +71,17 @@ static bool is_all_on_loopback(const struct cluster_map *map)
 static void numbers_add(char text[TEXT_SIZE], const char *noun, const json_t *numbers, size_t max)
 {
     size_t count = json_array_size(numbers);
-    admin_text_add(text, TEXT_SIZE, "%s%s", noun, count == 1 ? "" : "s");
+    admin_append(text, TEXT_SIZE, "%s%s", noun, count == 1 ? "" : "s");
     for (size_t i = 0; i < count && i < max; i++)
-        admin_text_add(text, TEXT_SIZE, "%s %lld", i == 0 ? "" : ",",
-                       json_integer_value(json_array_get(numbers, i)));
+        admin_append(text, TEXT_SIZE, "%s %lld", i == 0 ? "" : ",",
+                     json_integer_value(json_array_get(numbers, i)));
     if (count > max)
-        admin_text_add(text, TEXT_SIZE, " and %zu more", count - max);
+        admin_append(text, TEXT_SIZE, " and %zu more", count - max);
 }
 
 static void warn_of_losses(const json_t *places, const struct kind *kind, json_t *warnings)
 {
-    char text[TEXT_SIZE] = "";
+    struct admin_text text = {""};
     size_t i, count = 0;
     const json_t *place;
     json_array_foreach(json_object_get(places, kind->list), i, place)
@@ -89,18 +89,18 @@ static void warn_of_losses(const json_t *places, const struct kind *kind, json_t
         const json_t *stops = json_object_get(place, "loss_stops");
         if (json_array_size(stops) == 0 || count++ >= PLACES_SHOWN_MAX)
             continue;
-        admin_text_add(text, TEXT_SIZE, "%s %s %s (", count == 1 ? "" : ", or of", kind->name,
-                       json_string_value(json_object_get(place, kind->name)));
-        numbers_add(text, "shard", stops, NUMBERS_SHOWN_MAX);
-        admin_text_add(text, TEXT_SIZE, " would stop)");
+        admin_text_add(&text, "%s %s %s (", count == 1 ? "" : ", or of", kind->name,
+                       admin_json_get_text(place, kind->name));
+        numbers_add(text.text, "shard", stops, NUMBERS_SHOWN_MAX);
+        admin_text_add(&text, " would stop)");
     }
     if (count > PLACES_SHOWN_MAX)
-        admin_text_add(text, TEXT_SIZE, ", or of any of %zu more", count - PLACES_SHOWN_MAX);
+        admin_text_add(&text, ", or of any of %zu more", count - PLACES_SHOWN_MAX);
     if (count > 0)
         json_array_append_new(
             warnings,
             json_sprintf("the cluster would not survive the loss of%s; see docs/run/sizing.md",
-                         text));
+                         text.text));
 }
 
 /* Returns the groups that break the rule. */
@@ -129,44 +129,42 @@ static void warn_of_unused_zones(const struct cluster_spread *spread, json_t *wa
     const struct cluster_map *map = spread->map;
     if (spread->zone_spoiler == 0)
         return;
-    char text[TEXT_SIZE] = "";
+    struct admin_text text = {""};
     json_t *bare = json_array();
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (map->nodes[at].state == CLUSTER_NODE_ACTIVE && map->nodes[at].zone[0] == '\0')
             json_array_append_new(bare, json_integer(map->nodes[at].id));
     }
     if (json_array_size(bare) > 0) {
-        numbers_add(text, "node", bare, NUMBERS_SHOWN_MAX);
-        admin_text_add(text, TEXT_SIZE, " %s no zone", json_array_size(bare) == 1 ? "has" : "have");
+        numbers_add(text.text, "node", bare, NUMBERS_SHOWN_MAX);
+        admin_text_add(&text, " %s no zone", json_array_size(bare) == 1 ? "has" : "have");
     } else {
-        admin_text_add(text, TEXT_SIZE, "the nodes on host %s are in different zones",
+        admin_text_add(&text, "the nodes on host %s are in different zones",
                        cluster_map_find_node(map, spread->zone_spoiler)->host);
     }
     json_decref(bare);
     json_array_append_new(warnings,
                           json_sprintf("replicas are placed without regard to zones, because %s; "
                                        "`torc-admin node zone NODE ZONE` sets a node's zone",
-                                       text));
+                                       text.text));
 }
 
-json_t *admin_places_judge(const Torc__Wire__Map *message, json_t *warnings)
+json_t *admin_places_judge(const struct cluster_map *map, json_t *warnings)
 {
-    struct cluster_map map;
     struct cluster_spread spread;
-    cluster_map_init(&map, base_allocator_system());
-    if (message == NULL || cluster_map_read(message, &map) != TORC_OK)
-        return json_pack("{s:[], s:[], s:n, s:[]}", host.list, zone.list, "preferred_zone",
-                         "crowded_groups");
+    if (map == NULL || !admin_map_is_whole(map))
+        return ADMIN_JSON(host.list, json_array(), zone.list, json_array(), "preferred_zone",
+                          json_null(), "crowded_groups", json_array());
     json_t *places =
-        json_pack("{s:o, s:o, s:o}", host.list, places_json(&map, &host), zone.list,
-                  places_json(&map, &zone), "preferred_zone", admin_json_label(map.preferred_zone));
-    if (!is_all_on_loopback(&map))
+        ADMIN_JSON(host.list, places_json(map, &host), zone.list, places_json(map, &zone),
+                   "preferred_zone", admin_json_label(map->preferred_zone));
+    if (!is_all_on_loopback(map))
         warn_of_losses(places, &host, warnings);
     warn_of_losses(places, &zone, warnings);
-    cluster_spread_init(&spread, &map);
-    json_object_set_new(places, "crowded_groups", judge_crowds(&spread, warnings));
+    cluster_spread_init(&spread, map);
+    ADMIN_JSON_SET(places, "crowded_groups", judge_crowds(&spread, warnings));
     warn_of_unused_zones(&spread, warnings);
-    cluster_map_fini(&map);
+
     return places;
 }
 
@@ -180,14 +178,13 @@ static void print_kind(const json_t *places, const struct kind *kind, FILE *out)
     {
         char text[TEXT_SIZE] = "";
         numbers_add(text, "node", json_object_get(place, "nodes"), CLUSTER_MAP_NODES_MAX);
-        (void)fprintf(out, "%s %s: %s\n", kind->name,
-                      json_string_value(json_object_get(place, kind->name)), text);
+        (void)fprintf(out, "%s %s: %s\n", kind->name, admin_json_get_text(place, kind->name), text);
     }
 }
 
 void admin_places_print(const json_t *places, FILE *out)
 {
-    const char *preferred = json_string_value(json_object_get(places, "preferred_zone"));
+    const char *preferred = admin_json_get_text(places, "preferred_zone");
     print_kind(places, &host, out);
     print_kind(places, &zone, out);
     if (preferred != NULL)

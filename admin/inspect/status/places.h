@@ -11,10 +11,11 @@
 #include <stdio.h>
 
 #include "lib/wire/torc.pb-c.h"
+#include "ring/cluster/map.h"
 
 /* Returns an object with the fields `hosts`, `zones`, `preferred_zone` and `crowded_groups` of `status --json`,
  * and appends warnings for people to the array `warnings`. Without a valid map, the lists are empty. */
-json_t *admin_places_judge(const Torc__Wire__Map *message, json_t *warnings);
+json_t *admin_places_judge(const struct cluster_map *message, json_t *warnings);
 
 /* Prints such an object for people: a line for each host and zone. */
 void admin_places_print(const json_t *places, FILE *out);

@@ -1,9 +1,8 @@
 #include "admin/inspect/status/problems.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
 _Static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
@@ -154,11 +153,8 @@ void admin_health_add(struct admin_health *health, struct admin_about about, con
                                     .group = about.group,
                                     .lacks_node = about.lacks_node};
     if (about.machine != NULL)
-        (void)snprintf(problem.machine, sizeof(problem.machine), "%s", about.machine);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(problem.text, sizeof(problem.text), format, arguments);
-    va_end(arguments);
+        ADMIN_STORE(problem.machine, "%s", about.machine);
+    ADMIN_FORMAT(problem.text, format);
     take_advice_mark(&problem);
     if (health->state != ADMIN_UNAVAILABLE)
         health->state = problem.state;
@@ -175,16 +171,13 @@ void admin_health_note_of_kind(struct admin_health *health, const char *kind, co
 {
     if (health->note_count == ADMIN_NOTES_MAX)
         return;
-    (void)snprintf(health->notes[health->note_count], ADMIN_NOTE_SIZE, "%s", text);
+    admin_store(health->notes[health->note_count], ADMIN_NOTE_SIZE, "%s", text);
     health->note_formats[health->note_count++] = kind;
 }
 
 void admin_health_note(struct admin_health *health, const char *format, ...)
 {
     char text[ADMIN_NOTE_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(text, format);
     admin_health_note_of_kind(health, format, text);
 }

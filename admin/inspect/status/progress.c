@@ -1,62 +1,58 @@
 #include "admin/inspect/status/progress.h"
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "ring/cluster/map.h"
-#include "ring/cluster/order_codec.h"
 
 enum { CELLS = 20 };
 
 static bool percent_of(const struct admin_status *status, uint32_t *ret_percent)
 {
-    struct cluster_order order;
-    size_t at;
-    if (status->map == NULL || status->map->order == NULL ||
-        !cluster_order_read(status->map->order, &order) || !cluster_order_is_under_way(&order) ||
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
+    const Torc__Wire__StatusReply *leader =
+        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    if (status->map == NULL || !cluster_order_is_under_way(&status->map->order) || leader == NULL)
         return false;
-    const Torc__Wire__OrderStatus *told = status->nodes[at].reply->order;
-    if (told == NULL || told->number != order.number || told->left_percent == 0 ||
+    const Torc__Wire__OrderStatus *told = leader->order;
+    if (told == NULL || told->number != status->map->order.number || told->left_percent == 0 ||
         told->left_percent > 100)
         return false;
     *ret_percent = 100 - told->left_percent;
     return true;
 }
 
-const char *admin_status_progress_bar(const struct admin_status *status,
-                                      char text[ADMIN_PROGRESS_BAR_SIZE])
+struct admin_text admin_status_progress_bar(const struct admin_status *status)
 {
     char cells[CELLS + 1] = "";
     uint32_t percent;
     if (!percent_of(status, &percent))
-        return NULL;
+        return admin_text("");
     for (uint32_t i = 0; i < CELLS; i++)
         cells[i] = i < percent * CELLS / 100 ? '#' : '-';
-    (void)snprintf(text, ADMIN_PROGRESS_BAR_SIZE, "[%s] %u %%", cells, percent);
-    return text;
+    return admin_text("[%s] %u %%", cells, percent);
 }
 
 void admin_status_progress_show(const struct admin_status *status, struct admin_screen *screen)
 {
-    char bar[ADMIN_PROGRESS_BAR_SIZE];
-    if (admin_status_progress_bar(status, bar) != NULL)
-        admin_screen_row(screen, "progress: %s", bar);
+    struct admin_text bar = admin_status_progress_bar(status);
+    if (bar.text[0] != '\0')
+        admin_screen_row(screen, "progress: %s", bar.text);
 }
 
 void admin_status_progress_redraw(const struct admin_status *status,
                                   const struct admin_order_progress *progress,
                                   char line[ADMIN_ORDER_LINE_SIZE])
 {
-    char bar[ADMIN_PROGRESS_BAR_SIZE], number[ADMIN_NUMBER_SIZE];
+    const struct admin_text bar = admin_status_progress_bar(status);
     if ((progress->wait != ORDER_WAIT_VNODES && progress->wait != ORDER_WAIT_REPLICAS) ||
-        progress->lacks_room || admin_status_progress_bar(status, bar) == NULL)
+        progress->lacks_room || bar.text[0] == '\0')
         return;
-    (void)snprintf(line, ADMIN_ORDER_LINE_SIZE, "%s", bar);
+    admin_store(line, ADMIN_ORDER_LINE_SIZE, "%s", bar.text);
     if (progress->bytes_left > 0)
-        admin_text_add(line, ADMIN_ORDER_LINE_SIZE, "; %s left",
-                       admin_bytes(progress->bytes_left, number));
+        admin_append(line, ADMIN_ORDER_LINE_SIZE, "; %s left",
+                     admin_bytes(progress->bytes_left).text);
     if (progress->left_ms > 0)
-        admin_text_add(line, ADMIN_ORDER_LINE_SIZE, ", about %s",
-                       admin_duration(progress->left_ms, number));
+        admin_append(line, ADMIN_ORDER_LINE_SIZE, ", about %s",
+                     admin_duration(progress->left_ms).text);
 }
 
 void admin_status_progress_json_add(json_t *order, const struct admin_status *status)
@@ -64,5 +60,5 @@ void admin_status_progress_json_add(json_t *order, const struct admin_status *st
     uint32_t percent = 0;
     const bool is_known = percent_of(status, &percent);
     if (json_is_object(order))
-        json_object_set_new(order, "percent", admin_json_number(is_known, percent));
+        ADMIN_JSON_SET(order, "percent", admin_json_number(is_known, percent));
 }

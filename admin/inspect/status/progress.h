@@ -6,15 +6,13 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "admin/inspect/status/order.h"
 #include "admin/inspect/status/screen.h"
 
-enum { ADMIN_PROGRESS_BAR_SIZE = 48 };
-
-/* Writes "[######--------------] 31 %", and returns `text`. NULL: no order is under way, or its progress is unknown. */
-const char *admin_status_progress_bar(const struct admin_status *status,
-                                      char text[ADMIN_PROGRESS_BAR_SIZE]);
+/* Returns "[######--------------] 31 %". Empty: no order is under way, or its progress is unknown. */
+struct admin_text admin_status_progress_bar(const struct admin_status *status);
 /* Prints the bar in a row, if there is one. */
 void admin_status_progress_show(const struct admin_status *status, struct admin_screen *screen);
 /* For a line that a terminal redraws. While data is copied, replaces the line by the bar and what is left. */

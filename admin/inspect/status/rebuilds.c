@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "lib/base/minmax.h"
 #include "ring/plan/nodes/repair.h"
 
@@ -51,48 +51,42 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
         rebuilds->left_ms = 0;
 }
 
-static void catch_up_text(const struct admin_rebuilds *rebuilds, const char *noun,
-                          char text[ADMIN_REBUILDS_TEXT_SIZE])
+static struct admin_text catch_up_text(const struct admin_rebuilds *rebuilds, const char *noun)
 {
-    char number[ADMIN_NUMBER_SIZE];
-    (void)snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "replaying %s of log for %" PRIu64 " copied %s",
-                   admin_bytes(rebuilds->behind_bytes, number), rebuilds->count, noun);
+    struct admin_text text =
+        admin_text("replaying %s of log for %" PRIu64 " copied %s",
+                   admin_bytes(rebuilds->behind_bytes).text, rebuilds->count, noun);
     if (rebuilds->stalled_ms != 0)
-        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE, ", but has not advanced for %s",
-                       admin_duration(rebuilds->stalled_ms, number));
+        admin_text_add(&text, ", but has not advanced for %s",
+                       admin_duration(rebuilds->stalled_ms).text);
     else
-        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE, ", about %s left",
-                       admin_duration(rebuilds->left_ms, number));
+        admin_text_add(&text, ", about %s left", admin_duration(rebuilds->left_ms).text);
+    return text;
 }
 
-const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
-                                char text[ADMIN_REBUILDS_TEXT_SIZE])
+struct admin_text admin_rebuilds_text(const struct admin_rebuilds *rebuilds)
 {
-    char rate[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
+    struct admin_text text = {""};
     const char *noun = rebuilds->count == 1 ? "replica" : "replicas";
     if (rebuilds->count == 0)
-        text[0] = '\0';
-    else if (rebuilds->missing_bytes != 0)
-        (void)snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
-                       "waiting to copy %" PRIu64 " %s: %s of room are missing on disk",
-                       rebuilds->count, noun, admin_bytes(rebuilds->missing_bytes, left));
+        return text;
+    if (rebuilds->missing_bytes != 0)
+        text = admin_text("waiting to copy %" PRIu64 " %s: %s of room are missing on disk",
+                          rebuilds->count, noun, admin_bytes(rebuilds->missing_bytes).text);
     else if (rebuilds->catching_up == rebuilds->count)
-        catch_up_text(rebuilds, noun, text);
+        text = catch_up_text(rebuilds, noun);
     else if (rebuilds->stalled_ms != 0)
-        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
-                 "copying %" PRIu64 " %s, but a snapshot has not advanced for %s", rebuilds->count,
-                 noun, admin_duration(rebuilds->stalled_ms, left));
+        text = admin_text("copying %" PRIu64 " %s, but a snapshot has not advanced for %s",
+                          rebuilds->count, noun, admin_duration(rebuilds->stalled_ms).text);
     else if (rebuilds->left_ms == 0)
-        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "about to copy %" PRIu64 " %s", rebuilds->count,
-                 noun);
+        text = admin_text("about to copy %" PRIu64 " %s", rebuilds->count, noun);
     else
-        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "copying %" PRIu64 " %s at %s/s, about %s left",
-                 rebuilds->count, noun, admin_bytes(rebuilds->bytes_per_second, rate),
-                 admin_duration(rebuilds->left_ms, left));
+        text = admin_text("copying %" PRIu64 " %s at %s/s, about %s left", rebuilds->count, noun,
+                          admin_bytes(rebuilds->bytes_per_second).text,
+                          admin_duration(rebuilds->left_ms).text);
     if (rebuilds->copies > 1)
-        admin_text_add(text, ADMIN_REBUILDS_TEXT_SIZE,
-                       "; the copy of shard %u began again (attempt %u)", rebuilds->copies_group,
-                       rebuilds->copies);
+        admin_text_add(&text, "; the copy of shard %u began again (attempt %u)",
+                       rebuilds->copies_group, rebuilds->copies);
     return text;
 }
 
@@ -100,21 +94,20 @@ void admin_rebuilds_note_large(const struct admin_status *status, struct admin_h
 {
     const Torc__Wire__ReplicaStatus *largest = NULL;
     uint32_t count = 0;
-    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+    for (size_t g = 0; status->map != NULL && g < status->map->group_count; g++) {
         const Torc__Wire__ReplicaStatus *size =
-            admin_status_size(status, status->map->groups[g]->id);
+            admin_status_size(status, status->map->groups[g].id);
         if (size == NULL || !size->knows_bytes || size->bytes <= CLUSTER_REPAIR_SHARD_BYTES_MAX)
             continue;
         count++;
         if (largest == NULL || size->bytes > largest->bytes)
             largest = size;
     }
-    char bytes[ADMIN_NUMBER_SIZE];
     if (largest != NULL)
         admin_health_note(
             health,
             "%u %s above 50 GB (shard %u has %s), so a rebuild takes long and may slow "
             "writes. `torc-admin shard add` and `torc-admin rebalance` make shards smaller",
             count, count == 1 ? "shard is" : "shards are", largest->group,
-            admin_bytes(largest->bytes, bytes));
+            admin_bytes(largest->bytes).text);
 }

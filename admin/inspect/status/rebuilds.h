@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_INSPECT_STATUS_REBUILDS_H
 #define TORC_ADMIN_INSPECT_STATUS_REBUILDS_H
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "admin/inspect/status/problems.h"
 #include "lib/base/counters.h"
@@ -30,10 +31,8 @@ struct admin_rebuilds {
 /* Adds those of a node. NULL is a no-op. */
 void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__StatusReply *reply);
 
-enum { ADMIN_REBUILDS_TEXT_SIZE = 192 };
-/* Writes "copying 3 replicas at 40 MiB/s, about 20 s left", or "" if there are none. Returns `text`. */
-const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
-                                char text[ADMIN_REBUILDS_TEXT_SIZE]);
+/* Returns "copying 3 replicas at 40 MiB/s, about 20 s left", or "" if there are none. */
+struct admin_text admin_rebuilds_text(const struct admin_rebuilds *rebuilds);
 
 /* Adds a note if shards are so large that their rebuilds take long. */
 void admin_rebuilds_note_large(const struct admin_status *status, struct admin_health *health);

@@ -6,54 +6,51 @@
 
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
+#include "admin/cli/table.h"
 #include "admin/client/figures_show.h"
+#include "admin/client/map.h"
 #include "admin/client/redundancy.h"
 #include "admin/inspect/status/inspect.h"
 #include "lib/base/assert.h"
-#include "ring/cluster/balancing_codec.h"
 
 enum { LIMIT = 5, LIMIT_MAX = 100000 };
 
 struct ring_facts {
     const struct admin_status *status;
-    const Torc__Wire__Map *map;
+    const struct cluster_map *map;
     uint32_t *counts; /* The number of vnodes of each of the map's groups. */
     struct admin_figures figures;
 };
 
-static size_t decision_count(const Torc__Wire__Map *map)
-{
-    return map->balancing == NULL ? 0 : map->balancing->n_decisions;
-}
-
 /* ---- For people ---- */
 
-static void redundancy_print(struct admin_redundancy redundancy)
+static void redundancy_add(struct admin_redundancy redundancy, struct admin_table *table)
 {
     if (redundancy.state > ADMIN_REDUNDANCY_FULL)
-        printf("  (%u of %u replicas work%s)", redundancy.working, redundancy.wanted,
-               redundancy.state == ADMIN_REDUNDANCY_LOST   ? ": no majority"
-               : redundancy.state == ADMIN_REDUNDANCY_NONE ? ": it could not lose another"
-                                                           : "");
+        admin_table_add(table, "  (%u of %u replicas work%s)", redundancy.working,
+                        redundancy.wanted,
+                        redundancy.state == ADMIN_REDUNDANCY_LOST   ? ": no majority"
+                        : redundancy.state == ADMIN_REDUNDANCY_NONE ? ": it could not lose another"
+                                                                    : "");
 }
 
 static void owners_print(const struct ring_facts *facts)
 {
-    const Torc__Wire__Map *map = facts->map;
-    printf("map version %" PRIu64 ", %zu vnodes\n\nshard  vnodes   share  nodes\n", map->version,
-           map->ring->n_owners);
-    for (size_t i = 0; i < map->n_groups; i++) {
-        const Torc__Wire__Group *group = map->groups[i];
+    const struct cluster_map *map = facts->map;
+    printf("map version %" PRIu64 ", %u vnodes\n\n", map->version, admin_map_vnode_count(map));
+    struct admin_table table = admin_table(">shard\t>vnodes\t>share\tnodes");
+    for (size_t i = 0; i < map->group_count; i++) {
+        const struct cluster_map_group *group = &map->groups[i];
         if (group->id == 0)
             continue;
-        printf("%5u  %6u  %5.1f%%  ", group->id, facts->counts[i],
-               100.0 * facts->counts[i] / (double)map->ring->n_owners);
-        for (size_t j = 0; j < group->n_replicas; j++)
-            printf("%s%u", j == 0 ? "" : " ", group->replicas[j]->node);
-        redundancy_print(admin_redundancy_of(facts->status, group->id));
-        printf("\n");
+        admin_table_row(&table, "%u\t%u\t%5.1f%%\t", group->id, facts->counts[i],
+                        100.0 * facts->counts[i] / (double)admin_map_vnode_count(map));
+        for (size_t j = 0; j < group->replica_count; j++)
+            admin_table_add(&table, "%s%u", j == 0 ? "" : " ", group->replicas[j].node);
+        redundancy_add(admin_redundancy_of(facts->status, group->id), &table);
     }
-    uint32_t moves = admin_ring_moves_left(map->ring);
+    admin_table_print(&table, stdout);
+    uint32_t moves = admin_map_moves_left(map);
     if (moves > 0)
         admin_print(stdout, "\n%u %s to move; `torc-admin move list` shows them\n", moves,
                     moves == 1 ? "vnode is" : "vnodes are");
@@ -89,35 +86,31 @@ static void figures_print(const struct admin_figures *figures, size_t limit)
     admin_figures_print_missing(figures, stdout);
 }
 
-static void decisions_print(const Torc__Wire__Map *map, size_t limit)
+static void decisions_print(const struct cluster_map *map, size_t limit)
 {
-    char text[ADMIN_DECISION_TEXT_SIZE];
-    size_t count = decision_count(map), first = count > limit ? count - limit : 0;
-    for (size_t i = first; i < count; i++) {
-        struct cluster_decision decision = cluster_decision_read(map->balancing->decisions[i]);
-        printf("%s%s\n", i == first ? "\n" : "", admin_decision_text(&decision, text));
-    }
+    size_t count = map->balancing.decision_count, first = count > limit ? count - limit : 0;
+    for (size_t i = first; i < count; i++)
+        printf("%s%s\n", i == first ? "\n" : "",
+               admin_decision_text(&map->balancing.decisions[i]).text);
 }
 
 /* ---- For programs ---- */
 
 static json_t *groups_json(const struct ring_facts *facts)
 {
-    const Torc__Wire__Map *map = facts->map;
+    const struct cluster_map *map = facts->map;
     json_t *groups = json_array();
-    for (size_t i = 0; i < map->n_groups; i++) {
-        const Torc__Wire__Group *group = map->groups[i];
+    for (size_t i = 0; i < map->group_count; i++) {
+        const struct cluster_map_group *group = &map->groups[i];
         if (group->id == 0)
             continue;
         json_t *nodes = json_array();
-        for (size_t j = 0; j < group->n_replicas; j++)
-            json_array_append_new(nodes, json_integer(group->replicas[j]->node));
-        json_array_append_new(
-            groups,
-            json_pack("{s:I, s:I, s:f, s:o, s:o}", "group", (json_int_t)group->id, "vnodes",
-                      (json_int_t)facts->counts[i], "share",
-                      facts->counts[i] / (double)map->ring->n_owners, "nodes", nodes, "usage",
-                      admin_figure_json(admin_figures_shard(&facts->figures, group->id))));
+        for (size_t j = 0; j < group->replica_count; j++)
+            json_array_append_new(nodes, json_integer(group->replicas[j].node));
+        ADMIN_JSON_APPEND(groups, "group", group->id, "vnodes", facts->counts[i], "share",
+                          facts->counts[i] / (double)admin_map_vnode_count(map), "nodes", nodes,
+                          "usage",
+                          admin_figure_json(admin_figures_shard(&facts->figures, group->id)));
         admin_redundancy_json_add(json_array_get(groups, json_array_size(groups) - 1),
                                   facts->status, group->id);
     }
@@ -126,40 +119,36 @@ static json_t *groups_json(const struct ring_facts *facts)
 
 static void ring_print_json(const struct ring_facts *facts)
 {
-    const Torc__Wire__Map *map = facts->map;
-    struct cluster_decision decision;
+    const struct cluster_map *map = facts->map;
+
     json_t *owners = json_array(), *decisions = json_array(), *decided_by = json_array();
-    for (uint32_t v = 0; v < map->ring->n_owners; v++) {
-        json_array_append_new(owners, json_integer(map->ring->owners[v]));
-        json_array_append_new(decided_by, admin_decision_of(map, v, &decision)
-                                              ? json_integer(decision.number)
-                                              : json_null());
+    for (uint32_t v = 0; v < admin_map_vnode_count(map); v++) {
+        json_array_append_new(owners, json_integer(map->owners[v]));
+        json_array_append_new(
+            decided_by, admin_json_number(admin_map_decision(map, v) != NULL, map->decided_by[v]));
     }
-    for (size_t i = 0; i < decision_count(map); i++) {
-        decision = cluster_decision_read(map->balancing->decisions[i]);
-        json_array_append_new(decisions, admin_decision_json(&decision));
-    }
-    admin_json_print(json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "map_version",
-                               (json_int_t)map->version, "vnodes", (json_int_t)map->ring->n_owners,
-                               "moves", (json_int_t)admin_ring_moves_left(map->ring), "groups",
-                               groups_json(facts), "owners", owners, "vnode_usage",
-                               admin_figures_columns_json(&facts->figures), "usage_missing",
-                               admin_json_label(facts->figures.missing), "decisions", decisions,
-                               "decided_by", decided_by));
+    for (size_t i = 0; i < map->balancing.decision_count; i++)
+        json_array_append_new(decisions, admin_decision_json(&map->balancing.decisions[i]));
+    admin_json_print(ADMIN_JSON("map_version", map->version, "vnodes", admin_map_vnode_count(map),
+                                "moves", admin_map_moves_left(map), "groups", groups_json(facts),
+                                "owners", owners, "vnode_usage",
+                                admin_figures_columns_json(&facts->figures), "usage_missing",
+                                admin_json_label(facts->figures.missing), "decisions", decisions,
+                                "decided_by", decided_by));
 }
 
 /* ---- The command ---- */
 
-static void ring_show(const struct admin_target *target, const Torc__Wire__Map *map, bool json,
+static void ring_show(const struct admin_target *target, const struct cluster_map *map, bool json,
                       size_t limit)
 {
     static struct admin_status status;
     struct ring_facts facts = {
-        .status = &status, .map = map, .counts = calloc(map->n_groups + 1, sizeof(uint32_t))};
+        .status = &status, .map = map, .counts = calloc(map->group_count + 1, sizeof(uint32_t))};
     TORC_ASSERT(facts.counts != NULL);
-    for (size_t vnode = 0; vnode < map->ring->n_owners; vnode++) {
-        for (size_t i = 0; i < map->n_groups; i++)
-            facts.counts[i] += map->groups[i]->id == map->ring->owners[vnode];
+    for (size_t vnode = 0; vnode < admin_map_vnode_count(map); vnode++) {
+        for (size_t i = 0; i < map->group_count; i++)
+            facts.counts[i] += map->groups[i].id == map->owners[vnode];
     }
     admin_status_discover(target, &status);
     admin_figures_ask(&status, map, &facts.figures);
@@ -207,20 +196,18 @@ int admin_ring_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many vnodes and decisions (5)",
          &limit, 0, LIMIT_MAX},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs, with every vnode", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs, with every vnode", &json),
     };
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     code = admin_target_find(&where, &target);
     if (code == 0)
         code = admin_target_map(&target, &map);
     if (code != 0)
         return code;
     ring_show(&target, map, json, (size_t)limit);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
     return 0;
 }

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/blocked.h"
 
@@ -28,22 +28,16 @@ void admin_room_without(const struct admin_view *view, uint32_t node,
     cluster_map_fini(&map);
 }
 
-const char *admin_room_text(const struct cluster_map *map,
-                            const struct cluster_shortfall *shortfall,
-                            char text[ADMIN_ROOM_TEXT_SIZE])
+struct admin_text admin_room_text(const struct cluster_map *map,
+                                  const struct cluster_shortfall *shortfall)
 {
-    char total[ADMIN_NUMBER_SIZE], most[ADMIN_NUMBER_SIZE];
     uint32_t node = map->nodes[shortfall->worst].id;
-    admin_bytes(shortfall->total, total);
+    struct admin_text total = admin_bytes(shortfall->total);
     if (shortfall->disk_count == 1)
-        (void)snprintf(text, ADMIN_ROOM_TEXT_SIZE, "%s of room are missing on the disk of node %u",
-                       total, node);
-    else
-        (void)snprintf(text, ADMIN_ROOM_TEXT_SIZE,
-                       "%s of room are missing on %u disks, most on node %u (%s)", total,
-                       shortfall->disk_count, node,
-                       admin_bytes(shortfall->missing[shortfall->worst], most));
-    return text;
+        return admin_text("%s of room are missing on the disk of node %u", total.text, node);
+    return admin_text("%s of room are missing on %u disks, most on node %u (%s)", total.text,
+                      shortfall->disk_count, node,
+                      admin_bytes(shortfall->missing[shortfall->worst]).text);
 }
 
 /* ---- Copies that wait ---- */
@@ -52,7 +46,6 @@ static void repairs_judge(const struct survey *survey, struct admin_health *heal
 {
     const struct cluster_map *map = &survey->view.map;
     struct cluster_shortfall shortfall;
-    char text[ADMIN_ROOM_TEXT_SIZE];
     cluster_shortfall_find(&survey->facts.facts, &shortfall);
     for (uint32_t at = 0; at < map->node_count && shortfall.count > 0; at++) {
         struct admin_about about = admin_about_node(ADMIN_REPLACEMENT_BLOCKED, map->nodes[at].id);
@@ -67,7 +60,7 @@ static void repairs_judge(const struct survey *survey, struct admin_health *heal
                 "the cluster cannot move %u %s from node %u to other nodes: %s. " ADMIN_ADVICE
                     ADMIN_ROOM_HELP,
                 count, count == 1 ? "replica" : "replicas", about.node,
-                admin_room_text(map, &shortfall, text));
+                admin_room_text(map, &shortfall).text);
     }
 }
 
@@ -84,7 +77,6 @@ static bool gets_vnodes(const struct cluster_map *map, uint32_t node)
 
 static void moves_note(const struct admin_view *view, struct admin_health *health)
 {
-    char text[ADMIN_NUMBER_SIZE];
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         const Torc__Wire__StatusReply *reply = view->replies[at];
         uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
@@ -94,7 +86,7 @@ static void moves_note(const struct admin_view *view, struct admin_health *healt
                 "moves between shards wait: %s of room are missing on the disk of node %u, beside "
                 "the room for the vnodes "
                 "themselves. Free space there, or run `torc-admin rebalance --cancel`",
-                admin_bytes(missing, text), reply->node);
+                admin_bytes(missing).text, reply->node);
     }
 }
 
@@ -145,7 +137,8 @@ static void loss_warn(const struct survey *survey, json_t *warnings)
     const struct cluster_map *map = &survey->view.map;
     const struct cluster_map_node *node = NULL;
     struct cluster_shortfall shortfall;
-    char text[ADMIN_ROOM_TEXT_SIZE], name[sizeof(node->host) + ADMIN_NUMBER_SIZE];
+    struct admin_text name;
+    struct admin_text text;
     uint64_t most = 0;
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (machine_of(survey, at) != at || fits_anywhere(survey, at))
@@ -155,20 +148,20 @@ static void loss_warn(const struct survey *survey, json_t *warnings)
             continue;
         most = shortfall.total;
         node = &map->nodes[at];
-        admin_room_text(map, &shortfall, text);
+        text = admin_room_text(map, &shortfall);
     }
     if (node == NULL)
         return;
     if (survey->spread.host_count > 1 && node->host[0] != '\0')
-        (void)snprintf(name, sizeof(name), "host:%s", node->host);
+        name = admin_text("host:%s", node->host);
     else
-        (void)snprintf(name, sizeof(name), "node:%u", node->id);
+        name = admin_text("node:%u", node->id);
     json_array_append_new(
         warnings,
         json_sprintf(
             "the cluster could not absorb the loss of a machine: to rebuild its replicas, %s; "
             "`torc-admin rehearse --lose %s` shows the disks",
-            text, name));
+            text.text, name.text));
 }
 
 /* ---- The survey ---- */

@@ -7,20 +7,19 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/view.h"
 #include "admin/inspect/status/problems.h"
 #include "ring/plan/nodes/shortfall.h"
 
-enum { ADMIN_ROOM_TEXT_SIZE = 160 };
 #define ADMIN_ROOM_HELP "Free space, enlarge disks, or run `torc-admin node add ADDRESS`"
 
 /* Finds the replicas that wait for room if the node with this id gives up all of its own. */
 void admin_room_without(const struct admin_view *view, uint32_t node,
                         struct cluster_shortfall *ret_shortfall);
-/* Writes "30 MiB of room are missing on the disk of node 2", or the same for several disks. Returns `text`. */
-const char *admin_room_text(const struct cluster_map *map,
-                            const struct cluster_shortfall *shortfall,
-                            char text[ADMIN_ROOM_TEXT_SIZE]);
+/* Returns "30 MiB of room are missing on the disk of node 2", or the same for several disks. */
+struct admin_text admin_room_text(const struct cluster_map *map,
+                                  const struct cluster_shortfall *shortfall);
 
 /* A repair that waits is a problem. Moves that wait get a note. */
 void admin_room_judge(const struct admin_status *status, struct admin_health *health);

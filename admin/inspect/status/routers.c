@@ -4,7 +4,6 @@
 #include "admin/client/machines.h"
 #include "admin/inspect/status/advice.h"
 #include "admin/inspect/status/failures.h"
-#include "ring/cluster/map.h"
 
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
@@ -18,7 +17,6 @@ enum {
 /* A node that has just started knows no router yet, and that is no outage. */
 static void absence_judge(const struct admin_machines *machines, struct admin_health *health)
 {
-    char start[ADMIN_ADVICE_SIZE];
     const struct admin_routers *routers = &machines->routers;
     bool was_there = routers->is_expected || routers->counts[WIRE_ROUTER_REFUSED] > 0;
     if (!was_there || !routers->is_complete || routers->counts[WIRE_ROUTER_SERVING] > 0)
@@ -35,7 +33,7 @@ static void absence_judge(const struct admin_machines *machines, struct admin_he
                          "no router serves, so Redis clients cannot use the cluster: " ADMIN_ADVICE
                          "%s, and read its log if it exits. If the cluster needs no "
                          "router any more, run `torc-admin router forget`",
-                         admin_advice_start_router(machines, start));
+                         admin_advice_start_router(machines).text);
 }
 
 static struct admin_about about_router(enum admin_code code, const struct admin_machines *machines,
@@ -52,7 +50,6 @@ static struct admin_about about_router(enum admin_code code, const struct admin_
 static void state_judge(const struct admin_machines *machines, size_t at,
                         struct admin_health *health)
 {
-    char time[ADMIN_NUMBER_SIZE], start[ADMIN_ADVICE_SIZE], forget[ADMIN_ADVICE_SIZE];
     const struct admin_router *router = &machines->routers.list[at];
     if (router->state == WIRE_ROUTER_REFUSED)
         admin_health_add(
@@ -67,9 +64,9 @@ static void state_judge(const struct admin_machines *machines, size_t at,
                          "the router at %s has been unreachable for %s: " ADMIN_ADVICE
                          "%s, or check its network. If it is gone for good, "
                          "%s, or wait until it has been gone for 15 minutes",
-                         router->address, admin_duration(router->silent_ms, time),
-                         admin_advice_start(router->address, start),
-                         admin_advice_forget(router, forget));
+                         router->address, admin_duration(router->silent_ms).text,
+                         admin_advice_start(router->address).text,
+                         admin_advice_forget(router).text);
 }
 
 /* Whether clients have no other way to this router than a port whose certificate has expired. */
@@ -82,9 +79,8 @@ static bool locks_out(const struct admin_router *router, uint64_t unix_ms)
 static void certificates_judge(const struct admin_machines *machines, uint64_t unix_ms,
                                struct admin_health *health)
 {
-    char text[ADMIN_ADVICE_SIZE];
     const struct admin_routers *routers = &machines->routers;
-    const char *renew = admin_advice_renew(machines, text);
+    const struct admin_text renew = admin_advice_renew(machines);
     size_t locking = 0;
     for (size_t i = 0; i < routers->count; i++)
         locking +=
@@ -93,7 +89,6 @@ static void certificates_judge(const struct admin_machines *machines, uint64_t u
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
         uint64_t expiry_ms = admin_router_expiry_ms(router);
-        char date[ADMIN_NUMBER_SIZE];
         if (router->state != WIRE_ROUTER_SERVING || expiry_ms == 0)
             continue;
         const struct admin_about about = about_router(ADMIN_CERTIFICATE_EXPIRING, machines, i);
@@ -101,12 +96,12 @@ static void certificates_judge(const struct admin_machines *machines, uint64_t u
             admin_health_add(health, locks_all ? admin_about_outage(about) : about,
                              "the certificate of the router at %s expired at %s, so TLS clients "
                              "refuse to connect: " ADMIN_ADVICE RENEWAL_HELP,
-                             router->address, admin_date(expiry_ms, "?", date), renew);
+                             router->address, admin_date(expiry_ms, "?").text, renew.text);
         else if (expiry_ms - unix_ms < (uint64_t)CERTIFICATE_DAYS * DAY_MS)
             admin_health_add(health, about,
                              "the certificate of the router at %s expires at %s, and TLS clients "
                              "then refuse to connect: " ADMIN_ADVICE RENEWAL_HELP,
-                             router->address, admin_date(expiry_ms, "?", date), renew);
+                             router->address, admin_date(expiry_ms, "?").text, renew.text);
     }
 }
 

@@ -1,12 +1,10 @@
 #include "admin/inspect/status/screen.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
 #include "admin/cli/report.h"
-#include "lib/base/assert.h"
 
 enum { INDENT = 4, ROW_SIZE = 1024 };
 
@@ -55,28 +53,23 @@ static void words_print(struct admin_screen *screen, const char *text)
 
 void admin_screen_text(struct admin_screen *screen, const char *format, ...)
 {
-    char *plain, *shown;
-    size_t size;
-    va_list arguments;
-    va_start(arguments, format);
-    int plain_size = vasprintf(&plain, format, arguments);
-    va_end(arguments);
-    FILE *memory = open_memstream(&shown, &size);
-    TORC_ASSERT(plain_size >= 0 && memory != NULL);
-    admin_print(memory, "%s", plain);
-    (void)fclose(memory);
+    struct admin_text plain;
+    ADMIN_FORMAT(plain.text, format);
+    char *shown = admin_shown(plain.text);
     words_print(screen, shown);
     free(shown);
-    free(plain);
+}
+
+void admin_screen_item(struct admin_screen *screen, const char *label, const char *text)
+{
+    if (text[0] != '\0')
+        admin_screen_text(screen, "%s%s", label, text);
 }
 
 void admin_screen_row(struct admin_screen *screen, const char *format, ...)
 {
     char row[ROW_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(row, sizeof(row), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(row, format);
     size_t size = strlen(row);
     while (size > 0 && row[size - 1] == ' ')
         size--;

@@ -23,6 +23,8 @@ struct admin_screen admin_screen_of(FILE *out);
 /* Prints a text as admin_print does, and ends the line. It never breaks a command, so each can be pasted. */
 void admin_screen_text(struct admin_screen *screen, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Does the same with a label and a text, unless the text is empty. */
+void admin_screen_item(struct admin_screen *screen, const char *label, const char *text);
 /* Prints one row of a table, without the spaces at its end. A row that is too long is cut, and ends in "...". */
 void admin_screen_row(struct admin_screen *screen, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

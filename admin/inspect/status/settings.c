@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/configure/config/processes.h"
 
 _Static_assert(ADMIN_CODE_COUNT <= 64, "a set of codes fits into 64 bits");
@@ -56,12 +56,11 @@ static void add_cause(const struct admin_config_processes *processes, const stru
         if (problem->settings_at == 0)
             problem->settings_at = strlen(problem->text);
         if (strcmp(row->source, "cluster") == 0)
-            admin_text_add(problem->text, sizeof(problem->text), ". The stored setting %s=%s %s",
-                           row->name, row->value, cause->effect);
+            ADMIN_APPEND(problem->text, ". The stored setting %s=%s %s", row->name, row->value,
+                         cause->effect);
         else
-            admin_text_add(problem->text, sizeof(problem->text), ". The setting %s=%s of %s %s %s",
-                           row->name, row->value, admin_config_one(process->program), process->name,
-                           cause->effect);
+            ADMIN_APPEND(problem->text, ". The setting %s=%s of %s %s %s", row->name, row->value,
+                         admin_config_one(process->program), process->name, cause->effect);
         return;
     }
 }

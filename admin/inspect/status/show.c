@@ -40,9 +40,7 @@ static int served_code(const struct admin_status *status)
         return health_code(status) == ADMIN_UNAVAILABLE;
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
-        size_t node;
-        if (admin_status_leader(status, group, &node) == NULL &&
-            !admin_redundancy_group_starts(status, group))
+        if (!admin_status_is_led(status, group) && !admin_redundancy_group_starts(status, group))
             return 1;
     }
     return 0;
@@ -54,12 +52,10 @@ int admin_status_main(int argc, char **argv)
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--verbose", ADMIN_OPTION_FLAG, NULL, "every node, router, replica and problem", &verbose,
-         0, 0},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-        {"--check", ADMIN_OPTION_FLAG, NULL, "exit status 3 when the cluster is degraded", &check,
-         0, 0},
-        {"--watch", ADMIN_OPTION_FLAG, NULL, "again every second, until Ctrl-C", &watch, 0, 0},
+        ADMIN_FLAG_OPTION("--verbose", "every node, router, replica and problem", &verbose),
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
+        ADMIN_FLAG_OPTION("--check", "exit status 3 when the cluster is degraded", &check),
+        ADMIN_FLAG_OPTION("--watch", "again every second, until Ctrl-C", &watch),
     };
     static const struct admin_usage usage = {
         "torc-admin status [--nodes ADDRESSES | --dir DIR] [--verbose | --json] [--check] "
@@ -139,9 +135,7 @@ int admin_status_main(int argc, char **argv)
         "  torc-admin status --check > /dev/null || echo 'look at the cluster'\n"
         "  torc-admin status --dir ../cluster --watch\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     static struct admin_target target;

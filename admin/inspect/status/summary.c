@@ -4,6 +4,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/clients.h"
+#include "admin/client/map.h"
 #include "admin/client/redundancy.h"
 #include "admin/configure/config/survey.h"
 #include "admin/inspect/status/balancer.h"
@@ -16,12 +17,11 @@
 #include "admin/inspect/status/verdict.h"
 #include "ring/cluster/map.h"
 
-enum { TEXT_SIZE = 512, VERSIONS_MAX = 4 };
+enum { VERSIONS_MAX = 4 };
 
 struct summary {
     struct admin_verdict verdict;
     struct admin_config_notes settings;
-    char redundancy[ADMIN_REDUNDANCY_TEXT_SIZE]; /* "": no shard lacks a replica. */
 };
 
 struct layout { /* The most rows that each part gets. */
@@ -33,83 +33,73 @@ static const struct layout layouts[] = {{12, 8, 3}, {12, 4, 2}, {6, 3, 1}, {4, 2
 /* ---- Totals ---- */
 
 /* Appends "version 0.24.0", or "version 0.24.0 on 2, 0.23.2 on 1". */
-static void versions_add(const struct admin_status *status, char text[TEXT_SIZE])
+static void versions_add(const struct admin_status *status, struct admin_text *text)
 {
-    char versions[VERSIONS_MAX][ADMIN_VERSION_SIZE], own[ADMIN_VERSION_SIZE];
+    struct admin_text versions[VERSIONS_MAX];
     size_t nodes[VERSIONS_MAX] = {0}, count = 0;
     for (size_t i = 0; i < status->count; i++) {
         size_t at = 0;
         if (status->nodes[i].reply == NULL || status->nodes[i].reply->node == 0)
             continue;
-        admin_status_version(status->nodes[i].reply, own);
-        while (at < count && strcmp(versions[at], own) != 0)
+        const struct admin_text own = admin_status_version(status->nodes[i].reply);
+        while (at < count && strcmp(versions[at].text, own.text) != 0)
             at++;
         if (at == VERSIONS_MAX)
             continue;
         if (at == count)
-            memcpy(versions[count++], own, sizeof(own));
+            versions[count++] = own;
         nodes[at]++;
     }
     for (size_t i = 0; i < count; i++) {
-        admin_text_add(text, TEXT_SIZE, "%s %s", i > 0 ? "," : "; version", versions[i]);
+        admin_text_add(text, "%s %s", i > 0 ? "," : "; version", versions[i].text);
         if (count > 1)
-            admin_text_add(text, TEXT_SIZE, " on %zu", nodes[i]);
+            admin_text_add(text, " on %zu", nodes[i]);
     }
 }
 
 static void nodes_print(const struct admin_status *status, struct admin_screen *screen)
 {
-    const Torc__Wire__Map *map = status->map;
-    char text[TEXT_SIZE] = "";
+    const struct cluster_map *map = status->map;
+    struct admin_text text = {""};
     size_t up = 0;
-    for (size_t n = 0; n < map->n_nodes; n++) {
-        bool is_up = false;
-        for (size_t i = 0; i < status->count; i++) {
-            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-            is_up |= reply != NULL && reply->node == map->nodes[n]->id && reply->initialised &&
-                     reply->trouble[0] == '\0';
-        }
-        up += is_up;
-    }
-    versions_add(status, text);
-    admin_screen_row(screen, "nodes:    %zu of %zu up%s; feature level %u", up, map->n_nodes, text,
-                     map->feature_level);
+    for (size_t n = 0; n < map->node_count; n++)
+        up += admin_status_up(status, map->nodes[n].id) != NULL;
+    versions_add(status, &text);
+    admin_screen_row(screen, "nodes:    %zu of %u up%s; feature level %u", up, map->node_count,
+                     text.text, map->feature_level);
 }
 
 static void routers_print(const struct admin_routers *routers, struct admin_screen *screen)
 {
-    char clients[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE];
     size_t ready = 0;
     for (size_t i = 0; i < routers->count; i++)
         ready += admin_router_is_ready(&routers->list[i]);
     if (routers->count == 0)
         admin_screen_row(screen, "routers:  %s", routers->is_complete ? "none" : "not known");
     else
-        admin_screen_row(screen, "routers:  %zu of %zu serving; %s client%s, %s commands/s%s",
-                         ready, routers->count, admin_count(routers->clients, clients),
-                         routers->clients == 1 ? "" : "s",
-                         admin_count(routers->commands_per_s, rate),
+        admin_screen_row(screen, "routers:  %zu of %zu serving; %s, %s commands/s%s", ready,
+                         routers->count, admin_counted(routers->clients, "client").text,
+                         admin_count(routers->commands_per_s).text,
                          routers->is_complete ? "" : "; there may be more");
 }
 
 static void clients_print(const struct admin_status *status, const struct admin_routers *routers,
                           struct admin_screen *screen)
 {
-    char text[ADMIN_CLIENTS_TEXT_SIZE];
-    if (admin_clients_text(status, routers, ADMIN_CLIENTS_OF_ROUTERS, text) != NULL)
-        admin_screen_text(screen, "clients:  %s", text);
-    if (admin_clients_text(status, routers, ADMIN_CLIENTS_OF_LIBTORC, text) != NULL)
-        admin_screen_text(screen, "libtorc:  %s", text);
+    admin_screen_item(
+        screen, "clients:  ", admin_clients_text(status, routers, ADMIN_CLIENTS_OF_ROUTERS).text);
+    admin_screen_item(
+        screen, "libtorc:  ", admin_clients_text(status, routers, ADMIN_CLIENTS_OF_LIBTORC).text);
 }
 
 /* Shard 0 has no keys, and is not counted. */
 static void shards_print(const struct admin_status *status, struct admin_screen *screen)
 {
-    char text[TEXT_SIZE] = "", numbers[2][ADMIN_NUMBER_SIZE];
-    size_t count = 0, serving = 0, starting = 0, counted = 0, measured = 0, at;
+    struct admin_text text = {""};
+    size_t count = 0, serving = 0, starting = 0, counted = 0, measured = 0;
     uint64_t keys = 0, bytes = 0;
-    for (size_t g = 0; g < status->map->n_groups; g++) {
-        const uint32_t id = status->map->groups[g]->id;
+    for (size_t g = 0; g < status->map->group_count; g++) {
+        const uint32_t id = status->map->groups[g].id;
         if (id == CLUSTER_PLACEMENT_GROUP)
             continue;
         if (admin_redundancy_group_starts(status, id)) {
@@ -118,43 +108,40 @@ static void shards_print(const struct admin_status *status, struct admin_screen 
         }
         const Torc__Wire__ReplicaStatus *size = admin_status_size(status, id);
         count++;
-        serving += admin_status_leader(status, id, &at) != NULL;
+        serving += admin_status_is_led(status, id);
         counted += size != NULL;
         measured += size != NULL && size->knows_bytes;
         keys += size == NULL ? 0 : size->keys;
         bytes += size != NULL && size->knows_bytes ? size->bytes : 0;
     }
     if (starting > 0)
-        admin_text_add(text, TEXT_SIZE, ", %zu more starting", starting);
+        admin_text_add(&text, ", %zu more starting", starting);
     if (counted > 0)
-        admin_text_add(text, TEXT_SIZE, "; %s%s key%s", counted < count ? "at least " : "",
-                       admin_count(keys, numbers[0]), keys == 1 ? "" : "s");
+        admin_text_add(&text, "; %s%s", counted < count ? "at least " : "",
+                       admin_counted(keys, "key").text);
     if (measured > 0)
-        admin_text_add(text, TEXT_SIZE, ", %s%s", measured < count ? "at least " : "",
-                       admin_bytes(bytes, numbers[0]));
-    admin_screen_row(screen, "shards:   %s of %s serving%s", admin_count(serving, numbers[0]),
-                     admin_count(count, numbers[1]), text);
+        admin_text_add(&text, ", %s%s", measured < count ? "at least " : "",
+                       admin_bytes(bytes).text);
+    admin_screen_row(screen, "shards:   %s of %s serving%s", admin_count(serving).text,
+                     admin_count(count).text, text.text);
 }
 
 /* ---- Work and settings ---- */
 
 static void work_print(const struct admin_status *status, struct admin_screen *screen)
 {
-    char text[ADMIN_BALANCER_TEXT_SIZE];
     struct admin_rebuilds rebuilds = {0};
-    uint32_t moves = admin_ring_moves_left(status->map->ring);
+    uint32_t moves = admin_map_moves_left(status->map);
     admin_status_order_show(status, screen);
     admin_status_progress_show(status, screen);
     if (moves > 0)
         admin_screen_text(screen,
                           "running:  %s %s to move; `torc-admin move list` shows the progress",
-                          admin_count(moves, text), moves == 1 ? "vnode is" : "vnodes are");
+                          admin_count(moves).text, moves == 1 ? "vnode is" : "vnodes are");
     for (size_t i = 0; i < status->count; i++)
         admin_rebuilds_add(&rebuilds, status->nodes[i].reply);
-    if (rebuilds.count > 0)
-        admin_screen_text(screen, "running:  %s", admin_rebuilds_text(&rebuilds, text));
-    if (admin_balancer_text(status, text) != NULL)
-        admin_screen_text(screen, "%s", text);
+    admin_screen_item(screen, "running:  ", admin_rebuilds_text(&rebuilds).text);
+    admin_screen_item(screen, "", admin_balancer_text(status).text);
 }
 
 static void settings_print(const struct admin_config_notes *notes, size_t count_max,
@@ -173,9 +160,8 @@ static void top_print(const struct summary *summary, const struct layout *layout
                       struct admin_screen *screen)
 {
     const struct admin_status *status = summary->verdict.status;
-    char id[ADMIN_CLUSTER_TEXT_SIZE];
-    const char *cluster = admin_cluster_text(status, id);
-    admin_screen_row(screen, "cluster %s", cluster == NULL ? "?" : cluster);
+    const struct admin_text cluster = admin_cluster_text(status);
+    admin_screen_row(screen, "cluster %s", cluster.text[0] == '\0' ? "?" : cluster.text);
     admin_screen_gap(screen);
     admin_nodes_table_print(&summary->verdict.machines, layout->nodes, screen);
     admin_routers_table_print(&summary->verdict.machines.routers, layout->routers, screen);
@@ -186,8 +172,7 @@ static void top_print(const struct summary *summary, const struct layout *layout
     routers_print(&summary->verdict.machines.routers, screen);
     clients_print(status, &summary->verdict.machines.routers, screen);
     shards_print(status, screen);
-    if (summary->redundancy[0] != '\0')
-        admin_screen_text(screen, "replicas: %s", summary->redundancy);
+    admin_screen_item(screen, "replicas: ", admin_redundancy_text(status).text);
     if (status->map->preferred_zone[0] != '\0')
         admin_screen_row(screen, "leaders:  prefer zone %s", status->map->preferred_zone);
     admin_history_show(status, admin_unix_ms(), screen);
@@ -210,7 +195,7 @@ void admin_summary_print(const struct admin_status *status, struct admin_screen 
     const struct layout *layout = layouts;
     admin_verdict_init(&summary.verdict, status);
     admin_config_notes_find(status, &summary.settings);
-    admin_redundancy_text(status, summary.redundancy);
+
     while (layout + 1 < layouts + sizeof(layouts) / sizeof(layouts[0]) &&
            !fits(&summary, layout, screen.columns))
         layout++;

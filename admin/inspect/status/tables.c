@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/cli/text.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
 #include "ring/cluster/map.h"
 
-enum { ADDRESS_WIDTH_MIN = 24, ZONE_WIDTH_MAX = 20, MACHINE_WIDTH_MIN = 12, CELL_SIZE = 48 };
+enum { ADDRESS_WIDTH_MIN = 24, ZONE_WIDTH_MAX = 20, MACHINE_WIDTH_MIN = 12 };
 
 static int wider(int width, const char *text)
 {
@@ -27,7 +27,7 @@ struct figures { /* They describe one node, or all nodes of a machine or zone. *
 
 static const char *zone_of(const struct admin_status *status, const struct admin_status_node *node)
 {
-    const Torc__Wire__Node *known = admin_lookup_node(status->map, admin_status_node_id(node));
+    const struct cluster_map_node *known = admin_map_node(status->map, admin_status_node_id(node));
     return known == NULL ? "" : known->zone;
 }
 
@@ -36,10 +36,10 @@ static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *
     figures->nodes++;
     if (reply == NULL)
         return;
-    figures->up += admin_machines_node_is_up(reply);
+    figures->up += admin_node_is_up(reply);
     figures->replicas += reply->n_replicas;
     for (size_t i = 0; i < reply->n_replicas; i++)
-        figures->leaders += admin_status_leads(reply->replicas[i]);
+        figures->leaders += admin_replica_leads(reply->replicas[i]);
     /* A node that takes part in nothing may not report its disk. */
     if (reply->disk_needed_bytes > 0 && reply->disk_free_bytes < figures->free_bytes_min)
         figures->free_bytes_min = reply->disk_free_bytes;
@@ -47,14 +47,15 @@ static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *
         figures->memory_max = admin_status_counter(reply, "memory_resident");
 }
 
-static const char *free_text(const struct figures *figures, char text[ADMIN_NUMBER_SIZE])
+static struct admin_text free_text(const struct figures *figures)
 {
-    return figures->free_bytes_min == UINT64_MAX ? "-" : admin_bytes(figures->free_bytes_min, text);
+    return figures->free_bytes_min == UINT64_MAX ? admin_text("-")
+                                                 : admin_bytes(figures->free_bytes_min);
 }
 
-static const char *memory_text(const struct figures *figures, char text[ADMIN_NUMBER_SIZE])
+static struct admin_text memory_text(const struct figures *figures)
 {
-    return figures->memory_max == 0 ? "-" : admin_bytes(figures->memory_max, text);
+    return figures->memory_max == 0 ? admin_text("-") : admin_bytes(figures->memory_max);
 }
 
 /* Returns why the node has no figures to show, or NULL. */
@@ -67,15 +68,14 @@ static const char *absence_of(const struct admin_status_node *node)
                                              : NULL;
 }
 
-static const char *state_text(const struct admin_status *status,
-                              const struct admin_status_node *node, char text[CELL_SIZE])
+static struct admin_text state_text(const struct admin_status *status,
+                                    const struct admin_status_node *node)
 {
-    char uptime[ADMIN_NUMBER_SIZE];
-    const Torc__Wire__Node *known = admin_lookup_node(status->map, admin_status_node_id(node));
+    const struct cluster_map_node *known = admin_map_node(status->map, admin_status_node_id(node));
     if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
-        return known->state == CLUSTER_NODE_DRAINING ? "draining" : "leaving";
-    (void)snprintf(text, CELL_SIZE, "up %s", admin_duration(node->reply->uptime_ms, uptime));
-    return text;
+        return known->state == CLUSTER_NODE_DRAINING ? admin_text("draining")
+                                                     : admin_text("leaving");
+    return admin_text("up %s", admin_duration(node->reply->uptime_ms).text);
 }
 
 #define PLACE        "%-*.*s%-*.*s"
@@ -140,7 +140,7 @@ static struct widths widths_of(const struct row *rows, size_t count, int columns
 static void node_print(const struct admin_status *status, const struct row *row,
                        struct widths widths, struct admin_screen *screen)
 {
-    char id[12] = "-", state[CELL_SIZE], numbers[4][ADMIN_NUMBER_SIZE];
+    struct admin_text id = {"-"};
     const struct admin_status_node *node = row->node;
     const char *colon = strrchr(node->address, ':');
     const char *address = widths.address != 0 ? node->address : colon != NULL ? colon + 1 : "-";
@@ -148,16 +148,16 @@ static void node_print(const struct admin_status *status, const struct row *row,
     struct figures figures = {.free_bytes_min = UINT64_MAX};
     figures_add(&figures, node->reply);
     if (admin_status_node_id(node) != 0)
-        (void)snprintf(id, sizeof(id), "%u", admin_status_node_id(node));
+        id = admin_text("%u", admin_status_node_id(node));
     if (absence_of(node) != NULL)
-        admin_screen_row(screen, NODE_HEAD "%s", PLACE_CELLS(widths, row->zone, row->machine), id,
-                         width, address, absence_of(node));
+        admin_screen_row(screen, NODE_HEAD "%s", PLACE_CELLS(widths, row->zone, row->machine),
+                         id.text, width, address, absence_of(node));
     else
         admin_screen_row(screen, NODE_HEAD NODE_FIGURES,
-                         PLACE_CELLS(widths, row->zone, row->machine), id, width, address,
-                         state_text(status, node, state), admin_count(figures.replicas, numbers[0]),
-                         admin_count(figures.leaders, numbers[1]), free_text(&figures, numbers[2]),
-                         memory_text(&figures, numbers[3]));
+                         PLACE_CELLS(widths, row->zone, row->machine), id.text, width, address,
+                         state_text(status, node).text, admin_count(figures.replicas).text,
+                         admin_count(figures.leaders).text, free_text(&figures).text,
+                         memory_text(&figures).text);
 }
 
 static void each_node_print(const struct admin_status *status, const struct row *rows, size_t count,
@@ -192,16 +192,15 @@ static void each_machine_print(const struct row *rows, size_t count, struct admi
     admin_screen_row(screen, PLACE SUM_FIGURES, PLACE_CELLS(widths, "zone", "machine"), "nodes up",
                      "replicas", "leaders", "least disk free", "most memory");
     for (size_t at = 0, size; at < count; at += size) {
-        char up[CELL_SIZE], numbers[4][ADMIN_NUMBER_SIZE];
         struct figures figures = {.free_bytes_min = UINT64_MAX};
         size = run_of(rows + at, count - at);
         for (size_t i = at; i < at + size; i++)
             figures_add(&figures, rows[i].node->reply);
-        (void)snprintf(up, sizeof(up), "%zu of %zu", figures.up, figures.nodes);
-        admin_screen_row(
-            screen, PLACE SUM_FIGURES, PLACE_CELLS(widths, rows[at].zone, rows[at].machine), up,
-            admin_count(figures.replicas, numbers[0]), admin_count(figures.leaders, numbers[1]),
-            free_text(&figures, numbers[2]), memory_text(&figures, numbers[3]));
+        admin_screen_row(screen, PLACE SUM_FIGURES,
+                         PLACE_CELLS(widths, rows[at].zone, rows[at].machine),
+                         admin_text("%zu of %zu", figures.up, figures.nodes).text,
+                         admin_count(figures.replicas).text, admin_count(figures.leaders).text,
+                         free_text(&figures).text, memory_text(&figures).text);
     }
 }
 
@@ -209,12 +208,11 @@ static void each_machine_print(const struct row *rows, size_t count, struct admi
 
 static void zone_print(const struct figures *zone, const char *name, struct admin_screen *screen)
 {
-    char machines[CELL_SIZE], up[CELL_SIZE], numbers[4][ADMIN_NUMBER_SIZE];
-    (void)snprintf(machines, sizeof(machines), "%zu of %zu", zone->machines_up, zone->machines);
-    (void)snprintf(up, sizeof(up), "%zu of %zu", zone->up, zone->nodes);
-    admin_screen_row(screen, ZONE_ROW, name, machines, up, admin_count(zone->replicas, numbers[0]),
-                     admin_count(zone->leaders, numbers[1]), free_text(zone, numbers[2]),
-                     memory_text(zone, numbers[3]));
+    struct admin_text machines = admin_text("%zu of %zu", zone->machines_up, zone->machines);
+    admin_screen_row(screen, ZONE_ROW, name, machines.text,
+                     admin_text("%zu of %zu", zone->up, zone->nodes).text,
+                     admin_count(zone->replicas).text, admin_count(zone->leaders).text,
+                     free_text(zone).text, memory_text(zone).text);
 }
 
 /* A machine is up if all its nodes are. */
@@ -288,18 +286,18 @@ void admin_nodes_table_print(const struct admin_machines *machines, size_t rows_
 static void router_print(const struct admin_router *router, int address_width, int zone_width,
                          struct admin_screen *screen)
 {
-    char clients[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE], date[ADMIN_NUMBER_SIZE];
     const Torc__Wire__RouterReport *report = router->report;
     bool has_figures = router->state == WIRE_ROUTER_SERVING;
-    if (admin_date(admin_router_expiry_ms(router), NULL, date) == NULL)
-        (void)snprintf(date, sizeof(date), "-");
-    date[strcspn(date, "T")] = '\0';
+    struct admin_text date = admin_date(admin_router_expiry_ms(router), "");
+    if (date.text[0] == '\0')
+        date = admin_text("-");
+    date.text[strcspn(date.text, "T")] = '\0';
     admin_screen_row(screen, ROUTER_ROW, address_width, router->address, zone_width, zone_width,
                      router->zone[0] == '\0' ? "-" : router->zone,
                      has_figures && report->serves_nothing ? "cut off"
                                                            : wire_router_state_name(router->state),
-                     report->version, has_figures ? admin_count(report->clients, clients) : "-",
-                     has_figures ? admin_count(report->commands_per_s, rate) : "-", date);
+                     report->version, has_figures ? admin_count(report->clients).text : "-",
+                     has_figures ? admin_count(report->commands_per_s).text : "-", date.text);
 }
 
 /* A client needs only a few addresses, and learns the others from them. */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
-#include "admin/client/lookup.h"
+#include "admin/cli/text.h"
+#include "admin/client/map.h"
 
 enum { NAMED_MAX = 4 };
 
@@ -89,15 +89,14 @@ bool admin_title_exists(enum admin_code code)
 static size_t names_add(const char *noun, const char *const names[NAMED_MAX], size_t count,
                         char text[ADMIN_TITLE_SIZE])
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (count > NAMED_MAX) {
-        admin_text_add(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(count, number), noun);
+        admin_append(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(count).text, noun);
         return count;
     }
-    admin_text_add(text, ADMIN_TITLE_SIZE, "%s%s", noun, count == 1 ? "" : "s");
+    admin_append(text, ADMIN_TITLE_SIZE, "%s%s", noun, count == 1 ? "" : "s");
     for (size_t i = 0; i < count; i++) {
         const char *gap = i + 1 == count ? " and" : ",";
-        admin_text_add(text, ADMIN_TITLE_SIZE, "%s %.64s", i == 0 ? "" : gap, names[i]);
+        admin_append(text, ADMIN_TITLE_SIZE, "%s %.64s", i == 0 ? "" : gap, names[i]);
     }
     return count;
 }
@@ -105,10 +104,10 @@ static size_t names_add(const char *noun, const char *const names[NAMED_MAX], si
 static size_t numbers_add(const char *noun, const uint32_t *numbers, size_t count,
                           char text[ADMIN_TITLE_SIZE])
 {
-    char digits[NAMED_MAX][ADMIN_NUMBER_SIZE];
+    char digits[NAMED_MAX][sizeof("4294967295")];
     const char *names[NAMED_MAX] = {0};
     for (size_t i = 0; i < count && i < NAMED_MAX; i++) {
-        (void)snprintf(digits[i], sizeof(digits[i]), "%u", numbers[i]);
+        ADMIN_STORE(digits[i], "%u", numbers[i]);
         names[i] = digits[i];
     }
     return names_add(noun, names, count, text);
@@ -118,24 +117,23 @@ static size_t numbers_add(const char *noun, const uint32_t *numbers, size_t coun
 static size_t unnamed_add(const char *noun, const struct admin_problem_kind *whole,
                           char text[ADMIN_TITLE_SIZE])
 {
-    char number[ADMIN_NUMBER_SIZE];
     if (whole->count > 1)
-        admin_text_add(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(whole->count, number), noun);
+        admin_append(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(whole->count).text, noun);
     else
-        admin_text_add(text, ADMIN_TITLE_SIZE, "a %s%s%.64s", noun,
-                       whole->first.machine[0] == '\0' ? "" : " on ", whole->first.machine);
+        admin_append(text, ADMIN_TITLE_SIZE, "a %s%s%.64s", noun,
+                     whole->first.machine[0] == '\0' ? "" : " on ", whole->first.machine);
     return whole->count;
 }
 
 /* Returns the zone that has exactly these nodes, or NULL. */
-static const char *zone_of(const struct admin_problem_kind *whole, const Torc__Wire__Map *map)
+static const char *zone_of(const struct admin_problem_kind *whole, const struct cluster_map *map)
 {
-    const Torc__Wire__Node *first = admin_lookup_node(map, whole->nodes[0]);
+    const struct cluster_map_node *first = admin_map_node(map, whole->nodes[0]);
     if (first == NULL || first->zone[0] == '\0')
         return NULL;
-    for (size_t i = 0; i < map->n_nodes; i++) {
-        if (admin_problem_kind_has_node(whole, map->nodes[i]->id) !=
-            (strcmp(map->nodes[i]->zone, first->zone) == 0))
+    for (size_t i = 0; i < map->node_count; i++) {
+        if (admin_problem_kind_has_node(whole, map->nodes[i].id) !=
+            (strcmp(map->nodes[i].zone, first->zone) == 0))
             return NULL;
     }
     return first->zone;
@@ -184,8 +182,8 @@ static size_t nodes_add(const struct admin_problem_kind *whole, enum subject sub
                               !(whole->first.code == ADMIN_NODE_SILENT && hosts.any_answers);
     const size_t count = are_machines ? hosts.count : whole->node_count;
     if (zone != NULL && count > 2) {
-        admin_text_add(text, ADMIN_TITLE_SIZE, "all %zu %s of zone %s", count,
-                       are_machines ? "machines" : "nodes", zone);
+        admin_append(text, ADMIN_TITLE_SIZE, "all %zu %s of zone %s", count,
+                     are_machines ? "machines" : "nodes", zone);
         return count;
     }
     if (are_machines)
@@ -193,11 +191,11 @@ static size_t nodes_add(const struct admin_problem_kind *whole, enum subject sub
     else
         numbers_add("node", whole->nodes, count, text);
     if (hosts.count == 1 && !are_machines && machines->count > 1)
-        admin_text_add(text, ADMIN_TITLE_SIZE, " on %.64s", hosts.first->name);
+        admin_append(text, ADMIN_TITLE_SIZE, " on %.64s", hosts.first->name);
     if (zone == NULL && hosts.count == 1 && hosts.first->zone[0] != '\0')
         zone = hosts.first->zone;
     if (zone != NULL)
-        admin_text_add(text, ADMIN_TITLE_SIZE, " in zone %s", zone);
+        admin_append(text, ADMIN_TITLE_SIZE, " in zone %s", zone);
     return count;
 }
 
@@ -207,12 +205,12 @@ static void words_add(const char *words, bool is_plural, char text[ADMIN_TITLE_S
 {
     const char *open = strchr(words, '{');
     if (open == NULL) {
-        admin_text_add(text, ADMIN_TITLE_SIZE, "%s", words);
+        admin_append(text, ADMIN_TITLE_SIZE, "%s", words);
         return;
     }
     const char *form = (is_plural ? strchr(open, '|') : open) + 1;
-    admin_text_add(text, ADMIN_TITLE_SIZE, "%.*s%.*s%s", (int)(open - words), words,
-                   (int)strcspn(form, "|}"), form, strchr(open, '}') + 1);
+    admin_append(text, ADMIN_TITLE_SIZE, "%.*s%.*s%s", (int)(open - words), words,
+                 (int)strcspn(form, "|}"), form, strchr(open, '}') + 1);
 }
 
 void admin_title_add(const struct admin_problem_kind *whole, const struct admin_machines *machines,
@@ -221,8 +219,8 @@ void admin_title_add(const struct admin_problem_kind *whole, const struct admin_
     const struct title *title = &titles[whole->first.code];
     size_t count = 1;
     if (title->words == NULL) {
-        admin_text_add(text, ADMIN_TITLE_SIZE, "the cluster has the problem %s",
-                       admin_code_row(whole->first.code)->code);
+        admin_append(text, ADMIN_TITLE_SIZE, "the cluster has the problem %s",
+                     admin_code_row(whole->first.code)->code);
         return;
     }
     if (title->subject == NODES || title->subject == MACHINES)
@@ -231,6 +229,6 @@ void admin_title_add(const struct admin_problem_kind *whole, const struct admin_
         count = unnamed_add("router", whole, text);
     else if (title->subject == SHARDS)
         count = numbers_add("shard", whole->groups, whole->group_count, text);
-    admin_text_add(text, ADMIN_TITLE_SIZE, "%s", title->subject == NONE ? "" : " ");
+    admin_append(text, ADMIN_TITLE_SIZE, "%s", title->subject == NONE ? "" : " ");
     words_add(title->words, count > 1, text);
 }

@@ -13,20 +13,18 @@
 #include "ring/cluster/map.h"
 
 enum {
-    LINE_SIZE = ADMIN_PROBLEM_SIZE + 1024,
     LINES_MAX = ADMIN_KINDS_MAX + ADMIN_CODE_COUNT + 32,
     NUMBERS_SHOWN_MAX = 6,
     /* So many later causes, notes and warnings keep a row each, before an earlier one gets all its rows. */
     SHORT_LINES_MAX = 4,
 };
 
-const char *admin_cluster_text(const struct admin_status *status,
-                               char text[ADMIN_CLUSTER_TEXT_SIZE])
+struct admin_text admin_cluster_text(const struct admin_status *status)
 {
     static const struct wire_id none;
     return memcmp(&status->cluster, &none, sizeof(none)) == 0
-               ? NULL
-               : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, text);
+               ? admin_text("")
+               : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE);
 }
 
 void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status *status)
@@ -104,7 +102,7 @@ void admin_verdict_print_all(const struct admin_verdict *verdict, FILE *out)
 /* ---- Folding ---- */
 
 struct line {
-    char text[LINE_SIZE];
+    struct admin_text words;
     char code[48];                       /* " [node_silent]", or "". */
     enum { REMARK, TITLE, DETAIL } part; /* A title has at least one detail after it. */
 };
@@ -119,54 +117,53 @@ static struct line *line_add(struct lines *lines)
     static struct line discarded;
     struct line *line = lines->count < LINES_MAX ? &lines->list[lines->count] : &discarded;
     lines->count++;
-    line->text[0] = line->code[0] = '\0';
+    line->words.text[0] = line->code[0] = '\0';
     line->part = REMARK;
     return line;
 }
 
 /* Appends "3, 6, 9", or "3, 6, 9, ..." if there are more than those that it shows. */
-static void numbers_add(char text[LINE_SIZE], const uint32_t *numbers, size_t count)
+static void numbers_add(struct admin_text *text, const uint32_t *numbers, size_t count)
 {
     for (size_t i = 0; i < count && i < NUMBERS_SHOWN_MAX; i++)
-        admin_text_add(text, LINE_SIZE, "%s%u", i == 0 ? "" : ", ", numbers[i]);
-    admin_text_add(text, LINE_SIZE, "%s", count > NUMBERS_SHOWN_MAX ? ", ..." : "");
+        admin_text_add(text, "%s%u", i == 0 ? "" : ", ", numbers[i]);
+    admin_text_add(text, "%s", count > NUMBERS_SHOWN_MAX ? ", ..." : "");
 }
 
 /* Appends whom the problems of a kind are about, such as "85 nodes (3, 6, ...)". */
-static void subjects_add(const struct admin_problem_kind *kind, char text[LINE_SIZE])
+static void subjects_add(const struct admin_problem_kind *kind, struct admin_text *text)
 {
-    char count[ADMIN_NUMBER_SIZE];
-    admin_count(kind->count, count);
+    const struct admin_text count = admin_count(kind->count);
     if (kind->node_count > 1) {
         if (kind->count > kind->node_count)
-            admin_text_add(text, LINE_SIZE, "%s times, for ", count);
-        admin_text_add(text, LINE_SIZE, "%zu nodes (", kind->node_count);
+            admin_text_add(text, "%s times, for ", count.text);
+        admin_text_add(text, "%zu nodes (", kind->node_count);
         numbers_add(text, kind->nodes, kind->node_count);
-        admin_text_add(text, LINE_SIZE, ")");
+        admin_text_add(text, ")");
     } else if (kind->group_count > 1) {
-        admin_text_add(text, LINE_SIZE, "%s %sshards (", count,
+        admin_text_add(text, "%s %sshards (", count.text,
                        kind->first.code == ADMIN_COPY_DIFFERS ? "vnodes of these " : "");
         numbers_add(text, kind->groups, kind->group_count);
-        admin_text_add(text, LINE_SIZE, ")");
+        admin_text_add(text, ")");
     } else {
         bool is_of_routers = kind->first.code == ADMIN_ROUTER_CUT_OFF ||
                              kind->first.code == ADMIN_ROUTER_REFUSED ||
                              kind->first.code == ADMIN_ROUTER_UNREACHABLE ||
                              kind->first.code == ADMIN_CERTIFICATE_EXPIRING;
-        admin_text_add(text, LINE_SIZE, "%s %s", count, is_of_routers ? "routers" : "times");
+        admin_text_add(text, "%s %s", count.text, is_of_routers ? "routers" : "times");
     }
 }
 
 /* An effect has no advice, but keeps what the text says about settings. */
-static void effect_add(const struct admin_problem *problem, char text[LINE_SIZE])
+static void effect_add(const struct admin_problem *problem, struct admin_text *text)
 {
     size_t size = problem->advice_at;
     while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
         size--;
     if (size == 0)
-        admin_text_add(text, LINE_SIZE, "%s", problem->text);
+        admin_text_add(text, "%s", problem->text);
     else
-        admin_text_add(text, LINE_SIZE, "%.*s%s", (int)size, problem->text,
+        admin_text_add(text, "%.*s%s", (int)size, problem->text,
                        problem->settings_at == 0 ? "" : problem->text + problem->settings_at);
 }
 
@@ -176,20 +173,20 @@ static void kind_add(const struct admin_verdict *verdict, const struct admin_pro
     const struct admin_code_row *row = admin_code_row(kind->first.code);
     struct line *line = line_add(lines);
     line->part = DETAIL;
-    (void)snprintf(line->code, sizeof(line->code), " [%s]", row->code);
-    admin_text_add(line->text, LINE_SIZE, "%s", is_effect ? "as a result: " : "");
+    ADMIN_STORE(line->code, " [%s]", row->code);
+    admin_text_add(&line->words, "%s", is_effect ? "as a result: " : "");
     if (kind->count > 1) {
-        subjects_add(kind, line->text);
-        admin_text_add(line->text, LINE_SIZE, ", such as: ");
+        subjects_add(kind, &line->words);
+        admin_text_add(&line->words, ", such as: ");
     }
     if (is_effect) {
-        effect_add(&kind->first, line->text);
+        effect_add(&kind->first, &line->words);
         return;
     }
-    admin_text_add(line->text, LINE_SIZE, "%s", kind->first.text);
+    admin_text_add(&line->words, "%s", kind->first.text);
     /* Before `init` no shard has a leader, and the advice of the codes is for a cluster that exists. */
     if (verdict->status->map != NULL && !admin_problem_has_advice(&kind->first))
-        admin_text_add(line->text, LINE_SIZE, ". %.*s", (int)strlen(row->advice) - 1, row->advice);
+        admin_text_add(&line->words, ". %.*s", (int)strlen(row->advice) - 1, row->advice);
 }
 
 static void cause_add(const struct admin_verdict *verdict, const struct admin_cause *cause,
@@ -198,7 +195,7 @@ static void cause_add(const struct admin_verdict *verdict, const struct admin_ca
     const struct admin_health *health = &verdict->health;
     struct line *line = line_add(lines);
     line->part = TITLE;
-    admin_text_add(line->text, LINE_SIZE, "%s.", cause->title);
+    admin_text_add(&line->words, "%s.", cause->title);
     for (int of_effects = 0; of_effects <= 1; of_effects++) {
         for (size_t i = 0; i < health->kind_count; i++) {
             if (verdict->causes.of_kind[i] == cause->code &&
@@ -220,9 +217,9 @@ static void notes_add(const struct admin_health *health, struct lines *lines)
         if (earlier > 0)
             continue;
         struct line *line = line_add(lines);
-        admin_text_add(line->text, LINE_SIZE, "note: %s", health->notes[i]);
+        admin_text_add(&line->words, "note: %s", health->notes[i]);
         if (later > 0)
-            admin_text_add(line->text, LINE_SIZE, " (and %zu more like it)", later);
+            admin_text_add(&line->words, " (and %zu more like it)", later);
     }
 }
 
@@ -234,7 +231,7 @@ static void lines_find(const struct admin_verdict *verdict, struct lines *lines)
         cause_add(verdict, &verdict->causes.list[i], lines);
     notes_add(health, lines);
     for (size_t i = 0; i < json_array_size(verdict->warnings); i++)
-        admin_text_add(line_add(lines)->text, LINE_SIZE, "warning: %s",
+        admin_text_add(&line_add(lines)->words, "warning: %s",
                        json_string_value(json_array_get(verdict->warnings, i)));
 }
 
@@ -242,7 +239,7 @@ static void lines_find(const struct admin_verdict *verdict, struct lines *lines)
 
 static void line_print(const struct line *line, struct admin_screen *screen)
 {
-    admin_screen_text(screen, "%s%s%s", line->part == DETAIL ? "    " : "  ", line->text,
+    admin_screen_text(screen, "%s%s%s", line->part == DETAIL ? "    " : "  ", line->words.text,
                       line->code);
 }
 
@@ -273,7 +270,7 @@ static void item_print(const struct line *head, const struct line *end, size_t r
     const size_t rows_max = screen->rows + rows;
     const struct line *first = head->part == TITLE ? head + 1 : head;
     if (rows_of(screen, head) + (first == head ? 0 : rows_of(screen, first)) > rows) {
-        short_print(head->text, first->code, screen);
+        short_print(head->words.text, first->code, screen);
         return;
     }
     for (const struct line *line = head; line < end; line++) {
@@ -286,7 +283,7 @@ void admin_verdict_print(const struct admin_verdict *verdict, size_t rows_max,
                          struct admin_screen *screen)
 {
 #define HINT "`torc-admin status --verbose` shows more"
-    static const struct line longest_hint = {.text = "and 100 more; " HINT};
+    static const struct line longest_hint = {.words = {"and 100 more; " HINT}};
     static struct lines lines;
     size_t wanted = 0;
     lines_find(verdict, &lines);

@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/inspect/status/causes.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/status/screen.h"
@@ -20,10 +21,8 @@ struct admin_verdict { /* It is large: keep it in static memory. */
     json_t *places;   /* From admin_places_judge. */
 };
 
-enum { ADMIN_CLUSTER_TEXT_SIZE = 2 * WIRE_ID_SIZE + 1 };
-/* Returns the cluster's id for the first line, or NULL if it is unknown. */
-const char *admin_cluster_text(const struct admin_status *status,
-                               char text[ADMIN_CLUSTER_TEXT_SIZE]);
+/* Returns the cluster's id for the first line, or the empty text if it is unknown. */
+struct admin_text admin_cluster_text(const struct admin_status *status);
 
 /* Borrows `status`. May ask a node for the users (admin/inspect/status/logins.h). */
 void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status *status);

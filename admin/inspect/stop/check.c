@@ -1,11 +1,9 @@
 #include "admin/inspect/stop/check.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "lib/base/deadline.h"
 #include "lib/base/prng.h"
 
 enum {
@@ -92,8 +90,7 @@ static bool reserve(struct check *check)
     uint32_t unreserved = find_unreserved(check);
     if (verdict->answer == ADMIN_STOP_YES && unreserved != 0) {
         *verdict = (struct admin_stop_verdict){ADMIN_STOP_NOT_NOW, "not_reserved", .text = ""};
-        admin_text_add(verdict->text, sizeof(verdict->text),
-                       "node %u has not taken the reservation", unreserved);
+        ADMIN_APPEND(verdict->text, "node %u has not taken the reservation", unreserved);
     }
     if (verdict->answer != ADMIN_STOP_YES)
         notify_all(check, true /* withdraws */);

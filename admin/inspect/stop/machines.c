@@ -22,14 +22,12 @@ static void resolve(const char *host, char ips[ADMIN_STOP_IPS_SIZE])
         admin_wait_next(&wait);
     net_lookup_free(lookup);
     for (size_t i = 0; i < count; i++)
-        admin_text_add(ips, ADMIN_STOP_IPS_SIZE, " %s ", found[i]);
+        admin_append(ips, ADMIN_STOP_IPS_SIZE, " %s ", found[i]);
 }
 
 static bool has_ip(const char *ips, const char *text)
 {
-    char wanted[CLUSTER_HOST_SIZE + 2];
-    (void)snprintf(wanted, sizeof(wanted), " %s ", text);
-    return strstr(ips, wanted) != NULL;
+    return strstr(ips, admin_text(" %s ", text).text) != NULL;
 }
 
 static bool is_on(const struct cluster_map_node *node, const char *name)
@@ -86,7 +84,8 @@ static bool find_unmapped(const struct admin_stop_machines *machines,
                           const struct admin_routers *routers, const char *name,
                           char ret_ips[ADMIN_STOP_IPS_SIZE], bool ret_named[CLUSTER_MAP_NODES_MAX])
 {
-    char host[CLUSTER_HOST_SIZE], peers[ADMIN_STOP_IPS_SIZE] = "";
+    char host[CLUSTER_HOST_SIZE];
+    struct admin_text peers = {""};
     bool is_found = false;
     resolve(name, ret_ips);
     for (size_t i = 0; i < routers->count; i++) {
@@ -96,12 +95,12 @@ static bool find_unmapped(const struct admin_stop_machines *machines,
             strcasecmp(router->report->host, name) != 0)
             continue;
         is_found = true;
-        if (router->peer[0] != '\0' && !has_ip(peers, router->peer))
-            admin_text_add(peers, sizeof(peers), " %s ", router->peer);
+        if (router->peer[0] != '\0' && !has_ip(peers.text, router->peer))
+            admin_text_add(&peers, " %s ", router->peer);
     }
     for (size_t at = 0; at < machines->node_count; at++) {
         ret_named[at] = shares_ip(ret_ips, machines->nodes[at].ips) ||
-                        shares_ip(peers, machines->nodes[at].ips);
+                        shares_ip(peers.text, machines->nodes[at].ips);
         is_found |= ret_named[at];
     }
     return is_found;
@@ -134,7 +133,7 @@ static int add_name(struct admin_stop_machines *machines, const struct cluster_m
         return 0;
     if (machines->place_count == ADMIN_STOP_NAMES_MAX)
         return admin_refuse("name at most %d hosts and zones", ADMIN_STOP_NAMES_MAX);
-    (void)snprintf(machines->places[machines->place_count].name, CLUSTER_HOST_SIZE, "%s", name);
+    admin_store(machines->places[machines->place_count].name, CLUSTER_HOST_SIZE, "%s", name);
     memcpy(machines->places[machines->place_count++].ips, ips, sizeof(ips));
     return 0;
 }
@@ -143,19 +142,19 @@ int admin_stop_machines_find(struct admin_stop_machines *machines, const struct 
                              const struct admin_routers *routers, char *const *names,
                              size_t name_count, struct admin_stop_subject *subject)
 {
-    char text[CLUSTER_HOST_SIZE];
+    struct admin_text text;
     machines->node_count = map->node_count;
     for (uint32_t at = 0; at < map->node_count; at++) {
         machines->nodes[at].node = map->nodes[at];
         if (cluster_node_has_address(&map->nodes[at]) &&
             !admin_address_is_lost(map->nodes[at].address))
-            resolve(net_address_host(map->nodes[at].address, text), machines->nodes[at].ips);
+            resolve(net_address_host(map->nodes[at].address, text.text), machines->nodes[at].ips);
     }
     for (size_t i = 0; i < name_count; i++) {
         for (const char *rest = names[i];; rest++) {
             size_t size = strcspn(rest, ",");
-            (void)snprintf(text, sizeof(text), "%.*s", (int)size, rest);
-            if (add_name(machines, map, routers, text) != 0)
+            text = admin_text("%.*s", (int)size, rest);
+            if (add_name(machines, map, routers, text.text) != 0)
                 return 2;
             rest += size;
             if (rest[0] == '\0')

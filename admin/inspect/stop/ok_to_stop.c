@@ -30,9 +30,9 @@ static void print_json(const struct command *command)
     json_t *nodes = json_array();
     for (size_t i = 0; i < command->subject.node_count; i++)
         json_array_append_new(nodes, json_integer(command->subject.nodes[i]));
-    admin_json_print(json_pack("{s:b, s:s, s:s, s:o, s:I}", "ok", verdict->answer == ADMIN_STOP_YES,
-                               "reason", verdict->reason, "text", verdict->text, "nodes", nodes,
-                               "groups", (json_int_t)verdict->group_count));
+    admin_json_print(ADMIN_JSON("ok", json_boolean(verdict->answer == ADMIN_STOP_YES), "reason",
+                                verdict->reason, "text", verdict->text, "nodes", nodes, "groups",
+                                verdict->group_count));
 }
 
 static void print_text(const struct command *command)
@@ -165,21 +165,20 @@ int admin_ok_to_stop_main(int argc, char **argv)
     command.settle_ms = ADMIN_STOP_SETTLE_MS;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
-        {"--wait", ADMIN_OPTION_FLAG, NULL, "wait until they may stop", &command.waits, 0, 0},
+        ADMIN_FLAG_OPTION("--wait", "wait until they may stop", &command.waits),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "with --wait; 0: no limit (10m)", &command.timeout_ms, 0, BASE_DAY_MS},
-        {"--reserve", ADMIN_OPTION_FLAG, NULL, "keep others from stopping a second machine",
-         &command.reserves, 0, 0},
+        ADMIN_FLAG_OPTION("--reserve", "keep others from stopping a second machine",
+                          &command.reserves),
         {"--settle", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "other nodes and routers count only after they have run for so long (10s)",
          &command.settle_ms, 0, BASE_DAY_MS},
-        {"--ignore-routers", ADMIN_OPTION_FLAG, NULL, "let the last router stop too",
-         &command.ignores_routers, 0, 0},
+        ADMIN_FLAG_OPTION("--ignore-routers", "let the last router stop too",
+                          &command.ignores_routers),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &command.json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &command.json),
     };
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &command.name_count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &command.name_count);
     if (code >= 0)
         return code;
     command.names = argv + 1;

@@ -1,8 +1,6 @@
 #include "admin/inspect/stop/verdict.h"
 
-#include <stdio.h>
-
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/lag.h"
 
 enum {
@@ -49,8 +47,7 @@ bool admin_stop_has_node(const struct admin_stop_subject *subject, uint32_t node
 
 static const Torc__Wire__ReplicaStatus *leader_of(const struct admin_view *view, uint32_t group)
 {
-    size_t node;
-    return admin_status_leader(&view->status, group, &node);
+    return admin_status_leader(&view->status, group).replica;
 }
 
 void admin_stop_mark(const struct admin_view *view, struct admin_stop_marks *ret_marks)
@@ -287,19 +284,19 @@ static bool refuse(struct admin_stop_verdict *verdict, enum admin_stop_answer an
 static void describe_minority(const struct group *group, enum stage stage, char *text)
 {
     struct tally tally = tally_of(group, stage);
-    admin_text_add(text, ADMIN_STOP_TEXT_SIZE,
-                   "shard %u would have %u of %u voters%s, and needs %u", group->id, tally.left,
-                   tally.voters, stage == NOW ? "" : " while it replaces a replica", tally.needed);
+    admin_append(text, ADMIN_STOP_TEXT_SIZE, "shard %u would have %u of %u voters%s, and needs %u",
+                 group->id, tally.left, tally.voters,
+                 stage == NOW ? "" : " while it replaces a replica", tally.needed);
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
         if (!votes_at(group, member, stage) || member->stops || member->flaw == NULL)
             continue;
         const struct cluster_map_node *node =
             cluster_map_find_node(&group->view->map, member->node);
-        admin_text_add(text, ADMIN_STOP_TEXT_SIZE, "; node %u", member->node);
+        admin_append(text, ADMIN_STOP_TEXT_SIZE, "; node %u", member->node);
         if (node != NULL && node->host[0] != '\0')
-            admin_text_add(text, ADMIN_STOP_TEXT_SIZE, " on %s", node->host);
-        admin_text_add(text, ADMIN_STOP_TEXT_SIZE, " %s", member->flaw);
+            admin_append(text, ADMIN_STOP_TEXT_SIZE, " on %s", node->host);
+        admin_append(text, ADMIN_STOP_TEXT_SIZE, " %s", member->flaw);
     }
 }
 
@@ -313,21 +310,21 @@ static bool judge_group(struct group *group, const struct admin_stop_marks *mark
     struct tally at_best = tally_of(group, NOW); /* No member has a flaw yet. */
     if (at_best.left < at_best.needed && !is_changing(group)) {
         if (refuse(verdict, ADMIN_STOP_NEVER, "too_few_replicas"))
-            admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                           "shard %u would lose %u of its %u replica%s, and with that its "
-                           "majority. %s",
-                           group->id, at_best.voters - at_best.left, at_best.voters,
-                           at_best.voters == 1 ? "" : "s",
-                           at_best.voters >= 3
-                               ? "Stop fewer nodes at a time"
-                               : "To stop without an outage, a shard needs three replicas on "
-                                 "different machines");
+            admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                         "shard %u would lose %u of its %u replica%s, and with that its "
+                         "majority. %s",
+                         group->id, at_best.voters - at_best.left, at_best.voters,
+                         at_best.voters == 1 ? "" : "s",
+                         at_best.voters >= 3
+                             ? "Stop fewer nodes at a time"
+                             : "To stop without an outage, a shard needs three replicas on "
+                               "different machines");
         return false;
     }
     if (group->leader == NULL || !find_mark(marks, group->id, &mark)) {
         if (refuse(verdict, ADMIN_STOP_NOT_NOW, "no_leader"))
-            admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                           "shard %u has no leader, or had none a moment ago", group->id);
+            admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                         "shard %u has no leader, or had none a moment ago", group->id);
         return false;
     }
     for (size_t i = 0; i < group->count; i++)
@@ -374,15 +371,15 @@ static void judge_routers(const struct admin_routers *routers,
     if (stopping == NULL ||
         !refuse(verdict, is_only ? ADMIN_STOP_NEVER : ADMIN_STOP_NOT_NOW, "last_router"))
         return;
-    admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                   "without the router at %s, Redis clients would have none", stopping->address);
+    admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
+                 "without the router at %s, Redis clients would have none", stopping->address);
     if (other != NULL)
-        admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE, "; the router at %s %s", other->address,
-                       router_flaw(other, subject->settle_ms));
+        admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE, "; the router at %s %s", other->address,
+                     router_flaw(other, subject->settle_ms));
     else
-        admin_text_add(verdict->text, ADMIN_STOP_TEXT_SIZE, "%s",
-                       is_only ? ". Start a router on another machine first"
-                               : " that the nodes know yet");
+        admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE, "%s",
+                     is_only ? ". Start a router on another machine first"
+                             : " that the nodes know yet");
 }
 
 void admin_stop_judge(const struct admin_view *view, const struct admin_routers *routers,

@@ -1,11 +1,8 @@
 #include "admin/inspect/txn/ask.h"
 
-#include "admin/client/read.h"
-
 const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status *status,
                           uint64_t locks_of, struct admin_txn_answer *answer)
 {
-    uint32_t node;
     Torc__Wire__TxnsRequest txns = TORC__WIRE__TXNS_REQUEST__INIT;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     Torc__Wire__StatusReply *reply = NULL;
@@ -13,7 +10,7 @@ const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status
     txns.locks_of = locks_of;
     request.txns = &txns;
     request.id = answer->shard;
-    const char *address = admin_read_leader(status, status->map, answer->shard, &node);
+    const char *address = admin_status_leader(status, answer->shard).address;
     if (address == NULL)
         return "it has no leader";
     bool answered = admin_caller_ask_status(caller, address, 0 /* node */, &request,

@@ -33,19 +33,18 @@ static int gather(const struct admin_target_options *where, uint64_t locks_of,
     if (code != 0)
         return code;
     struct admin_caller *caller = admin_caller_new(&target.cluster);
-    struct admin_txn_answer *answers = calloc(status.map->n_groups, sizeof(*answers));
+    struct admin_txn_answer *answers = calloc(status.map->group_count, sizeof(*answers));
     TORC_ASSERT(answers != NULL);
     json_t *missing = json_array();
     size_t count = 0;
     uint64_t splits = 0;
-    for (size_t i = 0; i < status.map->n_groups; i++) {
-        struct admin_txn_answer answer = {.shard = status.map->groups[i]->id};
+    for (size_t i = 0; i < status.map->group_count; i++) {
+        struct admin_txn_answer answer = {.shard = status.map->groups[i].id};
         if (answer.shard == 0)
             continue; /* The placement group has no keys. */
         const char *why = admin_txn_ask(caller, &status, locks_of, &answer);
         if (why != NULL)
-            json_array_append_new(
-                missing, json_pack("{s:I, s:s}", "shard", (json_int_t)answer.shard, "why", why));
+            ADMIN_JSON_APPEND(missing, "shard", answer.shard, "why", why);
         if (answer.txns == NULL)
             continue;
         answers[count++] = answer;
@@ -68,8 +67,7 @@ static int conclude(const struct findings *findings)
     for (size_t i = 0; i < count && i < MISSING_SHOWN_MAX; i++) {
         const json_t *shard = json_array_get(findings->missing, i);
         admin_print(stderr, "transactions of shard %lld may be missing: %s\n",
-                    json_integer_value(json_object_get(shard, "shard")),
-                    json_string_value(json_object_get(shard, "why")));
+                    admin_json_get_number(shard, "shard"), admin_json_get_text(shard, "why"));
     }
     if (count > MISSING_SHOWN_MAX)
         fprintf(stderr, "and those of %zu more shards\n", count - MISSING_SHOWN_MAX);
@@ -127,12 +125,10 @@ int admin_txn_list_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many (50)", &limit, 1, LIMIT_MAX},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     struct findings findings;
-    size_t none;
-    int code = admin_options_read(&list_usage, options, sizeof(options) / sizeof(options[0]), argc,
-                                  argv, &none);
+    int code = admin_options_read(&list_usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = gather(&where, 0 /* no locks */, &findings);
@@ -142,9 +138,9 @@ int admin_txn_list_main(int argc, char **argv)
     for (size_t i = count; i > limit; i--)
         json_array_remove(findings.txns, i - 1);
     if (json)
-        admin_json_print(json_pack("{s:I, s:I, s:O, s:O}", "count", (json_int_t)count, "splits",
-                                   findings.splits, "transactions", findings.txns, "missing",
-                                   findings.missing));
+        admin_json_print(ADMIN_JSON("count", count, "splits", findings.splits, "transactions",
+                                    json_incref(findings.txns), "missing",
+                                    json_incref(findings.missing)));
     else if (count == 0)
         printf("no transaction over several shards was found\n");
     else
@@ -177,7 +173,7 @@ static json_t *txn_find(const json_t *txns, const char *id)
 {
     for (size_t i = 0; i < json_array_size(txns); i++) {
         json_t *txn = json_array_get(txns, i);
-        if (strcasecmp(json_string_value(json_object_get(txn, "id")), id) == 0)
+        if (strcasecmp(admin_json_get_text(txn, "id"), id) == 0)
             return txn;
     }
     return NULL;
@@ -204,7 +200,8 @@ int admin_txn_show_main(int argc, char **argv)
         return admin_fail("transaction %s is not under way; ended ones are not kept", id);
     }
     if (line.json)
-        admin_json_print(json_pack("{s:O?, s:O}", "transaction", txn, "missing", findings.missing));
+        admin_json_print(ADMIN_JSON("transaction", admin_json_shared(txn), "missing",
+                                    json_incref(findings.missing)));
     else if (txn == NULL)
         printf("the shards that answer do not have transaction %s\n", id);
     else

@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
+#include "admin/client/map.h"
 #include "lib/base/assert.h"
 #include "lib/base/entropy.h"
 
@@ -42,7 +43,7 @@ struct comparison {
 static void fail(struct replica *replica, enum torc_status status, const char *refusal)
 {
     replica->status = status;
-    snprintf(replica->refusal, sizeof(replica->refusal), "%s", refusal);
+    ADMIN_STORE(replica->refusal, "%s", refusal);
 }
 
 /* Sets the replica's status, and returns the payload of the answer. */
@@ -115,12 +116,11 @@ static bool take_views(struct comparison *run)
 
 static void show_progress(struct comparison *run, uint32_t node)
 {
-    char took[ADMIN_NUMBER_SIZE];
     if (run->out == NULL || admin_now_ms() - run->line_ms < LINE_INTERVAL_MS)
         return;
     run->line_ms = admin_now_ms();
     admin_print(run->out, "node %u has been reading its rows for %s\n", node,
-                admin_duration(run->line_ms - run->began_ms, took));
+                admin_duration(run->line_ms - run->began_ms).text);
 }
 
 /* The replicas take turns, so that no view stays unused for long. */
@@ -153,19 +153,18 @@ static void read_views(struct comparison *run)
 
 /* ---- Judging ---- */
 
-static const char *keys_text(struct base_bytes sums, char text[ADMIN_NUMBER_SIZE])
+static struct admin_text keys_text(struct base_bytes sums)
 {
     uint64_t keys = 0;
     for (size_t at = SUM_SIZE; at < sums.size; at += SUM_SIZE)
         keys += base_get_le64(sums.data + at);
-    return admin_count(keys, text);
+    return admin_count(keys);
 }
 
 json_t *admin_rows_difference(uint32_t shard, struct admin_stored_rows one,
                               struct admin_stored_rows other)
 {
     TORC_ASSERT(one.sums.size == other.sums.size);
-    char keys[ADMIN_NUMBER_SIZE], other_keys[ADMIN_NUMBER_SIZE];
     size_t vnodes = 0, first = 0;
     if (base_bytes_equal(one.sums, other.sums))
         return NULL;
@@ -179,8 +178,8 @@ json_t *admin_rows_difference(uint32_t shard, struct admin_stored_rows one,
                             shard, one.node, other.node);
     return json_sprintf("shard %u: node %u has %s keys and node %u has %s; their rows differ in "
                         "%zu vnodes, from vnode %zu on",
-                        shard, one.node, keys_text(one.sums, keys), other.node,
-                        keys_text(other.sums, other_keys), vnodes, first);
+                        shard, one.node, keys_text(one.sums).text, other.node,
+                        keys_text(other.sums).text, vnodes, first);
 }
 
 static void compare(struct comparison *run, const struct replica *one, const struct replica *other)
@@ -245,7 +244,7 @@ static struct comparison comparison_of(const struct admin_status *status, uint32
                                        size_t replicas_max)
 {
     struct comparison run = {.shard = shard,
-                             .sums_size = (1 + status->map->ring->n_owners) * SUM_SIZE,
+                             .sums_size = (1 + admin_map_vnode_count(status->map)) * SUM_SIZE,
                              .replicas = calloc(replicas_max + 1, sizeof(struct replica))};
     TORC_ASSERT(run.replicas != NULL);
     base_entropy_fill(&run.id, sizeof(run.id));
@@ -268,14 +267,14 @@ static void comparison_fini(struct comparison *run)
     free(run->replicas);
 }
 
-void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Group *group,
+void admin_verify_rows(const struct admin_status *status, const struct cluster_map_group *group,
                        json_t *flaws, json_t *uncompared)
 {
-    struct comparison run = comparison_of(status, group->id, group->n_replicas);
+    struct comparison run = comparison_of(status, group->id, group->replica_count);
     run.flaws = flaws;
     run.uncompared = uncompared;
-    for (size_t i = 0; i < group->n_replicas; i++)
-        add_replica(&run, status, group->replicas[i]->node);
+    for (size_t i = 0; i < group->replica_count; i++)
+        add_replica(&run, status, group->replicas[i].node);
     read_rows(&run);
     judge(&run);
     comparison_fini(&run);
@@ -285,7 +284,7 @@ enum torc_status admin_rows_read(const struct admin_status *status, uint32_t sha
                                  FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE])
 {
     const struct admin_status_node *asked = admin_status_answering(status, node);
-    snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
+    admin_store(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
     if (asked == NULL)
         return TORC_TIMEOUT;
     struct comparison run = comparison_of(status, shard, 1);

@@ -8,8 +8,10 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/base/bytes.h"
+#include "ring/cluster/map.h"
 
 struct admin_stored_rows {
     uint32_t node;
@@ -22,7 +24,7 @@ json_t *admin_rows_difference(uint32_t shard, struct admin_stored_rows one,
 
 /* Appends texts to two JSON arrays: what is wrong to `flaws`, and which replicas could not be compared to
  * `uncompared`. The status must have a map, and `group` must be a shard in it. */
-void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Group *group,
+void admin_verify_rows(const struct admin_status *status, const struct cluster_map_group *group,
                        json_t *flaws, json_t *uncompared);
 
 enum { ADMIN_ROWS_REFUSAL_SIZE = 128 };

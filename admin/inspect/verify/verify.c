@@ -1,7 +1,6 @@
 #include "admin/inspect/verify/verify.h"
 
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/look.h"
+#include "admin/client/map.h"
 #include "admin/client/read.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/verify/rows.h"
@@ -48,10 +48,7 @@ __attribute__((format(printf, 2, 3))) static void flaw_add(struct verify *run, c
                                                            ...)
 {
     char text[512];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(text, format);
     if (json_array_size(run->flaws) < FLAWS_MAX)
         json_array_append_new(run->flaws, json_string(text));
 }
@@ -85,15 +82,14 @@ static const char *keys_ask(struct verify *run, uint32_t shard, uint64_t from, u
     do {
         struct wire_answer answer;
         uint64_t began_ms = admin_now_ms();
-        uint32_t node;
         size_t cursor = 0;
         /* A shard that was removed meanwhile has no leader any more. It had handed over all its keys. */
         if (run->status->map->version > run->map_version &&
-            admin_status_map_group(run->status, shard) == NULL) {
+            admin_map_group(run->status->map, shard) == NULL) {
             *ret_result = (struct wire_result){.kind = WIRE_RESULT_KEYS};
             return NULL;
         }
-        reading.address = admin_read_leader(run->status, run->status->map, shard, &node);
+        reading.address = admin_status_leader(run->status, shard).address;
         problem = reading.address == NULL ? "it has no leader"
                                           : admin_read_ask(run->caller, &reading, &answer);
         if (problem == NULL && wire_result_next(&answer, &cursor, ret_result) &&
@@ -110,7 +106,7 @@ static void key_take(struct verify *run, uint32_t shard, uint32_t vnode)
     if (run->seen[vnode] == 0)
         run->seen[vnode] = shard;
     run->suspicious[vnode] = run->suspicious[vnode] || run->seen[vnode] != shard ||
-                             run->status->map->ring->owners[vnode] != shard;
+                             run->status->map->owners[vnode] != shard;
     run->keys++;
 }
 
@@ -157,7 +153,7 @@ static void vnode_judge(struct verify *run, uint32_t vnode)
             second = first;
             first = run->shards[s];
         }
-        if (second == 0 && (first == 0 || first == run->status->map->ring->owners[vnode]))
+        if (second == 0 && (first == 0 || first == run->status->map->owners[vnode]))
             return;
         status_renew(run);
     }
@@ -201,9 +197,9 @@ static void all_replicas_compare(struct verify *run)
 
 static void all_rows_compare(struct verify *run)
 {
-    const Torc__Wire__Map *map = run->status->map;
-    for (size_t i = 1; i < map->n_groups; i++)
-        admin_verify_rows(run->status, map->groups[i], run->flaws, run->uncompared);
+    const struct cluster_map *map = run->status->map;
+    for (size_t i = 1; i < map->group_count; i++)
+        admin_verify_rows(run->status, &map->groups[i], run->flaws, run->uncompared);
 }
 
 /* ---- The command ---- */
@@ -217,20 +213,20 @@ static void *array_new(size_t count, size_t item_size)
 
 static void verify_begin(struct verify *run)
 {
-    const Torc__Wire__Map *map = run->status->map;
+    const struct cluster_map *map = run->status->map;
     run->caller = admin_caller_new(&run->target.cluster);
     run->map_version = map->version;
-    run->vnode_bits = map->ring->vnode_bits;
-    run->vnode_count = (uint32_t)map->ring->n_owners;
-    run->shard_count = map->n_groups - 1;
+    run->vnode_bits = map->vnode_bits;
+    run->vnode_count = admin_map_vnode_count(map);
+    run->shard_count = map->group_count - 1;
     run->shards = array_new(run->shard_count, sizeof(*run->shards));
     for (size_t i = 0; i < run->shard_count; i++)
-        run->shards[i] = map->groups[i + 1]->id;
+        run->shards[i] = map->groups[i + 1].id;
     run->seen = array_new(run->vnode_count, sizeof(*run->seen));
     run->suspicious = array_new(run->vnode_count, sizeof(*run->suspicious));
     run->flaws = json_array();
     run->uncompared = json_array();
-    run->moving = admin_ring_moves_left(map->ring) > 0;
+    run->moving = admin_map_moves_left(map) > 0;
 }
 
 static void verify_end(struct verify *run)
@@ -246,9 +242,9 @@ static void verify_end(struct verify *run)
 
 static void cluster_verify(struct verify *run)
 {
-    char loading[ADMIN_LOADING_TEXT_SIZE];
-    if (admin_loading_text(run->status->map, loading) != NULL)
-        flaw_add(run, "%s", loading);
+    struct admin_text loading = admin_loading_text(run->status->map);
+    if (loading.text[0] != '\0')
+        flaw_add(run, "%s", loading.text);
     all_replicas_compare(run);
     all_rows_compare(run);
     for (size_t i = 0; i < run->shard_count; i++) {
@@ -264,9 +260,8 @@ static void cluster_verify(struct verify *run)
 
 static void result_print(const struct verify *run)
 {
-    char keys[ADMIN_NUMBER_SIZE];
     size_t flaws = json_array_size(run->flaws);
-    printf("%s keys read in %zu shards\n", admin_count(run->keys, keys), run->shard_count);
+    printf("%s keys read in %zu shards\n", admin_count(run->keys).text, run->shard_count);
     if (run->moving)
         printf("vnodes are moving, so some keys may have been read twice or not at all\n");
     if (flaws == 0)
@@ -313,8 +308,8 @@ int admin_verify_main(int argc, char **argv)
     cluster_verify(&run);
     code = json_array_size(run.flaws) > 0;
     if (line.json)
-        admin_json_print(json_pack("{s:I, s:O, s:O}", "keys", (json_int_t)run.keys, "flaws",
-                                   run.flaws, "uncompared", run.uncompared));
+        admin_json_print(ADMIN_JSON("keys", run.keys, "flaws", json_incref(run.flaws), "uncompared",
+                                    json_incref(run.uncompared)));
     else
         result_print(&run);
     verify_end(&run);

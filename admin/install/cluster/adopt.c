@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/client/map.h"
 #include "lib/access/codec.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/report.h"
@@ -22,7 +23,7 @@ enum { EXIT_LOOK = 3 }; /* The operator has something to look at. */
 struct adoption {
     const char *dir;
     char cluster_path[PATH_MAX], record_path[PATH_MAX];
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct access_record record;
 };
 
@@ -46,18 +47,18 @@ static void user_print(const char *change, const struct access_user *user)
 
 static int files_make(const struct adoption *adoption, struct admin_cluster_files *files)
 {
-    const Torc__Wire__Map *map = adoption->map;
+    const struct cluster_map *map = adoption->map;
     struct net_cluster_file *file = &files->cluster;
     /* A new cluster key would be one that no node has. */
     if (admin_keys() != NULL && access(adoption->cluster_path, F_OK) != 0)
         return admin_refuse("this cluster has keys already, and %s has no cluster.yaml: name the "
                             "directory that has its files",
                             adoption->dir);
-    memcpy(file->cluster, map->cluster.data, NET_CLUSTER_ID_SIZE);
-    for (size_t i = 0; i < map->n_nodes && file->seed_count < NET_CLUSTER_SEEDS_MAX; i++) {
-        const char *address = map->nodes[i]->address;
+    memcpy(file->cluster, map->cluster.bytes, NET_CLUSTER_ID_SIZE);
+    for (size_t i = 0; i < map->node_count && file->seed_count < NET_CLUSTER_SEEDS_MAX; i++) {
+        const char *address = map->nodes[i].address;
         if (net_address_is_peer(address) && !cluster_address_is_placeholder(address))
-            snprintf(file->seeds[file->seed_count++], NET_CLUSTER_SEED_SIZE, "%s", address);
+            admin_store(file->seeds[file->seed_count++], NET_CLUSTER_SEED_SIZE, "%s", address);
     }
     return admin_cluster_files_make(adoption->dir, files);
 }
@@ -69,7 +70,7 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
     char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_key key = {.role = role};
     memcpy(key.key, half->bytes, NET_KEY_SIZE);
-    snprintf(key.name, sizeof(key.name), "%s", access_role_name(role));
+    ADMIN_STORE(key.name, "%s", access_role_name(role));
     /* The first run has added the key, so somebody has revoked it since. */
     if (access(adoption->record_path, F_OK) == 0 &&
         access_record_find_key(&adoption->record, key.key) == NULL)
@@ -141,7 +142,7 @@ static int kept_record_read(const struct adoption *adoption, struct access_recor
     struct net_cluster_file cluster;
     if (net_cluster_file_read(adoption->cluster_path, error, &cluster) != TORC_OK)
         return admin_refuse("%s", error);
-    if (memcmp(cluster.cluster, adoption->map->cluster.data, NET_CLUSTER_ID_SIZE) != 0)
+    if (memcmp(cluster.cluster, adoption->map->cluster.bytes, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster", adoption->dir);
     size_t size;
     if (!base_whole_file_read(adoption->record_path, bytes, sizeof(bytes), &size))
@@ -179,7 +180,7 @@ static size_t differences_print(const struct access_record *one, const struct ac
 }
 
 /* Prints the nodes at which anybody may still make changes, and returns their number. */
-static size_t open_nodes_print(const Torc__Wire__Map *map)
+static size_t open_nodes_print(const struct cluster_map *map)
 {
     static struct admin_access_survey survey;
     size_t count = 0;
@@ -228,8 +229,7 @@ int admin_cluster_adopt_main(int argc, char **argv)
     bool checks = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--check", ADMIN_OPTION_FLAG, NULL, "only list what has changed since the first run",
-         &checks, 0, 0},
+        ADMIN_FLAG_OPTION("--check", "only list what has changed since the first run", &checks),
     };
     static const struct admin_usage usage = {
         "torc-admin cluster adopt DIR [--check] [--nodes ADDRESSES]",
@@ -245,15 +245,13 @@ int admin_cluster_adopt_main(int argc, char **argv)
         "  torc-admin cluster adopt prod --check --cluster-file prod/cluster.yaml \\\n"
         "      --key-file prod/admin.key\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     static struct admin_target target;
     struct adoption adoption = {.dir = argv[1]};
-    snprintf(adoption.cluster_path, PATH_MAX, "%s/cluster.yaml", adoption.dir);
-    snprintf(adoption.record_path, PATH_MAX, "%s/adopted", adoption.dir);
+    admin_store(adoption.cluster_path, PATH_MAX, "%s/cluster.yaml", adoption.dir);
+    admin_store(adoption.record_path, PATH_MAX, "%s/adopted", adoption.dir);
     code = admin_target_find(&where, &target);
     if (code == 0)
         code = admin_target_map(&target, &adoption.map);
@@ -262,6 +260,6 @@ int admin_cluster_adopt_main(int argc, char **argv)
     access_record_init(&adoption.record, base_allocator_system());
     code = checks ? check(&adoption) : adopt(&adoption);
     access_record_fini(&adoption.record);
-    torc__wire__map__free_unpacked(adoption.map, NULL);
+    admin_map_free(adoption.map);
     return code;
 }

@@ -61,11 +61,11 @@ int admin_batch_add(struct admin_batch *batch, const struct admin_batch_file *fi
 /* A second name needs no room for the content, and the file is never missing. */
 static int old_keep(const char *path)
 {
-    char old[PATH_MAX];
+    struct admin_text old;
     for (unsigned number = 1; number <= OLD_FILES_MAX; number++) {
-        snprintf(old, sizeof(old), number == 1 ? "%s.old" : "%s.old.%u", path, number);
-        if (link(path, old) == 0) {
-            printf("kept the former %s as %s\n", path, old);
+        old = admin_text(number == 1 ? "%s.old" : "%s.old.%u", path, number);
+        if (link(path, old.text) == 0) {
+            printf("kept the former %s as %s\n", path, old.text);
             return 0;
         }
         if (errno != EEXIST)
@@ -73,7 +73,8 @@ static int old_keep(const char *path)
     }
     if (errno == ENOENT)
         return 0;
-    return admin_fail("cannot keep %s as %s: %s; no file was replaced", path, old, strerror(errno));
+    return admin_fail("cannot keep %s as %s: %s; no file was replaced", path, old.text,
+                      strerror(errno));
 }
 
 static int publish(const char *path)

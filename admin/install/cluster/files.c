@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,14 +27,13 @@ const struct net_file_owner *admin_cluster_files_owner(const char *dir,
  * somebody who must not read the file. */
 static int hand_over(const char *path)
 {
-    char copy[PATH_MAX], cluster_file[PATH_MAX];
     struct net_file_owner buffer;
-    snprintf(copy, sizeof(copy), "%s", path);
-    const char *dir = dirname(copy);
-    snprintf(cluster_file, sizeof(cluster_file), "%s/cluster.yaml", dir);
+    struct admin_text copy = admin_text("%s", path);
+    const char *dir = dirname(copy.text);
+    struct admin_text cluster_file = admin_text("%s/cluster.yaml", dir);
     const struct net_file_owner *owner = admin_cluster_files_owner(dir, &buffer);
     struct stat facts;
-    if (owner == NULL || lstat(cluster_file, &facts) != 0 || facts.st_uid != owner->user ||
+    if (owner == NULL || lstat(cluster_file.text, &facts) != 0 || facts.st_uid != owner->user ||
         lchown(path, owner->user, owner->group) == 0)
         return 0;
     return admin_fail("cannot give %s to the owner of %s: %s", path, dir, strerror(errno));
@@ -63,21 +61,19 @@ int admin_cluster_key_make(const char *path, struct net_key *ret_key)
 
 static int key_make(const char *dir, const char *name, struct net_key *ret_key)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    return admin_cluster_key_make(path, ret_key);
+    return admin_cluster_key_make(admin_text("%s/%s", dir, name).text, ret_key);
 }
 
 /* The key comes first: a cluster file never lists a key that was not stored. */
 static int cluster_file_make(const char *dir, struct net_cluster_file *file)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], id[33];
+    char error[NET_KEY_ERROR_SIZE];
     struct net_cluster_file found;
-    snprintf(path, sizeof(path), "%s/cluster.yaml", dir);
-    enum torc_status status = net_cluster_file_read(path, error, &found);
+    struct admin_text path = admin_text("%s/cluster.yaml", dir);
+    enum torc_status status = net_cluster_file_read(path.text, error, &found);
     if (status == TORC_OK && memcmp(found.cluster, file->cluster, sizeof(found.cluster)) != 0)
         return admin_refuse("%s belongs to another cluster, %s; name a new directory", dir,
-                            admin_id_text(found.cluster, sizeof(found.cluster), id));
+                            admin_id_text(found.cluster, sizeof(found.cluster)).text);
     if (status == TORC_OK) {
         *file = found;
         return 0;
@@ -86,7 +82,7 @@ static int cluster_file_make(const char *dir, struct net_cluster_file *file)
         return admin_refuse("%s", error);
     file->key_count = 1;
     int code = key_make(dir, "cluster.key", &file->keys[0]);
-    if (code == 0 && net_cluster_file_write(path, file, error) != TORC_OK)
+    if (code == 0 && net_cluster_file_write(path.text, file, error) != TORC_OK)
         code = admin_fail("%s", error);
     return code;
 }

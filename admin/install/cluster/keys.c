@@ -1,4 +1,3 @@
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -39,22 +38,22 @@ static bool has_seed(const struct net_cluster_file *file, const char *seed)
 static int check_earlier_run(const char *dir, const struct net_cluster_file *wanted)
 {
     static struct net_cluster_file found;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    snprintf(path, sizeof(path), "%s/cluster.yaml", dir);
-    if (net_cluster_file_read(path, error, &found) != TORC_OK ||
+    char error[NET_KEY_ERROR_SIZE];
+    struct admin_text path = admin_text("%s/cluster.yaml", dir);
+    if (net_cluster_file_read(path.text, error, &found) != TORC_OK ||
         memcmp(found.cluster, wanted->cluster, NET_CLUSTER_ID_SIZE) != 0)
         return 0; /* admin_cluster_files_make knows what to do. */
     for (size_t i = 0; i < wanted->seed_count; i++) {
         if (!has_seed(&found, wanted->seeds[i]))
             return admin_refuse("%s exists, and lacks the seed %s; this command changes no file, "
                                 "so add the seed with an editor",
-                                path, wanted->seeds[i]);
+                                path.text, wanted->seeds[i]);
     }
-    snprintf(path, sizeof(path), "%s/cluster.key", dir);
-    if (access(path, F_OK) != 0)
+    path = admin_text("%s/cluster.key", dir);
+    if (access(path.text, F_OK) != 0)
         return admin_refuse("%s is missing, and a new key would not match cluster.yaml; copy it "
                             "from a node, or name a new directory",
-                            path);
+                            path.text);
     return 0;
 }
 
@@ -62,10 +61,8 @@ int admin_cluster_keys_main(int argc, char **argv)
 {
     const char *cluster = NULL, *seeds = NULL;
     const struct admin_option options[] = {
-        {"--cluster", ADMIN_OPTION_TEXT, "HEX", "the cluster's id, 32 hexadecimal digits", &cluster,
-         0, 0},
-        {"--seeds", ADMIN_OPTION_TEXT, "ADDRESSES", "some of the nodes, with commas between",
-         &seeds, 0, 0},
+        ADMIN_TEXT_OPTION("--cluster", "HEX", "the cluster's id, 32 hexadecimal digits", &cluster),
+        ADMIN_TEXT_OPTION("--seeds", "ADDRESSES", "some of the nodes, with commas between", &seeds),
     };
     static const struct admin_usage usage = {
         "torc-admin cluster keys DIR --cluster HEX --seeds ADDRESSES",
@@ -75,9 +72,7 @@ int admin_cluster_keys_main(int argc, char **argv)
         "  torc-admin cluster keys prod --cluster 00112233445566778899aabbccddeeff \\\n"
         "      --seeds tcp://10.0.0.1:7401,tcp://10.0.0.2:7401,tcp://10.0.0.3:7401\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     struct admin_cluster_files files = {0};
@@ -104,10 +99,9 @@ int admin_cluster_keygen_main(int argc, char **argv)
         "Makes a key file with mode 0600, such as the next cluster key, and prints its public\n"
         "half. If FILE exists, it only prints that. It asks no node.\n",
         "  torc-admin cluster keygen prod/next.key\n", 1, 1};
-    size_t count;
     struct net_key key;
     char text[NET_KEY_TEXT_SIZE];
-    int code = admin_options_read(&usage, NULL, 0, argc, argv, &count);
+    int code = admin_options_read(&usage, NULL, 0, argc, argv, NULL);
     if (code >= 0)
         return code;
     bool existed = access(argv[1], F_OK) == 0;

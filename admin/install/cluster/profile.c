@@ -61,36 +61,36 @@ struct request {
 };
 /* clang-format off */
 #define CERTIFICATE_OPTIONS(request)                                                               \
-    {"--names", ADMIN_OPTION_TEXT, "NAMES",                                                        \
-     "further names or IP addresses by which clients reach routers, such as a load balancer's",    \
-     &(request).names, 0, 0},                                                                      \
-    {"--standby-of", ADMIN_OPTION_TEXT, "DIR",                                                     \
-     "take the CA, the names and the password from this profile, so that its clients can use "     \
-     "both clusters", &(request).source, 0, 0},                                                    \
+    ADMIN_TEXT_OPTION("--names", "NAMES",                                                          \
+        "further names or IP addresses by which clients reach routers, such as a load balancer's", \
+        &(request).names),                                                                         \
+    ADMIN_TEXT_OPTION("--standby-of", "DIR",                                                       \
+        "take the CA, the names and the password from this profile, so that its clients can use "  \
+        "both clusters",                                                                           \
+        &(request).source),                                                                        \
     {"--days", ADMIN_OPTION_DURATION_OR_DAYS, "DURATION",                                          \
      "how long the routers' certificate is valid (365d)",                                          \
      &(request).valid_ms, BASE_DAY_MS, AUTHORITY_DAYS * BASE_DAY_MS}
 #define SIZE_OPTION(size)                                                                          \
-    {"--size", ADMIN_OPTION_TEXT, "HOW",                                                           \
-     "what a first torc-setup starts. auto: as many nodes and routers as suit the machine, with "  \
-     "a port for each node; one: one of each (the last choice; at first one)", &(size), 0, 0}
+    ADMIN_TEXT_OPTION("--size", "HOW",                                                             \
+        "what a first torc-setup starts. auto: as many nodes and routers as suit the machine, with " \
+        "a port for each node; one: one of each (the last choice; at first one)",                  \
+        &(size))
 #define PROFILE_OPTION                                                                             \
-    {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
-     "the directory that `cluster new` made (TORC_PROFILE)", &admin_key_options.profile, 0, 0}
+    ADMIN_CLUSTER_OPTION("--profile", "DIR",                                                       \
+        "the directory that `cluster new` made (TORC_PROFILE)", &admin_key_options.profile)
 /* clang-format on */
 
-static const char *path_of(const struct profile *profile, const char *name, char path[PATH_MAX])
+static struct admin_text path_of(const struct profile *profile, const char *name)
 {
-    snprintf(path, PATH_MAX, "%s/%s", profile->dir, name);
-    return path;
+    return admin_text("%s/%s", profile->dir, name);
 }
 
 /* The source's CA comes into the profile only together with the certificate that it has issued. */
-static const char *ca_path_of(const struct profile *profile, const char *name, char path[PATH_MAX])
+static struct admin_text ca_path_of(const struct profile *profile, const char *name)
 {
-    snprintf(path, PATH_MAX, "%s/%s",
-             profile->source.dir != NULL ? profile->source.dir : profile->dir, name);
-    return path;
+    return admin_text("%s/%s", profile->source.dir != NULL ? profile->source.dir : profile->dir,
+                      name);
 }
 
 /* ---- Hosts and names ---- */
@@ -112,7 +112,7 @@ static int add_name(struct profile *profile, const char *name)
         return admin_refuse("the certificate takes at most %d further names; use a wildcard such "
                             "as *.example.org",
                             NAMES_MAX);
-    snprintf(profile->names[profile->name_count++], NET_ADDRESS_HOST_SIZE, "%s", name);
+    admin_store(profile->names[profile->name_count++], NET_ADDRESS_HOST_SIZE, "%s", name);
     return 0;
 }
 
@@ -156,13 +156,13 @@ static int add_requested(struct profile *profile, const struct request *request)
 static int read_names(struct profile *profile)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[sizeof(file.bytes) + 1];
+    char error[NET_KEY_ERROR_SIZE];
     enum torc_status status =
-        net_small_file_read_text(path_of(profile, "names", path), error, &file);
+        net_small_file_read_text(path_of(profile, "names").text, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
-    snprintf(text, sizeof(text), "%.*s", (int)file.size, (const char *)file.bytes);
-    return add_each(profile, text, 0 /* port */);
+    return add_each(profile, admin_text("%.*s", (int)file.size, (const char *)file.bytes).text,
+                    0 /* port */);
 }
 
 /* Returns localhost's names, the hosts of the seeds and the further names, followed by NULL. */
@@ -204,15 +204,15 @@ static int choose_size(struct profile *profile, const char *word)
 static int read_size(struct profile *profile)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], word[16];
-    enum torc_status status =
-        net_small_file_read_text(path_of(profile, "size", path), error, &file);
+    char error[NET_KEY_ERROR_SIZE];
+    struct admin_text path = path_of(profile, "size");
+    enum torc_status status = net_small_file_read_text(path.text, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
-    snprintf(word, sizeof(word), "%.*s", (int)file.size, (const char *)file.bytes);
-    word[strcspn(word, HOST_SEPARATORS)] = '\0';
-    if (!admin_invite_size_read(word, &profile->is_auto))
-        return admin_refuse("%s must have the word auto or one", path);
+    struct admin_text word = admin_text("%.*s", (int)file.size, (const char *)file.bytes);
+    word.text[strcspn(word.text, HOST_SEPARATORS)] = '\0';
+    if (!admin_invite_size_read(word.text, &profile->is_auto))
+        return admin_refuse("%s must have the word auto or one", path.text);
     return 0;
 }
 
@@ -241,9 +241,10 @@ static int put(struct profile *profile, enum admin_invite_file which,
 
 static int issue(struct profile *profile, uint64_t days, bool keeps_old)
 {
-    char ca_cert[PATH_MAX], ca_key[PATH_MAX], text[TLS_TEXT_SIZE];
-    const struct tls_issue_files authority = {ca_path_of(profile, "ca.crt", ca_cert),
-                                              ca_path_of(profile, "ca.key", ca_key)};
+    char text[TLS_TEXT_SIZE];
+    struct admin_text ca_cert = ca_path_of(profile, "ca.crt");
+    struct admin_text ca_key = ca_path_of(profile, "ca.key");
+    const struct tls_issue_files authority = {ca_cert.text, ca_key.text};
     struct tls_issue_texts texts = tls_issue_texts_empty();
     size_t count;
     if (tls_issue_server_texts(&authority, all_names(profile, &count),
@@ -261,12 +262,11 @@ static int issue(struct profile *profile, uint64_t days, bool keeps_old)
 static int put_cluster_file(struct profile *profile, const struct net_cluster_file *before)
 {
     static struct net_small_file found;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     struct base_builder text = base_builder_empty(base_allocator_system());
     net_cluster_file_format(before, &text);
     bool is_plain =
-        net_small_file_read_text(path_of(profile, "cluster.yaml", path), error, &found) ==
-            TORC_OK &&
+        net_small_file_read_text(path_of(profile, "cluster.yaml").text, error, &found) == TORC_OK &&
         base_bytes_equal(base_bytes_of(found.bytes, found.size), base_builder_bytes(&text));
     base_builder_clear(&text);
     net_cluster_file_format(&profile->cluster, &text);
@@ -277,10 +277,10 @@ static int put_cluster_file(struct profile *profile, const struct net_cluster_fi
 
 static int read_other_files(struct profile *profile)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
         if (!profile->changes[i].is_new &&
-            net_small_file_read_text(path_of(profile, admin_invite_names[i], path), error,
+            net_small_file_read_text(path_of(profile, admin_invite_names[i]).text, error,
                                      &profile->invite.files[i]) != TORC_OK)
             return admin_refuse("%s", error);
     }
@@ -293,10 +293,10 @@ static int read_other_files(struct profile *profile)
 static int add_source_names(struct profile *profile)
 {
     const struct admin_source_profile *source = &profile->source;
-    char names[sizeof(source->names.bytes) + 1], host[NET_ADDRESS_HOST_SIZE];
-    snprintf(names, sizeof(names), "%.*s", (int)source->names.size,
-             (const char *)source->names.bytes);
-    int code = add_each(profile, names, 0 /* port */);
+    char host[NET_ADDRESS_HOST_SIZE];
+    struct admin_text names =
+        admin_text("%.*s", (int)source->names.size, (const char *)source->names.bytes);
+    int code = add_each(profile, names.text, 0 /* port */);
     for (size_t i = 0; i < source->cluster.seed_count && code == 0; i++) {
         admin_host_of(source->cluster.seeds[i], host);
         code = admin_host_port(&profile->cluster, host) == 0 ? add_name(profile, host) : 0;
@@ -338,8 +338,8 @@ static void link_with_source(const struct profile *profile, const char *dir, con
 static const struct admin_invite *previous_invite(const struct profile *profile)
 {
     static struct admin_invite previous;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    FILE *in = fopen(path_of(profile, "invite", path), "re");
+    char error[NET_KEY_ERROR_SIZE];
+    FILE *in = fopen(path_of(profile, "invite").text, "re");
     if (in == NULL)
         return NULL;
     bool is_read = admin_invite_read(in, error, &previous);
@@ -353,9 +353,9 @@ static const struct admin_invite *previous_invite(const struct profile *profile)
 static int add_file(const struct profile *profile, struct admin_batch *batch, const char *name,
                     struct admin_batch_file file)
 {
-    char path[PATH_MAX];
     struct net_file_owner owner;
-    file.path = path_of(profile, name, path);
+    struct admin_text path = path_of(profile, name);
+    file.path = path.text;
     file.owner = admin_cluster_files_owner(profile->dir, &owner);
     file.mode = strcmp(name, "cluster.yaml") == 0 || strcmp(name, "tls.crt") == 0
                     ? ADMIN_BATCH_PUBLIC
@@ -406,7 +406,7 @@ static int publish(struct profile *profile, bool agreed)
 {
     static struct admin_invite parsed;
     struct admin_batch batch;
-    char error[NET_KEY_ERROR_SIZE], ca_cert[PATH_MAX];
+    char error[NET_KEY_ERROR_SIZE];
     if (read_other_files(profile) != 0)
         return 2;
     const struct admin_invite *previous = previous_invite(profile);
@@ -422,7 +422,7 @@ static int publish(struct profile *profile, bool agreed)
     admin_invite_write(&profile->invite, &text);
     int code = admin_invite_parse(base_builder_bytes(&text), error, &parsed)
                    ? admin_review_invite(&profile->invite, previous, profile->dir,
-                                         ca_path_of(profile, "ca.crt", ca_cert), hosts_of(profile),
+                                         ca_path_of(profile, "ca.crt").text, hosts_of(profile),
                                          agreed, &profile->expiry_s)
                    : admin_refuse("the files of %s make no invite: %s", profile->dir, error);
     base_builder_clear(&text);
@@ -438,12 +438,13 @@ static int publish(struct profile *profile, bool agreed)
 
 static int make_authority(const struct profile *profile)
 {
-    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE], id[33], subject[64];
-    const struct tls_issue_files files = {path_of(profile, "ca.crt", cert),
-                                          path_of(profile, "ca.key", key)};
-    snprintf(subject, sizeof(subject), "torc %s",
-             admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
-    if (tls_issue_authority(&files, subject, AUTHORITY_DAYS, text) != TORC_OK)
+    char text[TLS_TEXT_SIZE];
+    struct admin_text cert = path_of(profile, "ca.crt");
+    struct admin_text key = path_of(profile, "ca.key");
+    const struct tls_issue_files files = {cert.text, key.text};
+    struct admin_text subject =
+        admin_text("torc %s", admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
+    if (tls_issue_authority(&files, subject.text, AUTHORITY_DAYS, text) != TORC_OK)
         return admin_fail("%s", text);
     return 0;
 }
@@ -451,7 +452,7 @@ static int make_authority(const struct profile *profile)
 static int fill(struct profile *profile, uint64_t days)
 {
     static struct admin_cluster_files files;
-    char password[ADMIN_CLUSTER_PASSWORD_SIZE], path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char password[ADMIN_CLUSTER_PASSWORD_SIZE], error[NET_KEY_ERROR_SIZE];
     base_entropy_fill(profile->cluster.cluster, NET_CLUSTER_ID_SIZE);
     files.cluster = profile->cluster;
     admin_cluster_password_make(password);
@@ -459,7 +460,7 @@ static int fill(struct profile *profile, uint64_t days)
     profile->cluster = files.cluster;
     profile->has_new_names = true;
     if (code == 0 && profile->source.shared[ADMIN_SHARED_PASSWORD].size == 0 &&
-        net_small_file_make(path_of(profile, "password", path), base_bytes_text(password),
+        net_small_file_make(path_of(profile, "password").text, base_bytes_text(password),
                             ADMIN_BATCH_SECRET, error) != TORC_OK)
         code = admin_fail("%s", error);
     if (code == 0 && profile->source.dir != NULL)
@@ -472,12 +473,11 @@ static int fill(struct profile *profile, uint64_t days)
 /* Fills another directory and renames it, so that a profile is whole or missing. */
 static int make(struct profile *profile, const char *dir, uint64_t days)
 {
-    char path[PATH_MAX];
-    snprintf(profile->dir, sizeof(profile->dir), "%s.unfinished-XXXXXX", dir);
+    ADMIN_STORE(profile->dir, "%s.unfinished-XXXXXX", dir);
     if (mkdtemp(profile->dir) == NULL)
         return admin_refuse("cannot make the directory %s: %s", dir, strerror(errno));
     int code = fill(profile, days);
-    int parent = open(path_of(profile, "..", path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int parent = open(path_of(profile, "..").text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (code == 0 && rename(profile->dir, dir) != 0)
         code = admin_refuse("cannot make the profile %s: %s; name a directory that does not exist",
                             dir, strerror(errno));
@@ -510,10 +510,9 @@ static bool is_in_pods(const struct profile *profile)
 
 static void print_next_steps(const struct profile *profile, const char *dir)
 {
-    char id[33];
     printf("%s is the profile of the new cluster %s.\n"
            "It has the cluster's keys and password: keep it secret, and keep a copy.\n",
-           dir, admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+           dir, admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
     if (profile->cluster.seed_count < 3)
         printf("note: a cluster needs three hosts to keep serving when one of them fails\n");
     if (is_in_pods(profile)) {
@@ -532,9 +531,10 @@ int admin_cluster_new_main(int argc, char **argv)
     static struct profile profile;
     struct request request = {.port = NODE_PORT};
     const struct admin_option options[] = {
-        {"--hosts", ADMIN_OPTION_TEXT, "HOSTS",
-         "names or IP addresses of the machines that will run nodes, with commas between",
-         &request.hosts, 0, 0},
+        ADMIN_TEXT_OPTION(
+            "--hosts", "HOSTS",
+            "names or IP addresses of the machines that will run nodes, with commas between",
+            &request.hosts),
         {"--port", ADMIN_OPTION_NUMBER, "PORT", "the port of the first node on each host (7401)",
          &request.port, 1024, ADMIN_HOST_PORT_MAX},
         SIZE_OPTION(request.size),
@@ -549,9 +549,7 @@ int admin_cluster_new_main(int argc, char **argv)
         "  torc-admin cluster new prod --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --names db.example.org\n"
         "  torc-admin cluster new dr --hosts x,y,z --standby-of prod\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     char *dir = argv[1], path[PATH_MAX];
@@ -560,7 +558,7 @@ int admin_cluster_new_main(int argc, char **argv)
         dir[size - 1] = '\0';
     if (dir[0] == '\0' || strlen(dir) > DIR_SIZE - sizeof(".unfinished-XXXXXX"))
         return admin_refuse("DIR must be the name of a new directory, such as prod");
-    snprintf(path, sizeof(path), "%s/cluster.yaml", dir);
+    ADMIN_STORE(path, "%s/cluster.yaml", dir);
     if (access(path, F_OK) == 0)
         return admin_refuse(
             "%s has the files of a cluster already, and stays as it is. Continue with "
@@ -592,19 +590,19 @@ int admin_cluster_new_main(int argc, char **argv)
 /* Call close_profile afterwards, also after a failure. */
 static int open_profile(struct profile *profile, const char *dir, bool locks)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     memset(profile, 0, sizeof(*profile));
     profile->lock_fd = -1;
     if (dir == NULL || strlen(dir) >= DIR_SIZE)
         return admin_refuse("--profile (or TORC_PROFILE) must be the directory that `cluster new` "
                             "made");
-    snprintf(profile->dir, sizeof(profile->dir), "%s", dir);
+    ADMIN_STORE(profile->dir, "%s", dir);
     profile->lock_fd = locks ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     /* Some network file systems have no locks for directories. */
     if (profile->lock_fd >= 0 && flock(profile->lock_fd, LOCK_EX | LOCK_NB) != 0 &&
         errno == EWOULDBLOCK)
         return admin_fail("another command uses the profile %s; wait until it has finished", dir);
-    if (net_cluster_file_read(path_of(profile, "cluster.yaml", path), error, &profile->cluster) !=
+    if (net_cluster_file_read(path_of(profile, "cluster.yaml").text, error, &profile->cluster) !=
         TORC_OK)
         return admin_refuse("%s", error);
     return read_size(profile) != 0 ? 2 : read_names(profile);
@@ -629,13 +627,12 @@ int admin_cluster_invites_write(const char *dir)
 
 static int renew_invites(struct profile *profile)
 {
-    char date[ADMIN_NUMBER_SIZE];
     int code = publish(profile, false /* agreed */);
     if (code != 0)
         return code;
     printf("%s/tls.crt %s valid until %s.\n", profile->dir,
            profile->changes[ADMIN_INVITE_TLS_CERT].is_new ? "is new, and" : "is",
-           admin_date((uint64_t)profile->expiry_s * 1000, "an unknown date", date));
+           admin_date((uint64_t)profile->expiry_s * 1000, "an unknown date").text);
     if (is_in_pods(profile)) {
         printf(
             "Put tls.crt and tls.key into the routers' Secret, as docs/run/kubernetes.md shows.\n");
@@ -698,9 +695,10 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
 /* A key that does not match may be the operator's, whose certificate was still to come. */
 static bool has_matching_key(const struct profile *profile)
 {
-    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE];
-    const struct tls_context_config files = {.cert_file = path_of(profile, "tls.crt", cert),
-                                             .key_file = path_of(profile, "tls.key", key)};
+    char text[TLS_TEXT_SIZE];
+    struct admin_text cert = path_of(profile, "tls.crt");
+    struct admin_text key = path_of(profile, "tls.key");
+    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
     struct tls_context *context;
     if (tls_context_load(&files, text, &context) != TORC_OK)
         return false;
@@ -732,7 +730,6 @@ static void warn_of_unresolved(const char *hosts)
 
 static int take_source(struct profile *profile, const struct request *request, bool keeps_old)
 {
-    char path[PATH_MAX];
     if (admin_source_profile_read(request->source, &profile->source) != 0)
         return 2;
     if (memcmp(profile->source.cluster.cluster, profile->cluster.cluster, NET_CLUSTER_ID_SIZE) == 0)
@@ -741,7 +738,7 @@ static int take_source(struct profile *profile, const struct request *request, b
         return admin_refuse("--standby-of replaces the certificate in any case; leave --replace "
                             "out");
     /* The last step of that rotation would put its own CA back. */
-    if (access(path_of(profile, "rotation-clients", path), F_OK) == 0)
+    if (access(path_of(profile, "rotation-clients").text, F_OK) == 0)
         return admin_refuse("%s is in the middle of `torc-admin cluster rotate clients`; finish "
                             "that first",
                             profile->dir);
@@ -753,16 +750,17 @@ static int take_source(struct profile *profile, const struct request *request, b
 static int renew_certificate(struct profile *profile, struct request *request)
 {
     static struct net_cluster_file before;
-    char cert[PATH_MAX], ca_cert[PATH_MAX], host[NET_ADDRESS_HOST_SIZE];
+    char host[NET_ADDRESS_HOST_SIZE];
     size_t name_count = profile->name_count;
     before = profile->cluster;
     request->port = admin_host_of(before.seeds[0], host);
-    bool is_made_here =
-        tls_issue_has_made(path_of(profile, "tls.crt", cert), path_of(profile, "ca.crt", ca_cert));
+    struct admin_text cert = path_of(profile, "tls.crt");
+    bool is_made_here = tls_issue_has_made(cert.text, path_of(profile, "ca.crt").text);
     int code;
     if (request->source != NULL) {
         code = take_source(profile, request, !is_made_here || !has_matching_key(profile));
-    } else if (is_made_here || request->replaces || (access(cert, F_OK) != 0 && errno == ENOENT)) {
+    } else if (is_made_here || request->replaces ||
+               (access(cert.text, F_OK) != 0 && errno == ENOENT)) {
         code = add_requested(profile, request);
         if (code == 0)
             code = issue(profile, request->valid_ms / BASE_DAY_MS,
@@ -788,14 +786,16 @@ int admin_cluster_cert_main(int argc, char **argv)
     struct request request = {0};
     const struct admin_option options[] = {
         PROFILE_OPTION,
-        {"--hosts", ADMIN_OPTION_TEXT, "HOSTS",
-         "further machines that will run nodes; they also become seeds", &request.hosts, 0, 0},
+        ADMIN_TEXT_OPTION("--hosts", "HOSTS",
+                          "further machines that will run nodes; they also become seeds",
+                          &request.hosts),
         CERTIFICATE_OPTIONS(request),
-        {"--replace", ADMIN_OPTION_FLAG, NULL,
-         "replace your own certificate by one from the profile's CA; yours stays as tls.crt.old",
-         &request.replaces, 0, 0},
-        {"--force", ADMIN_OPTION_FLAG, NULL, "add hosts and names that your own certificate lacks",
-         &request.force, 0, 0},
+        ADMIN_FLAG_OPTION(
+            "--replace",
+            "replace your own certificate by one from the profile's CA; yours stays as tls.crt.old",
+            &request.replaces),
+        ADMIN_FLAG_OPTION("--force", "add hosts and names that your own certificate lacks",
+                          &request.force),
     };
     static const struct admin_usage usage = {
         "torc-admin cluster cert --profile DIR [OPTIONS]",
@@ -813,9 +813,7 @@ int admin_cluster_cert_main(int argc, char **argv)
         "  torc-admin cluster cert --profile prod --hosts d\n"
         "  torc-admin cluster cert --profile dr --standby-of prod\n",
         0, 0};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = open_profile(&profile, admin_keys_profile(), true /* locks */);
@@ -838,9 +836,7 @@ int admin_cluster_invite_main(int argc, char **argv)
         "It refuses files with which no router could serve. If the change can lock clients or\n"
         "nodes out, as another CA does, it needs a yes, and so does torc-setup.\n",
         "  torc-admin cluster invite --profile prod\n", 0, 0};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = open_profile(&profile, admin_keys_profile(), true /* locks */);

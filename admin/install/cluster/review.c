@@ -1,7 +1,5 @@
 #include "admin/install/cluster/review.h"
 
-#include <limits.h>
-
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/retired.h"
@@ -12,11 +10,10 @@
 struct tls_context *admin_review_load(const struct admin_invite *invite, const char *place,
                                       char text[TLS_TEXT_SIZE])
 {
-    char cert[PATH_MAX], key[PATH_MAX];
     struct tls_context *context;
-    snprintf(cert, sizeof(cert), "%s/tls.crt", place);
-    snprintf(key, sizeof(key), "%s/tls.key", place);
-    const struct tls_context_config names = {.cert_file = cert, .key_file = key};
+    struct admin_text cert = admin_text("%s/tls.crt", place);
+    struct admin_text key = admin_text("%s/tls.key", place);
+    const struct tls_context_config names = {.cert_file = cert.text, .key_file = key.text};
     const struct tls_context_texts texts = {admin_invite_content(invite, ADMIN_INVITE_TLS_CERT),
                                             admin_invite_content(invite, ADMIN_INVITE_TLS_KEY)};
     return tls_context_parse(&names, &texts, text, &context) == TORC_OK ? context : NULL;
@@ -36,7 +33,7 @@ size_t admin_review_lacking(const struct tls_context *context, const struct tls_
         const char *host = hosts.items[i];
         if (!tls_inspect_has_name(context, host) &&
             (old == NULL || tls_inspect_has_name(old, host)))
-            admin_text_add(ret_list, TLS_TEXT_SIZE, "%s%s", count++ == 0 ? "" : ", ", host);
+            admin_append(ret_list, TLS_TEXT_SIZE, "%s%s", count++ == 0 ? "" : ", ", host);
     }
     return count;
 }
@@ -47,15 +44,15 @@ void admin_review_lockouts(const struct tls_context *old, const struct tls_conte
 {
     char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE], lost[TLS_TEXT_SIZE];
     if (!is_ca_agreed && !tls_inspect_same_issuer(old, fresh))
-        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
-                       "The new certificate is from another CA (%s). Clients that trust only the "
-                       "former CA (%s) will be unable to connect.\n",
-                       tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
+        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
+                     "The new certificate is from another CA (%s). Clients that trust only the "
+                     "former CA (%s) will be unable to connect.\n",
+                     tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
     if (admin_review_lacking(fresh, old, hosts, lost) > 0)
-        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
-                       "The new certificate lacks names of the former one. Clients that dial %s "
-                       "will be unable to connect.\n",
-                       lost);
+        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
+                     "The new certificate lacks names of the former one. Clients that dial %s "
+                     "will be unable to connect.\n",
+                     lost);
 }
 
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm)
@@ -84,12 +81,12 @@ static int check_chain(const struct tls_context *context, const struct tls_conte
         return admin_refuse("clients would refuse the chain of %s/tls.crt and %s (%s)" UNCHANGED,
                             dir, path, text);
     if (trust == TLS_TRUST_UNKNOWN && !was_unknown)
-        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
-                       "The certificate's chain ends at %s, which is neither in %s nor among this "
-                       "machine's CAs. If that is an intermediate CA, clients will be unable to "
-                       "connect: append its certificate to tls.crt. If it is your root CA, append "
-                       "it to ca.crt.\n",
-                       tls_inspect_issuer(context, text), path);
+        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
+                     "The certificate's chain ends at %s, which is neither in %s nor among this "
+                     "machine's CAs. If that is an intermediate CA, clients will be unable to "
+                     "connect: append its certificate to tls.crt. If it is your root CA, append "
+                     "it to ca.crt.\n",
+                     tls_inspect_issuer(context, text), path);
     return 0;
 }
 
@@ -100,10 +97,10 @@ static void compare_cluster_keys(const struct admin_invite *invite,
     struct net_key used;
     if (admin_invite_cluster_key(previous, &used) &&
         !net_cluster_file_lists(&invite->cluster, &used))
-        admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
-                       "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "
-                       "that run with that key will be cut off from other nodes and from routers: "
-                       "keep both keys listed until every node has restarted.\n");
+        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
+                     "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "
+                     "that run with that key will be cut off from other nodes and from routers: "
+                     "keep both keys listed until every node has restarted.\n");
 }
 
 static void find_revived(const struct admin_invite *invite, const struct admin_invite *previous,
@@ -114,9 +111,9 @@ static void find_revived(const struct admin_invite *invite, const struct admin_i
     admin_secrets_of(invite, &now);
     for (enum admin_secret kind = 0; kind < ADMIN_SECRET_KINDS; kind++) {
         if (admin_retired_hits(&previous->retired, kind, &now, &before))
-            admin_text_add(harm, ADMIN_REVIEW_TEXT_SIZE,
-                           "This brings back %s that the profile has replaced.\n",
-                           admin_secret_names[kind]);
+            admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
+                         "This brings back %s that the profile has replaced.\n",
+                         admin_secret_names[kind]);
     }
 }
 

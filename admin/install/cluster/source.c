@@ -13,12 +13,6 @@
 static const char *const shared_names[ADMIN_SHARED_FILES] = {"ca.key", "ca.crt", "password",
                                                              "passwords"};
 
-static const char *path_of(const char *dir, const char *name, char path[PATH_MAX])
-{
-    snprintf(path, PATH_MAX, "%s/%s", dir, name);
-    return path;
-}
-
 static struct base_bytes content_of(const struct net_small_file *file)
 {
     return base_bytes_of(file->bytes, file->size);
@@ -37,23 +31,23 @@ static int check_read(enum torc_status status, bool is_needed, const char *error
 static int text_read(const char *dir, const char *name, bool is_needed,
                      struct net_small_file *ret_file)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    return check_read(net_small_file_read_text(path_of(dir, name, path), error, ret_file),
+    char error[NET_KEY_ERROR_SIZE];
+    return check_read(net_small_file_read_text(admin_path(dir, name).text, error, ret_file),
                       is_needed, error, ret_file);
 }
 
 int admin_source_profile_read(const char *dir, struct admin_source_profile *ret_source)
 {
-    char path[PATH_MAX], ca_cert[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     ret_source->dir = dir;
     enum torc_status status =
-        net_cluster_file_read(path_of(dir, "cluster.yaml", path), error, &ret_source->cluster);
+        net_cluster_file_read(admin_path(dir, "cluster.yaml").text, error, &ret_source->cluster);
     if (check_read(status, true /* is_needed */, error, NULL) != 0)
         return 2;
     /* These are copied to the byte, since blanks count in a password. */
     for (enum admin_shared_file i = 0; i < ADMIN_SHARED_FILES; i++) {
         struct net_small_file *file = &ret_source->shared[i];
-        status = net_small_file_read(path_of(dir, shared_names[i], path), error, file);
+        status = net_small_file_read(admin_path(dir, shared_names[i]).text, error, file);
         if (check_read(status, i == ADMIN_SHARED_CA_CERT, error, file) != 0)
             return 2;
     }
@@ -63,7 +57,7 @@ int admin_source_profile_read(const char *dir, struct admin_source_profile *ret_
         return 2;
     ret_source->can_issue =
         ret_source->shared[ADMIN_SHARED_CA_KEY].size > 0 &&
-        tls_issue_has_made(path_of(dir, "tls.crt", path), path_of(dir, "ca.crt", ca_cert));
+        tls_issue_has_made(admin_path(dir, "tls.crt").text, admin_path(dir, "ca.crt").text);
     return 0;
 }
 
@@ -71,18 +65,18 @@ int admin_source_profile_copy(const struct admin_source_profile *source, const c
                               struct admin_batch *batch)
 {
     static struct net_small_file found;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     struct net_file_owner owner;
     int code = 0;
     for (enum admin_shared_file i = 0; i < ADMIN_SHARED_FILES && code == 0; i++) {
         const struct base_bytes content = content_of(&source->shared[i]);
-        enum torc_status status =
-            net_small_file_read(path_of(dir, shared_names[i], path), error, &found);
+        struct admin_text path = admin_path(dir, shared_names[i]);
+        enum torc_status status = net_small_file_read(path.text, error, &found);
         if (content.size == 0 ||
             (status == TORC_OK && base_bytes_equal(content, content_of(&found))))
             continue;
         const struct admin_batch_file file = {
-            .path = path,
+            .path = path.text,
             .content = content,
             .mode = i == ADMIN_SHARED_CA_CERT ? ADMIN_BATCH_PUBLIC : ADMIN_BATCH_SECRET,
             .owner = admin_cluster_files_owner(dir, &owner),
@@ -111,7 +105,8 @@ void admin_source_profile_link(const struct admin_source_profile *source, const 
 
 void admin_source_profile_check_names(const struct admin_source_profile *source, const char *names)
 {
-    char text[TLS_TEXT_SIZE], lacking[TLS_TEXT_SIZE] = "";
+    char text[TLS_TEXT_SIZE];
+    struct admin_text lacking = {""};
     const struct tls_context_config labels = {.cert_file = "tls.crt", .key_file = "tls.key"};
     const struct tls_context_texts texts = {content_of(&source->cert), content_of(&source->key)};
     struct tls_context *context;
@@ -122,17 +117,17 @@ void admin_source_profile_check_names(const struct admin_source_profile *source,
     TORC_ASSERT(copy != NULL);
     for (char *rest = copy, *name; (name = strsep(&rest, ", \t\r\n")) != NULL;) {
         if (name[0] != '\0' && !tls_inspect_has_name(context, name))
-            admin_text_add(lacking, sizeof(lacking), "%s%s", lacking[0] != '\0' ? "," : "", name);
+            admin_text_add(&lacking, "%s%s", lacking.text[0] != '\0' ? "," : "", name);
     }
     free(copy);
     tls_context_free(context);
-    if (lacking[0] == '\0')
+    if (lacking.text[0] == '\0')
         return;
     printf("note: the source's certificate lacks %s. For one address at both sites, run\n"
            "  torc-admin cluster cert --profile ",
-           lacking);
+           lacking.text);
     admin_word_write(source->dir, stdout);
     fputs(" --names ", stdout);
-    admin_word_write(lacking, stdout);
+    admin_word_write(lacking.text, stdout);
     fputs("\n", stdout);
 }

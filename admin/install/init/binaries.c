@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -16,9 +15,9 @@ static bool binary_find(const char *exe_dir, const char *name, const char *built
 {
     const char *chosen = getenv("TORC_BIN_DIR");
     char places[3][PATH_MAX];
-    snprintf(places[0], PATH_MAX, "%.2000s/%s", chosen == NULL ? exe_dir : chosen, name);
-    snprintf(places[1], PATH_MAX, "%.2000s/%s", exe_dir, name);
-    snprintf(places[2], PATH_MAX, "%.2000s/../%s/%s", exe_dir, built, name);
+    admin_store(places[0], PATH_MAX, "%.2000s/%s", chosen == NULL ? exe_dir : chosen, name);
+    admin_store(places[1], PATH_MAX, "%.2000s/%s", exe_dir, name);
+    admin_store(places[2], PATH_MAX, "%.2000s/../%s/%s", exe_dir, built, name);
     for (size_t i = 0; i < 3; i++) {
         if (access(places[i], X_OK) == 0) {
             memcpy(ret_path, places[i], PATH_MAX);

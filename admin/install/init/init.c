@@ -10,6 +10,7 @@
 #include "admin/cli/limit_options.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/client/name_wait.h"
 #include "admin/client/numbers.h"
 #include "admin/client/target.h"
@@ -39,20 +40,19 @@ void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size
 {
     ret_text[0] = '\0';
     if (spec->protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
-        admin_text_add(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
+        admin_append(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
     if (spec->replica_count == 1)
-        admin_text_add(ret_text, text_size,
-                       "warning: each shard has one replica, so the loss of one node loses data");
+        admin_append(ret_text, text_size,
+                     "warning: each shard has one replica, so the loss of one node loses data");
     else if (spec->replica_count == 2)
-        admin_text_add(ret_text, text_size,
-                       "warning: each shard has two replicas and needs both, so it does not serve "
-                       "while one of their nodes is down");
+        admin_append(ret_text, text_size,
+                     "warning: each shard has two replicas and needs both, so it does not serve "
+                     "while one of their nodes is down");
     else
         return;
-    admin_text_add(
-        ret_text, text_size,
-        ". With three nodes or more a shard has three, unless --replicas says otherwise: "
-        "until a client writes, `init` with other options makes the cluster anew\n");
+    admin_append(ret_text, text_size,
+                 ". With three nodes or more a shard has three, unless --replicas says otherwise: "
+                 "until a client writes, `init` with other options makes the cluster anew\n");
 }
 
 /* ---- The cluster that is wanted ---- */
@@ -107,7 +107,7 @@ static int spec_make(const struct command *command, struct admin_map_spec *spec,
                           : spec->node_count >= 3 ? 3
                                                   : 1;
     spec->lease_ms = (uint32_t)command->lease_ms;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     const char *flaw = admin_map_make(spec, &map);
     if (flaw != NULL)
         return admin_refuse("init: %s", flaw);
@@ -296,11 +296,13 @@ int admin_init_main(int argc, char **argv)
 {
     struct command command = {0};
     const struct admin_option options[] = {
-        {"--nodes", ADMIN_OPTION_TEXT, "NODES",
-         "addresses with commas between, such as db1 (port 7401) or tcp://10.0.0.2:7402",
-         &command.nodes, 0, 0},
-        {"--cluster", ADMIN_OPTION_TEXT, "HEX",
-         "the cluster's id, 32 hexadecimal digits (that of the nodes)", &command.cluster, 0, 0},
+        ADMIN_TEXT_OPTION(
+            "--nodes", "NODES",
+            "addresses with commas between, such as db1 (port 7401) or tcp://10.0.0.2:7402",
+            &command.nodes),
+        ADMIN_TEXT_OPTION("--cluster", "HEX",
+                          "the cluster's id, 32 hexadecimal digits (that of the nodes)",
+                          &command.cluster),
         {"--shards", ADMIN_OPTION_NUMBER, "S",
          "shards to begin with (one for each node, at least 3; with ID=ADDRESS=STORAGE: 3)",
          &command.shards, 1, ADMIN_MAP_SHARDS_MAX},
@@ -317,9 +319,7 @@ int admin_init_main(int argc, char **argv)
          "how long to wait for nodes at each step (30s; 5m where they write to their disks)",
          &command.timeout_ms, 1, BASE_HOUR_MS},
     };
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     return code >= 0 ? code : run(&command);
 }
 

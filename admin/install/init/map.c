@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/client/map.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
@@ -119,28 +120,27 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     fill_ring(spec, map);
 }
 
-const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **ret_map)
+const char *admin_map_make(const struct admin_map_spec *spec, struct cluster_map **ret_map)
 {
     const char *flaw = numbers_flaw(spec);
     if (flaw != NULL)
         return flaw;
-    struct cluster_map map;
-    cluster_map_init(&map, base_allocator_system());
-    fill_map(spec, &map);
-    flaw = cluster_map_flaw(&map);
-    if (flaw == NULL) {
-        struct base_bytes bytes;
-        cluster_map_encode(&map, map.allocator, &bytes);
-        *ret_map = torc__wire__map__unpack(NULL, bytes.size, bytes.data);
-        TORC_ASSERT(*ret_map != NULL);
-        base_free(map.allocator, (void *)(uintptr_t)bytes.data, bytes.size);
-    }
-    cluster_map_fini(&map);
+    struct cluster_map *map = admin_map_new();
+    fill_map(spec, map);
+    flaw = cluster_map_flaw(map);
+    if (flaw == NULL)
+        *ret_map = map;
+    else
+        admin_map_free(map);
     return flaw;
 }
 
-void admin_map_free(Torc__Wire__Map *map)
+Torc__Wire__Map *admin_map_message(const struct cluster_map *map)
 {
-    if (map != NULL)
-        torc__wire__map__free_unpacked(map, NULL);
+    struct base_bytes bytes;
+    cluster_map_encode(map, map->allocator, &bytes);
+    Torc__Wire__Map *message = torc__wire__map__unpack(NULL, bytes.size, bytes.data);
+    TORC_ASSERT(message != NULL);
+    base_free(map->allocator, (void *)(uintptr_t)bytes.data, bytes.size);
+    return message;
 }

@@ -10,6 +10,7 @@
 
 #include "admin/cli/limit_options.h"
 #include "admin/cli/protocols.h"
+#include "admin/client/map.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/torc.pb-c.h"
@@ -47,7 +48,8 @@ struct admin_map_spec {
  * begins one node after the previous one. Returns NULL, or what is wrong with the spec (static memory).
  * Nodes accept every map that this makes, since it follows the rules of ring/cluster/map.h.
  */
-const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **ret_map);
-void admin_map_free(Torc__Wire__Map *map);
+const char *admin_map_make(const struct admin_map_spec *spec, struct cluster_map **ret_map);
+/* Returns the map as `init` sends it. Free it with torc__wire__map__free_unpacked. */
+Torc__Wire__Map *admin_map_message(const struct cluster_map *map);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_MAP_H */

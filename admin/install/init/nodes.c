@@ -5,10 +5,11 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
+#include "admin/client/map.h"
 #include "admin/client/numbers.h"
 #include "admin/client/status.h"
 #include "admin/install/init/survey.h"
-#include "ring/cluster/codec.h"
 
 enum { FLAWS_SIZE = 32768, SEEDS_WAIT_MS = 3000 };
 
@@ -22,14 +23,15 @@ static int numbered_read(const char *text, struct admin_map_spec *spec)
     while (*text != '\0') {
         size_t size = strcspn(text, ",");
         struct cluster_map_node node = {0};
-        char storage[40], one[2 * CLUSTER_ADDRESS_SIZE], address[CLUSTER_ADDRESS_SIZE];
+        char storage[40], address[CLUSTER_ADDRESS_SIZE];
         int end = 0;
         if (spec->node_count == CLUSTER_MAP_NODES_MAX)
             return admin_refuse("--nodes: more than %d nodes", CLUSTER_MAP_NODES_MAX);
-        snprintf(one, sizeof(one), "%.*s", (int)size, text);
+        struct admin_text one = admin_text("%.*s", (int)size, text);
         _Static_assert(CLUSTER_ADDRESS_SIZE == 256, "the format has the size");
-        if (sscanf(one, "%u=%255[^=]=%39s%n", &node.id, address, storage, &end) != 3 ||
-            one[end] != '\0' || !admin_address_complete(address, strlen(address), node.address) ||
+        if (sscanf(one.text, "%u=%255[^=]=%39s%n", &node.id, address, storage, &end) != 3 ||
+            one.text[end] != '\0' ||
+            !admin_address_complete(address, strlen(address), node.address) ||
             !admin_id_read(storage, strlen(storage), &node.storage))
             return admin_refuse(
                 "--nodes: '%.*s' is not a node; it must be ID=ADDRESS=STORAGE, such "
@@ -65,22 +67,19 @@ static int addresses_read(const char *text, struct admin_discovery *discovery)
 static int answers_check(const struct admin_discovery *discovery, struct wire_id *cluster)
 {
     static char text[FLAWS_SIZE];
-    char found_id[33], wanted_id[33];
     text[0] = '\0';
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
         if (found->reply == NULL)
-            admin_text_add(text, sizeof(text), "\n  the node at %s%s %s%s", found->reached,
-                           found->is_named ? "" : " (from the setting host_ports)", found->failure,
-                           admin_failure_is_of_name(found->failure) ? ": " ADMIN_NAME_HELP
-                           : found->is_named                        ? ""
-                                             : "; check that its port is open in the firewall");
+            ADMIN_APPEND(text, "\n  the node at %s%s %s%s", found->reached,
+                         found->is_named ? "" : " (from the setting host_ports)", found->failure,
+                         admin_failure_is_of_name(found->failure) ? ": " ADMIN_NAME_HELP
+                         : found->is_named                        ? ""
+                                           : "; check that its port is open in the firewall");
         else if (!admin_status_belongs(cluster, &found->cluster))
-            admin_text_add(text, sizeof(text),
-                           "\n  the node at %s was formatted for cluster %s, and not for %s",
-                           found->reached,
-                           admin_id_text(found->cluster.bytes, WIRE_ID_SIZE, found_id),
-                           admin_id_text(cluster->bytes, WIRE_ID_SIZE, wanted_id));
+            ADMIN_APPEND(text, "\n  the node at %s was formatted for cluster %s, and not for %s",
+                         found->reached, admin_id_text(found->cluster.bytes, WIRE_ID_SIZE).text,
+                         admin_id_text(cluster->bytes, WIRE_ID_SIZE).text);
     }
     if (text[0] == '\0')
         return 0;
@@ -92,20 +91,16 @@ static int answers_check(const struct admin_discovery *discovery, struct wire_id
 /* If some of the nodes are a cluster already, new nodes avoid the numbers of its map. */
 static void numbers_choose(struct admin_discovery *discovery, const struct wire_id *cluster)
 {
-    struct cluster_map map;
+    struct cluster_map *map = NULL;
     struct admin_caller *caller = admin_caller_new(cluster);
-    cluster_map_init(&map, base_allocator_system());
-    for (size_t i = 0; i < discovery->count && map.version == 0; i++) {
+
+    for (size_t i = 0; i < discovery->count && map == NULL; i++) {
         const struct admin_found *found = &discovery->found[i];
-        Torc__Wire__Map *message =
-            found->reply->initialised ? admin_target_map_of(caller, found->reached) : NULL;
-        enum torc_status status = message == NULL ? TORC_OK : cluster_map_read(message, &map);
-        (void)status; /* The map then stays empty. */
-        admin_map_free(message);
+        map = found->reply->initialised ? admin_target_map_of(caller, found->reached) : NULL;
     }
     admin_caller_free(caller);
-    admin_numbers_choose(discovery, &map);
-    cluster_map_fini(&map);
+    admin_numbers_choose(discovery, map != NULL ? map : &(struct cluster_map){0});
+    admin_map_free(map);
 }
 
 static int by_id(const void *a, const void *b)
@@ -209,23 +204,13 @@ int admin_init_refuse_left_out(const struct admin_map_spec *spec)
 
 /* ---- The table ---- */
 
-static int wider(int width, const char *text)
-{
-    return (int)strlen(text) > width ? (int)strlen(text) : width;
-}
-
 void admin_init_nodes_print(const struct admin_map_spec *spec, FILE *out)
 {
-    const struct cluster_map_node *nodes = spec->nodes;
-    size_t count = spec->node_count;
-    int host_width = wider(0, "host"), zone_width = wider(0, "zone");
-    for (size_t i = 0; i < count; i++) {
-        host_width = wider(host_width, nodes[i].host);
-        zone_width = wider(zone_width, nodes[i].zone);
-    }
-    fprintf(out, "node  %-*s  %-*s  address\n", host_width, "host", zone_width, "zone");
-    for (const struct cluster_map_node *node = nodes; node < nodes + count; node++)
-        fprintf(out, "%4u  %-*s  %-*s  %s\n", node->id, host_width,
-                node->host[0] == '\0' ? "-" : node->host, zone_width,
-                node->zone[0] == '\0' ? "-" : node->zone, node->address);
+    struct admin_table table = admin_table(">node\thost\tzone\taddress");
+    for (const struct cluster_map_node *node = spec->nodes; node < spec->nodes + spec->node_count;
+         node++)
+        admin_table_row(&table, "%u\t%s\t%s\t%s", node->id,
+                        node->host[0] == '\0' ? "-" : node->host,
+                        node->zone[0] == '\0' ? "-" : node->zone, node->address);
+    admin_table_print(&table, out);
 }

@@ -2,12 +2,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "admin/cli/wait.h"
+#include "admin/client/map.h"
 #include "router/acl/user.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/frame.h"
@@ -20,19 +20,13 @@ enum { PAUSE_MS = 100, QUIET_MS = 5000, REASON_SIZE = 4096, ROUTER_PORT = 7379 }
 
 #define FILES_HELP "; `init --profile` needs the directory that `cluster new` made"
 
-static const char *path_of(const char *dir, const char *name, char path[PATH_MAX])
-{
-    snprintf(path, PATH_MAX, "%s/%s", dir, name);
-    return path;
-}
-
 /* ---- Files ---- */
 
 static int key_read(const char *dir, const char *name, struct net_key *ret_key)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
-    if (net_key_file_read(path_of(dir, name, path), error, &pair) != TORC_OK)
+    if (net_key_file_read(admin_path(dir, name).text, error, &pair) != TORC_OK)
         return admin_refuse("%s" FILES_HELP, error);
     *ret_key = pair.public_half;
     explicit_bzero(&pair, sizeof(pair));
@@ -41,7 +35,7 @@ static int key_read(const char *dir, const char *name, struct net_key *ret_key)
 
 int admin_profile_open(struct admin_profile *profile, const char *dir)
 {
-    char path[PATH_MAX];
+    const struct admin_text path = admin_path(dir, "password");
     profile->dir = dir;
     profile->lock_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (profile->lock_fd < 0)
@@ -53,9 +47,9 @@ int admin_profile_open(struct admin_profile *profile, const char *dir)
     if (code == 0)
         code = key_read(dir, "admin.key", &profile->admin);
     if (code == 0)
-        code = admin_password_check(path_of(dir, "password", path));
-    if (code == 0 && !admin_password_read(path, profile->password))
-        code = admin_refuse("%s is missing or empty" FILES_HELP, path);
+        code = admin_password_check(path.text);
+    if (code == 0 && !admin_password_read(path.text, profile->password))
+        code = admin_refuse("%s is missing or empty" FILES_HELP, path.text);
     return code;
 }
 
@@ -145,21 +139,19 @@ int admin_profile_give_up(const char *dir, const struct admin_saved *saved,
 
 /* The change is for version 0 of the access record. So it does nothing if the cluster has ever had a key or
  * a user, even if `map` is old: a revoked key and an old password never come back. */
-static int admit(const struct admin_profile *profile, const Torc__Wire__Map *map, uint64_t step_ms)
+static int admit(const struct admin_profile *profile, const struct cluster_map *map,
+                 uint64_t step_ms)
 {
     static struct admin_access_survey survey;
     char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_admission plan;
     struct access_record empty;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     access_record_init(&empty, base_allocator_system());
     admin_admission_init(&plan, &empty);
     admin_admission_add_key(&plan, &profile->router, ACCESS_ROLE_ROUTER);
     admin_admission_add_key(&plan, &profile->admin, ACCESS_ROLE_ADMIN);
     int code = admin_admission_set_password(&plan, profile->password);
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
-    place.change_access = &plan.change;
+    Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ACCESS, change_access, &plan.change);
     enum torc_status status = TORC_OK;
     if (code == 0)
         status = admin_place(
@@ -179,7 +171,7 @@ static int admit(const struct admin_profile *profile, const Torc__Wire__Map *map
 }
 
 /* Somebody may have revoked a key, or changed the record before `init` could. */
-static void warn_of_missing_keys(const struct admin_profile *profile, const Torc__Wire__Map *map)
+static void warn_of_missing_keys(const struct admin_profile *profile, const struct cluster_map *map)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_record record;
@@ -203,20 +195,19 @@ static void warn_of_missing_keys(const struct admin_profile *profile, const Torc
 static int await_leaders(const struct admin_target *target, uint64_t step_ms)
 {
     static struct admin_status status;
-    char reason[REASON_SIZE];
     struct admin_wait wait = admin_wait_for(step_ms, PAUSE_MS);
     wait.quiet_ms = QUIET_MS;
     for (;;) {
         admin_status_discover(target, &status);
-        const char *flaw =
-            admin_status_flaw(&status, admin_status_group_max(&status), reason, sizeof(reason));
+        struct admin_text flaw = admin_status_flaw(&status, admin_status_group_max(&status));
+
         admin_status_free(&status);
-        if (flaw == NULL)
+        if (flaw.text[0] == '\0')
             return 0;
         if (!admin_wait_next(&wait))
             return admin_fail("init: the cluster is made, but %s. `torc-admin status` says more",
-                              flaw);
-        admin_wait_say(&wait, "waiting: %s", flaw);
+                              flaw.text);
+        admin_wait_say(&wait, "waiting: %s", flaw.text);
     }
 }
 
@@ -236,7 +227,7 @@ static void await_map(const struct admin_target *target, uint64_t step_ms)
 }
 
 /* Somebody may have changed the password since, or restored other users. If no node says, it counts as good. */
-static bool refuses_password(const struct admin_profile *profile, const Torc__Wire__Map *map)
+static bool refuses_password(const struct admin_profile *profile, const struct cluster_map *map)
 {
     char text[ADMIN_PLACE_TEXT_SIZE];
     const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
@@ -255,12 +246,12 @@ static bool refuses_password(const struct admin_profile *profile, const Torc__Wi
 
 static void print_password_advice(const char *dir)
 {
-    char password[PATH_MAX];
+    struct admin_text password = admin_path(dir, "password");
     printf("All shards serve, but the user default does not take the password in %s: it was "
            "changed, or came with a restore.\nWrite the present password into that file. Or make "
            "the file's password the only one, which locks out clients with any other:\n",
-           path_of(dir, "password", password));
-    admin_print(stdout, "  `torc-admin user set default on --password-file %s`\n", password);
+           password.text);
+    admin_print(stdout, "  `torc-admin user set default on --password-file %s`\n", password.text);
 }
 
 /* A node's pod has no router, and the tool's pod has only a part of the profile, at a path that no client has. */
@@ -275,13 +266,12 @@ static void print_client_of_pods(const char *namespace)
 
 static void print_client(const char *dir, const char *seed)
 {
-    char password[PATH_MAX], authority[PATH_MAX];
     const char *host = seed + strlen("tcp://"), *end = strrchr(seed, ':');
     int brackets = host[0] == '[';
     printf("All shards serve. A client connects to the router of any host. With the default "
            "port:\n  ");
-    admin_admission_print_client(path_of(dir, "password", password),
-                                 path_of(dir, "ca.crt", authority), stdout);
+    admin_admission_print_client(admin_path(dir, "password").text, admin_path(dir, "ca.crt").text,
+                                 stdout);
     printf(" -h %.*s -p %d\n", (int)(end - host) - 2 * brackets, host + brackets, ROUTER_PORT);
 }
 
@@ -290,7 +280,7 @@ int admin_profile_finish(const struct admin_profile *profile, const struct admin
 {
     struct admin_target *target = target_of(spec);
     struct admin_pod pod;
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     await_map(target, step_ms);
     int code = admin_target_map(target, &map);
     if (code != 0)

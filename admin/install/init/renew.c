@@ -1,16 +1,15 @@
 #include "admin/install/init/renew.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/frame.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
-#include "admin/client/target.h"
+#include "admin/client/map.h"
 #include "admin/install/init/compare.h"
 #include "lib/base/entropy.h"
 #include "lib/wire/torc.pb-c.h"
@@ -26,7 +25,7 @@ struct answer {
     uint32_t group;
     Torc__Wire__RenewalState state;
     uint64_t token, birth, made_ms;
-    Torc__Wire__Map *map; /* NULL unless the question asked for it. */
+    struct cluster_map *map; /* NULL unless the question asked for it. */
 };
 
 struct renewal {
@@ -34,7 +33,7 @@ struct renewal {
     const struct admin_renew_options *options;
     struct admin_caller *caller;
     uint64_t token, birth, made_ms;
-    Torc__Wire__Map *map;                                   /* The old map, to be given up. */
+    struct cluster_map *map;                                /* The old map, to be given up. */
     struct cluster_map_node members[CLUSTER_MAP_NODES_MAX]; /* The nodes in `map`. */
     uint32_t member_count;
     char *reason;
@@ -47,14 +46,18 @@ static void answer_read(const Torc__Wire__Result *result, bool wants_map, struct
 {
     const Torc__Wire__Renewal *renewal = result->renewal;
     answer->finding = (enum torc_status)result->status;
-    snprintf(answer->text, sizeof(answer->text), "%s", result->text);
+    ADMIN_STORE(answer->text, "%s", result->text);
     answer->group = renewal->group;
     answer->state = renewal->state;
     answer->token = renewal->token;
     answer->birth = renewal->birth;
     answer->made_ms = renewal->made_ms;
-    if (wants_map && renewal->map.len > 0)
-        answer->map = torc__wire__map__unpack(NULL, renewal->map.len, renewal->map.data);
+    if (wants_map && renewal->map.len > 0) {
+        Torc__Wire__Map *message =
+            torc__wire__map__unpack(NULL, renewal->map.len, renewal->map.data);
+        answer->map = admin_map_read(message);
+        torc__wire__map__free_unpacked(message, NULL);
+    }
 }
 
 static struct answer ask(struct renewal *renewal, const struct cluster_map_node *node,
@@ -100,10 +103,7 @@ static void __attribute__((format(printf, 2, 3)))
 explain(const struct renewal *renewal, const char *format, ...)
 {
     size_t used = strlen(renewal->reason);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(renewal->reason + used, renewal->reason_size - used, format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT_SIZED(renewal->reason + used, renewal->reason_size - used, format);
 }
 
 static void explain_answer(const struct renewal *renewal, const struct cluster_map_node *node,
@@ -131,17 +131,15 @@ static void explain_answer(const struct renewal *renewal, const struct cluster_m
 /* Returns a node of the old map. If the spec has the same node, takes its address from there, since
  * the node answers at that address now. */
 static struct cluster_map_node member_of(const struct admin_map_spec *spec,
-                                         const Torc__Wire__Node *node)
+                                         const struct cluster_map_node *node)
 {
-    struct cluster_map_node member = {.id = node->id};
-    memcpy(member.storage.bytes, node->storage.data, WIRE_ID_SIZE);
-    snprintf(member.address, sizeof(member.address), "%s", node->address);
+
     for (uint32_t i = 0; i < spec->node_count; i++) {
         if (spec->nodes[i].id == node->id &&
-            memcmp(&spec->nodes[i].storage, &member.storage, WIRE_ID_SIZE) == 0)
+            memcmp(&spec->nodes[i].storage, &node->storage, WIRE_ID_SIZE) == 0)
             return spec->nodes[i];
     }
-    return member;
+    return *node;
 }
 
 /*
@@ -149,22 +147,20 @@ static struct cluster_map_node member_of(const struct admin_map_spec *spec,
  * this order. So until the last of those is empty, the nodes given to `init` keep the old map, and
  * a repeated `init` finds it there.
  */
-static bool members_take(struct renewal *renewal)
+static void members_take(struct renewal *renewal)
 {
     const struct admin_map_spec *spec = renewal->spec;
-    const Torc__Wire__Map *map = renewal->map;
-    if (!admin_map_is_valid(map))
-        return false;
+    const struct cluster_map *map = renewal->map;
+
     for (int given = 0; given < 2; given++) {
-        for (size_t i = 0; i < map->n_nodes; i++) {
+        for (size_t i = 0; i < map->node_count; i++) {
             uint32_t at = 0;
-            while (at < spec->node_count && spec->nodes[at].id != map->nodes[i]->id)
+            while (at < spec->node_count && spec->nodes[at].id != map->nodes[i].id)
                 at++;
             if ((at < spec->node_count) == (given == 1))
-                renewal->members[renewal->member_count++] = member_of(spec, map->nodes[i]);
+                renewal->members[renewal->member_count++] = member_of(spec, &map->nodes[i]);
         }
     }
-    return true;
 }
 
 /* Finds the old map. Returns false if a node is not as given, or if none has a map. */
@@ -185,7 +181,9 @@ static bool find_map(struct renewal *renewal)
         if (answer.status != TORC_OK || !is_meant(&answer, &spec->nodes[i]))
             return false;
     }
-    return renewal->map != NULL && members_take(renewal);
+    if (renewal->map != NULL)
+        members_take(renewal);
+    return renewal->map != NULL;
 }
 
 /*
@@ -263,7 +261,7 @@ static bool all_step(struct renewal *renewal, Torc__Wire__RenewalStep step)
 static bool is_agreed(const struct renewal *renewal)
 {
     char differences[DIFFERENCES_SIZE] = "";
-    Torc__Wire__Map *given;
+    struct cluster_map *given;
     if (admin_map_make(renewal->spec, &given) != NULL)
         return false;
     admin_map_compare(renewal->map, given, differences, sizeof(differences));
@@ -307,8 +305,7 @@ enum admin_renew_outcome admin_renew(struct admin_map_spec *spec,
     enum admin_renew_outcome outcome = renew(&renewal);
     if (outcome == ADMIN_RENEW_DONE && renewal.made_ms > 1)
         spec->made_ms = renewal.made_ms - 1;
-    if (renewal.map != NULL)
-        torc__wire__map__free_unpacked(renewal.map, NULL);
+    admin_map_free(renewal.map);
     admin_caller_free(renewal.caller);
     return outcome;
 }

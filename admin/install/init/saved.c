@@ -1,13 +1,13 @@
 #include "admin/install/init/saved.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/install/init/compare.h"
 #include "lib/base/assert.h"
-#include "ring/cluster/codec.h"
+#include "lib/base/version.h"
 #include "shard/store/driver/note.h"
 
 /* The contents are the body of the message INIT. */
@@ -30,10 +30,11 @@ bool admin_saved_write(const char *profile, const Torc__Wire__Init *init, char *
     torc__wire__init__pack(init, packed);
     bool is_written = store_note_write(profile, &note, base_bytes_of(packed, size));
     if (!is_written)
-        snprintf(ret_reason, reason_size,
-                 "%s/" ADMIN_SAVED_FILE " cannot be written: %s. No node has changed; the profile "
-                 "must be a directory that `init` can write to",
-                 profile, strerror(errno));
+        admin_store(ret_reason, reason_size,
+                    "%s/" ADMIN_SAVED_FILE
+                    " cannot be written: %s. No node has changed; the profile "
+                    "must be a directory that `init` can write to",
+                    profile, strerror(errno));
     base_free(base_allocator_system(), packed, size);
     return is_written;
 }
@@ -41,21 +42,21 @@ bool admin_saved_write(const char *profile, const Torc__Wire__Init *init, char *
 /* False: the message is no first map that `init` makes. */
 static bool describe(const Torc__Wire__Map *message, struct admin_map_spec *spec)
 {
-    struct cluster_map map;
-    cluster_map_init(&map, base_allocator_system());
-    bool is_valid = cluster_map_read(message, &map) == TORC_OK && map.version == 1;
+    struct cluster_map *map = admin_map_read(message);
+    bool is_valid = map != NULL && admin_map_is_whole(map) &&
+                    map->feature_level <= TORC_LEVEL_MAX && map->version == 1;
     if (is_valid) {
         memset(spec, 0, sizeof(*spec));
-        memcpy(spec->nodes, map.nodes, map.node_count * sizeof(*map.nodes));
-        spec->cluster = map.cluster;
-        spec->node_count = map.node_count;
-        spec->shard_count = map.group_count - 1;
-        spec->replica_count = map.groups[0].replica_count;
-        spec->vnode_count = (uint32_t)message->ring->n_owners;
-        spec->protocols = (struct admin_protocols){map.groups[0].consensus, map.commit};
+        memcpy(spec->nodes, map->nodes, map->node_count * sizeof(*map->nodes));
+        spec->cluster = map->cluster;
+        spec->node_count = map->node_count;
+        spec->shard_count = map->group_count - 1;
+        spec->replica_count = map->groups[0].replica_count;
+        spec->vnode_count = admin_map_vnode_count(map);
+        spec->protocols = (struct admin_protocols){map->groups[0].consensus, map->commit};
         spec->chooses_numbers = true;
     }
-    cluster_map_fini(&map);
+    admin_map_free(map);
     return is_valid;
 }
 
@@ -71,8 +72,7 @@ int admin_saved_read(const char *profile, const struct wire_id *cluster,
         ret_saved->init = torc__wire__init__unpack(NULL, contents.size, contents.data);
         store_note_free(contents);
     }
-    if (ret_saved->init != NULL && ret_saved->init->map != NULL &&
-        describe(ret_saved->init->map, &ret_saved->spec) &&
+    if (ret_saved->init != NULL && describe(ret_saved->init->map, &ret_saved->spec) &&
         memcmp(&ret_saved->spec.cluster, cluster, sizeof(*cluster)) == 0)
         return 0;
     admin_saved_free(ret_saved);
@@ -98,10 +98,11 @@ void admin_saved_free(struct admin_saved *saved)
 bool admin_saved_differs(const struct admin_saved *saved, const struct admin_map_spec *spec,
                          char *ret_text, size_t text_size)
 {
-    Torc__Wire__Map *given;
+    struct cluster_map *given, *first = admin_map_read(saved->init->map);
     const char *flaw = admin_map_make(spec, &given);
     TORC_ASSERT(flaw == NULL);
-    admin_map_compare(saved->init->map, given, ret_text, text_size);
+    admin_map_compare(first, given, ret_text, text_size);
+    admin_map_free(first);
     admin_map_free(given);
     return ret_text[0] != '\0';
 }

@@ -1,17 +1,16 @@
 #include "admin/install/init/send.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/births.h"
+#include "admin/client/map.h"
 #include "admin/client/numbers.h"
 #include "admin/client/target.h"
 #include "admin/install/init/compare.h"
 #include "admin/install/init/saved.h"
 #include "admin/install/init/survey.h"
-#include "lib/base/assert.h"
 #include "lib/base/version.h"
 
 enum { TRY_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, YOUNG_MS_MAX = 6000, RESTART_MS_MIN = 10000 };
@@ -31,8 +30,8 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
     *ret_final = false;
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status != TORC_OK) {
-        snprintf(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
-                 admin_caller_failure(caller, status));
+        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
+                    admin_caller_failure(caller, status));
         return false;
     }
     Torc__Wire__Result *result =
@@ -42,7 +41,7 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
         const char *text = result == NULL            ? "its answer cannot be read"
                            : result->text[0] != '\0' ? result->text
                                                      : torc_status_text(result->status);
-        snprintf(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address, text);
+        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address, text);
         *ret_final =
             result != NULL && result->status != TORC_BUSY && result->status != TORC_TIMEOUT;
     }
@@ -82,32 +81,34 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
                              const struct admin_survey_answer *answers, uint32_t at,
                              const Torc__Wire__Init *first, char *reason, size_t reason_size)
 {
-    char birth[ADMIN_BIRTH_TEXT_SIZE], differences[1024] = "";
-    Torc__Wire__Map *existing = admin_target_map_of(caller, spec->nodes[at].address);
+    char differences[1024] = "";
+    struct cluster_map *existing = admin_target_map_of(caller, spec->nodes[at].address);
     if (existing != NULL) {
-        admin_map_compare(existing, first->map, differences, sizeof(differences));
-        torc__wire__map__free_unpacked(existing, NULL);
+        struct cluster_map *given = admin_map_read(first->map);
+        admin_map_compare(existing, given, differences, sizeof(differences));
+        admin_map_free(given);
+        admin_map_free(existing);
     }
-    admin_text_add(
-        reason, reason_size,
-        ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP ".",
-        admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
-        differences[0] == '\0' ? "" : " that is not the one given: ", differences);
+    admin_append(reason, reason_size,
+                 ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP
+                 ".",
+                 admin_birth_text(answers[at].made_ms, answers[at].birth).text,
+                 differences[0] == '\0' ? "" : " that is not the one given: ", differences);
     uint32_t lost = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         lost += !answers[i].initialised;
         if (!answers[i].initialised)
-            admin_text_add(
+            admin_append(
                 reason, reason_size,
                 "\n  node %u at %s has no map: if it belonged to that cluster, its data was "
                 "lost. " ADMIN_LOST_HELP ".",
                 spec->nodes[i].id, spec->nodes[i].address);
     }
     if (lost == 0)
-        admin_text_add(reason, reason_size,
-                       "\n  A cluster with data keeps what it was made with. If nothing in it is "
-                       "needed, make it anew: stop its nodes, remove their data directories, "
-                       "`format` them again, and run `init` again");
+        admin_append(reason, reason_size,
+                     "\n  A cluster with data keeps what it was made with. If nothing in it is "
+                     "needed, make it anew: stop its nodes, remove their data directories, "
+                     "`format` them again, and run `init` again");
 }
 
 /* Sends the map to each node that has one, or to each node that has none. Returns false and writes
@@ -195,13 +196,16 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
         memcpy(levelled.nodes[i].host, answers[i].host, CLUSTER_HOST_SIZE);
         memcpy(levelled.nodes[i].zone, answers[i].zone, CLUSTER_ZONE_SIZE);
     }
+    struct cluster_map *map;
     enum outcome outcome = OTHER_MAP;
     for (levelled.feature_level = admin_survey_level(spec, answers);
          outcome == OTHER_MAP && levelled.feature_level >= TORC_LEVEL_MIN &&
-         admin_map_make(&levelled, &first.map) == NULL;
+         admin_map_make(&levelled, &map) == NULL;
          levelled.feature_level--) {
+        first.map = admin_map_message(map);
         outcome = map_send(spec, answers, &first, sending, ret_reason, reason_size);
-        admin_map_free(first.map);
+        torc__wire__map__free_unpacked(first.map, NULL);
+        admin_map_free(map);
     }
     return outcome;
 }
@@ -210,10 +214,10 @@ int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_s
                          char *ret_reason, size_t reason_size)
 {
     static struct admin_survey_answer answers[CLUSTER_MAP_NODES_MAX];
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     const char *flaw = admin_map_make(spec, &map);
     if (flaw != NULL) {
-        snprintf(ret_reason, reason_size, "%s", flaw);
+        admin_store(ret_reason, reason_size, "%s", flaw);
         return 1;
     }
     admin_map_free(map);

@@ -1,11 +1,9 @@
 #include "admin/install/init/survey.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
 #include "lib/base/version.h"
@@ -37,8 +35,8 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
         ret_answer->cluster = envelope.cluster;
         memcpy(ret_answer->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
         ret_answer->node = reply->node;
-        snprintf(ret_answer->host, sizeof(ret_answer->host), "%s", reply->host);
-        snprintf(ret_answer->zone, sizeof(ret_answer->zone), "%s", reply->zone);
+        ADMIN_STORE(ret_answer->host, "%s", reply->host);
+        ADMIN_STORE(ret_answer->zone, "%s", reply->zone);
         ret_answer->initialised = reply->initialised;
         ret_answer->uptime_ms = reply->uptime_ms;
         ret_answer->level_max = reply->level_max;
@@ -102,11 +100,11 @@ bool admin_survey_has_old_node(const struct admin_map_spec *spec,
         const uint32_t level = answer->initialised ? answer->level : answer->level_max;
         if (answer->status != TORC_OK || level >= TORC_LEVEL_SERVED)
             continue;
-        snprintf(ret_text, text_size,
-                 "node %u at %s is below feature level %d. %s. No node has changed",
-                 spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
-                 answer->initialised ? "It is part of a cluster, which `torc-admin upgrade` raises"
-                                     : "Start a newer torc-shard there");
+        admin_store(
+            ret_text, text_size, "node %u at %s is below feature level %d. %s. No node has changed",
+            spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
+            answer->initialised ? "It is part of a cluster, which `torc-admin upgrade` raises"
+                                : "Start a newer torc-shard there");
         return true;
     }
     return false;
@@ -148,28 +146,28 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
 {
     const struct cluster_map_node *node = &spec->nodes[at];
     const struct admin_survey_answer *answer = &answers[at];
-    char found[33], given[33];
     bool takes_number = !answer->initialised && (answer->node == 0 || spec->chooses_numbers);
     if (answer->status != TORC_OK)
-        snprintf(buffer, buffer_size, "%s",
-                 answer->failure != NULL          ? answer->failure
-                 : answer->status == TORC_TIMEOUT ? "does not answer"
-                                                  : torc_status_text(answer->status));
+        admin_store(buffer, buffer_size, "%s",
+                    answer->failure != NULL          ? answer->failure
+                    : answer->status == TORC_TIMEOUT ? "does not answer"
+                                                     : torc_status_text(answer->status));
     else if (!id_equal(&answer->cluster, &spec->cluster))
-        snprintf(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
-                 admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE, found),
-                 admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE, given));
+        admin_store(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
+                    admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE).text,
+                    admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE).text);
     else if (answer->node != node->id && !takes_number)
-        snprintf(buffer, buffer_size, "node %u answers at this address", answer->node);
+        admin_store(buffer, buffer_size, "node %u answers at this address", answer->node);
     else if (!id_equal(&answer->storage, &node->storage))
-        snprintf(buffer, buffer_size, "its storage id is %s; given was %s",
-                 admin_id_text(answer->storage.bytes, WIRE_ID_SIZE, found),
-                 admin_id_text(node->storage.bytes, WIRE_ID_SIZE, given));
+        admin_store(buffer, buffer_size, "its storage id is %s; given was %s",
+                    admin_id_text(answer->storage.bytes, WIRE_ID_SIZE).text,
+                    admin_id_text(node->storage.bytes, WIRE_ID_SIZE).text);
     else if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
-        snprintf(buffer, buffer_size,
-                 "it has no map, but node %u of this cluster speaks to it: the cluster exists, and "
-                 "this node's data was lost. " ADMIN_LOST_HELP,
-                 answer->heard_node);
+        admin_store(
+            buffer, buffer_size,
+            "it has no map, but node %u of this cluster speaks to it: the cluster exists, and "
+            "this node's data was lost. " ADMIN_LOST_HELP,
+            answer->heard_node);
     else
         return false;
     return true;
@@ -189,16 +187,16 @@ enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
         flaw_count += node_flaw(spec, i, answers, line, sizeof(line));
     }
     if (flaw_count == 0 && young_count > 0)
-        admin_text_add(ret_text, text_size, "%u nodes have only just started", young_count);
+        admin_append(ret_text, text_size, "%u nodes have only just started", young_count);
     if (flaw_count == 0)
         return young_count > 0 ? ADMIN_SURVEY_YOUNG : ADMIN_SURVEY_FITS;
     if (flaw_count > 1)
-        admin_text_add(ret_text, text_size,
-                       "%u nodes are not as given, and no node was sent the map:", flaw_count);
+        admin_append(ret_text, text_size,
+                     "%u nodes are not as given, and no node was sent the map:", flaw_count);
     for (uint32_t i = 0; i < spec->node_count; i++) {
         if (node_flaw(spec, i, answers, line, sizeof(line)))
-            admin_text_add(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
-                           spec->nodes[i].id, spec->nodes[i].address, line);
+            admin_append(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
+                         spec->nodes[i].id, spec->nodes[i].address, line);
     }
     return flaw_count == silent_count ? ADMIN_SURVEY_SILENT : ADMIN_SURVEY_FLAWED;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
@@ -57,11 +58,10 @@ const char *admin_kube_kind_name(enum admin_kube_kind kind)
 static int read_line(const char *dir, const char *name, char ret_line[TEXT_SIZE])
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    if (net_small_file_read(path, error, &file) != TORC_OK)
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read(admin_text("%s/%s", dir, name).text, error, &file) != TORC_OK)
         return admin_refuse("%s; the pod needs the token of a ServiceAccount", error);
-    snprintf(ret_line, TEXT_SIZE, "%.*s", (int)file.size, (const char *)file.bytes);
+    admin_store(ret_line, TEXT_SIZE, "%.*s", (int)file.size, (const char *)file.bytes);
     ret_line[strcspn(ret_line, "\r\n")] = '\0';
     return 0;
 }
@@ -74,7 +74,7 @@ int admin_kube_open(const char *account_dir)
         return admin_refuse("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set. This "
                             "command runs only in a pod, where the Helm chart starts it; see "
                             "docs/run/kubernetes.md");
-    snprintf(server.ca_file, sizeof(server.ca_file), "%s/ca.crt", account_dir);
+    ADMIN_STORE(server.ca_file, "%s/ca.crt", account_dir);
     int code = read_line(account_dir, "token", server.token);
     return code != 0 ? code : read_line(account_dir, "namespace", server.space);
 }
@@ -160,7 +160,7 @@ static int ask(struct request request, json_t **ret_answer)
     json_decref(request.body);
 
     const char *kind = kinds[request.object.kind].name;
-    const char *message = json_string_value(json_object_get(answer, "message"));
+    const char *message = admin_json_get_text(answer, "message");
     int code = 0;
     if (result != CURLE_OK)
         code = admin_fail("cannot %s the %s %s, because the API server does not answer: %s",
@@ -183,9 +183,9 @@ int admin_kube_get(struct admin_kube_object object, json_t **ret_body)
 
 int admin_kube_create(struct admin_kube_object object, const char *label, json_t *body)
 {
-    json_object_update_new(body, json_pack("{s:s, s:s, s:{s:s, s:{s:s}}}", "apiVersion", "v1",
-                                           "kind", kinds[object.kind].name, "metadata", "name",
-                                           object.name, "labels", "app.kubernetes.io/name", label));
+    ADMIN_JSON_SET(
+        body, "apiVersion", "v1", "kind", kinds[object.kind].name, "metadata",
+        ADMIN_JSON("name", object.name, "labels", ADMIN_JSON("app.kubernetes.io/name", label)));
     return ask((struct request){"POST", "create", object, body, CONFLICT}, NULL);
 }
 

@@ -32,7 +32,7 @@ static int add_names(struct tls_facts *facts, const char *names)
             return admin_refuse("a certificate takes at most %d names of at most %d bytes",
                                 TLS_FACTS_NAMES_MAX, TLS_FACTS_NAME_SIZE - 1);
         char *added = facts->names[facts->name_count];
-        snprintf(added, TLS_FACTS_NAME_SIZE, "%.*s", (int)size, names);
+        admin_store(added, TLS_FACTS_NAME_SIZE, "%.*s", (int)size, names);
         size_t at = 0;
         while (at < facts->name_count && !is_same_name(facts->names[at], added))
             at++;
@@ -49,7 +49,7 @@ int admin_kube_certificate_renew(const struct admin_kube_round *round, bool *ret
     static const char *const files[] = {"tls.crt", "tls.key", "ca.crt", "ca.key"};
     char paths[4][PATH_MAX] = {""}, text[TLS_TEXT_SIZE];
     for (size_t i = 0; i < 4; i++)
-        admin_text_add(paths[i], PATH_MAX, "%s/%s", round->profile, files[i]);
+        admin_append(paths[i], PATH_MAX, "%s/%s", round->profile, files[i]);
     const struct tls_issue_files server = {paths[0], paths[1]}, authority = {paths[2], paths[3]};
     *ret_is_renewed = false;
     if (access(authority.key_file, F_OK) != 0 ||

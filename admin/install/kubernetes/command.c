@@ -59,10 +59,9 @@ static int mark_ready(const char *path)
 
 static int run(struct admin_kube_round *round, const char *work_dir)
 {
-    char ready[PATH_MAX];
-    snprintf(ready, sizeof(ready), "%s/ready", work_dir);
-    snprintf(round->profile, sizeof(round->profile), "%s/profile", work_dir);
-    snprintf(round->new_profile, sizeof(round->new_profile), "%s/new", work_dir);
+    struct admin_text ready = admin_text("%s/ready", work_dir);
+    ADMIN_STORE(round->profile, "%s/profile", work_dir);
+    ADMIN_STORE(round->new_profile, "%s/new", work_dir);
     if (mkdir(round->profile, S_IRWXU) != 0 && errno != EEXIST)
         return admin_refuse("cannot make %s: %s; --work-dir must be a directory that the command "
                             "can write to",
@@ -75,7 +74,7 @@ static int run(struct admin_kube_round *round, const char *work_dir)
     TORC_ASSERT(round->said != MAP_FAILED);
     for (;;) {
         const int status = run_round(round);
-        if (status == ADMIN_KUBE_ROUND_DONE && mark_ready(ready) != 0)
+        if (status == ADMIN_KUBE_ROUND_DONE && mark_ready(ready.text) != 0)
             return 1;
         if (status != ADMIN_KUBE_ROUND_DONE && status != ADMIN_KUBE_ROUND_WAITS && status != 0)
             round->said[0] = '\0'; /* The log then also shows that the trouble is over. */
@@ -128,23 +127,23 @@ int admin_kubernetes_main(int argc, char **argv)
     const struct admin_option options[] = {
         {"--count", ADMIN_OPTION_NUMBER, "N", "how many nodes the cluster should have",
          &round.count, COUNT_MIN, ADMIN_KUBE_PODS_MAX},
-        {"--hosts", ADMIN_OPTION_TEXT, "PATTERN",
-         "the host name that each node advertises, with # for the pod's ordinal", &round.hosts, 0,
-         0},
+        ADMIN_TEXT_OPTION("--hosts", "PATTERN",
+                          "the host name that each node advertises, with # for the pod's ordinal",
+                          &round.hosts),
         {"--port", ADMIN_OPTION_NUMBER, "PORT", "the nodes' port (7401)", &round.port, 1024,
          UINT16_MAX},
-        {"--names", ADMIN_OPTION_TEXT, "NAMES",
-         "names or IP addresses by which clients reach the routers, with commas between",
-         &round.names, 0, 0},
-        {"--work-dir", ADMIN_OPTION_TEXT, "DIR", "gets a copy of the keys, so keep it in memory",
-         &work_dir, 0, 0},
-        {"--account", ADMIN_OPTION_TEXT, "DIR",
-         "has the files token, namespace and ca.crt (those of the pod's ServiceAccount)",
-         &round.account_dir, 0, 0},
+        ADMIN_TEXT_OPTION(
+            "--names", "NAMES",
+            "names or IP addresses by which clients reach the routers, with commas between",
+            &round.names),
+        ADMIN_TEXT_OPTION("--work-dir", "DIR", "gets a copy of the keys, so keep it in memory",
+                          &work_dir),
+        ADMIN_TEXT_OPTION(
+            "--account", "DIR",
+            "has the files token, namespace and ca.crt (those of the pod's ServiceAccount)",
+            &round.account_dir),
     };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     round.name = argv[1];

@@ -2,10 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/install/kubernetes/api.h"
 
@@ -17,13 +17,10 @@ __attribute__((format(printf, 2, 3))) static void say(const struct admin_kube_ro
                                                       const char *format, ...)
 {
     char line[ADMIN_KUBE_SAID_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(line, sizeof(line), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(line, format);
     if (strcmp(line, round->said) != 0)
         printf("%s\n", line);
-    snprintf(round->said, ADMIN_KUBE_SAID_SIZE, "%s", line);
+    admin_store(round->said, ADMIN_KUBE_SAID_SIZE, "%s", line);
 }
 
 /* ---- Other commands ---- */
@@ -48,16 +45,15 @@ static void drop_output(void)
 
 static int make_profile(const struct admin_kube_round *round)
 {
-    char host[CLUSTER_ADDRESS_SIZE], hosts[SEED_COUNT * CLUSTER_ADDRESS_SIZE] = "", port[8];
+    struct admin_text hosts = {""};
     for (uint32_t i = 0; i < SEED_COUNT; i++) {
-        admin_kube_host(round, i, host);
-        admin_text_add(hosts, sizeof(hosts), "%s%s", i == 0 ? "" : ",", host);
+        admin_text_add(&hosts, "%s%s", i == 0 ? "" : ",", admin_kube_host(round, i).text);
     }
-    snprintf(port, sizeof(port), "%u", (uint16_t)round->port);
+    struct admin_text port = admin_text("%u", (uint16_t)round->port);
     say(round, "Making the keys, the certificate and the password.");
     drop_output();
-    return BECOME("cluster", "new", round->new_profile, "--hosts", hosts, "--port", port, "--names",
-                  round->names);
+    return BECOME("cluster", "new", round->new_profile, "--hosts", hosts.text, "--port", port.text,
+                  "--names", round->names);
 }
 
 /* ---- Pods and volumes ---- */
@@ -74,16 +70,14 @@ static int read_replicas(const struct admin_kube_round *round, uint32_t *ret_rep
     if (code == 0 && scale == NULL)
         code = admin_fail("the StatefulSet %s does not exist", scale_of(round).name);
     /* Kubernetes leaves the field out if it is 0. */
-    *ret_replicas =
-        (uint32_t)json_integer_value(json_object_get(json_object_get(scale, "spec"), "replicas"));
+    *ret_replicas = (uint32_t)admin_json_get_number(json_object_get(scale, "spec"), "replicas");
     json_decref(scale);
     return code;
 }
 
 static int scale(const struct admin_kube_round *round, uint32_t replicas)
 {
-    return admin_kube_patch(scale_of(round),
-                            json_pack("{s:{s:i}}", "spec", "replicas", (int)replicas));
+    return admin_kube_patch(scale_of(round), ADMIN_JSON("spec", ADMIN_JSON("replicas", replicas)));
 }
 
 /* Kubernetes keeps a deleted claim until its pod has stopped. So if this round dies halfway, the node still answers, and
@@ -111,14 +105,12 @@ static int release(const struct admin_kube_round *round, const struct admin_kube
 static int take(const struct admin_kube_round *round, const struct admin_kube_step *step)
 {
     static char pods[LIST_SIZE], addresses[LIST_SIZE];
-    char address[CLUSTER_ADDRESS_SIZE];
     for (uint32_t i = 0; i < ADMIN_KUBE_PODS_MAX; i++) {
         if (!step->pods[i])
             continue;
-        admin_kube_address(round, i, address);
-        admin_text_add(addresses, LIST_SIZE, "%s%s", pods[0] == '\0' ? "" : ",", address);
-        admin_text_add(pods, LIST_SIZE, "%s%s-node-%u", pods[0] == '\0' ? "" : ", ", round->name,
-                       i);
+        admin_append(addresses, LIST_SIZE, "%s%s", pods[0] == '\0' ? "" : ",",
+                     admin_kube_address(round, i).text);
+        admin_append(pods, LIST_SIZE, "%s%s-node-%u", pods[0] == '\0' ? "" : ", ", round->name, i);
     }
     switch (step->action) {
     case ADMIN_KUBE_DONE:

@@ -9,6 +9,7 @@
 
 #include <limits.h>
 
+#include "admin/cli/text.h"
 #include "admin/install/kubernetes/plan.h"
 
 enum { ADMIN_KUBE_SAID_SIZE = 4096 };
@@ -33,10 +34,8 @@ int admin_kube_round(const struct admin_kube_round *round);
 
 /* ---- survey.c ---- */
 
-void admin_kube_host(const struct admin_kube_round *round, uint32_t ordinal,
-                     char ret_host[CLUSTER_ADDRESS_SIZE]);
-void admin_kube_address(const struct admin_kube_round *round, uint32_t ordinal,
-                        char ret_address[CLUSTER_ADDRESS_SIZE]);
+struct admin_text admin_kube_host(const struct admin_kube_round *round, uint32_t ordinal);
+struct admin_text admin_kube_address(const struct admin_kube_round *round, uint32_t ordinal);
 /* Asks the nodes. `facts` has `wanted`, `replicas` and `is_recorded` before, and all else after. */
 int admin_kube_survey(const struct admin_kube_round *round, struct admin_kube_facts *facts);
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/install/init/saved.h"
 #include "admin/install/kubernetes/api.h"
@@ -51,25 +52,18 @@ static struct admin_kube_object draft_of(const struct admin_kube_round *round)
 
 static uint8_t plain[FILE_SIZE_MAX + 1];
 
-static const char *path_of(const char *dir, const char *name, char path[PATH_MAX])
-{
-    path[0] = '\0';
-    admin_text_add(path, PATH_MAX, "%s/%s", dir, name);
-    return path;
-}
-
 /* Adds the file to `data`, in base64. */
 static int add_file(json_t *data, const char *dir, const char *name)
 {
     static uint8_t coded[CODED_SIZE_MAX + 1];
-    char path[PATH_MAX];
     size_t size;
-    if (!base_whole_file_read(path_of(dir, name, path), plain, sizeof(plain), &size))
-        return admin_fail("cannot read %s: %s", path, strerror(errno));
+    struct admin_text path = admin_path(dir, name);
+    if (!base_whole_file_read(path.text, plain, sizeof(plain), &size))
+        return admin_fail("cannot read %s: %s", path.text, strerror(errno));
     if (size > FILE_SIZE_MAX)
-        return admin_fail("%s has more than %d bytes", path, FILE_SIZE_MAX);
+        return admin_fail("%s has more than %d bytes", path.text, FILE_SIZE_MAX);
     EVP_EncodeBlock(coded, plain, (int)size);
-    json_object_set_new(data, name, json_string((const char *)coded));
+    ADMIN_JSON_SET(data, name, (const char *)coded);
     return 0;
 }
 
@@ -104,12 +98,12 @@ static int create_part(const struct admin_kube_round *round, const struct part *
     for (size_t i = 0; i < FILES_MAX && part->files[i] != NULL; i++) {
         json_t *coded = json_object_get(json_object_get(draft, "data"), part->files[i]);
         const struct base_bytes text = decode(coded);
-        json_object_set_new(data, part->files[i],
-                            part->kind == ADMIN_KUBE_SECRET
-                                ? json_incref(coded)
-                                : json_stringn((const char *)text.data, text.size));
+        ADMIN_JSON_SET(data, part->files[i],
+                       part->kind == ADMIN_KUBE_SECRET
+                           ? json_incref(coded)
+                           : json_stringn((const char *)text.data, text.size));
     }
-    return admin_kube_create(object_of(round, part), round->name, json_pack("{s:o}", "data", data));
+    return admin_kube_create(object_of(round, part), round->name, ADMIN_JSON("data", data));
 }
 
 /* Does nothing if there is no draft. */
@@ -132,7 +126,8 @@ static int create_draft(const struct admin_kube_round *round)
     for (size_t i = 0; i < PART_COUNT && code == 0; i++)
         code = add_part(data, round->new_profile, &parts[i]);
     if (code == 0)
-        code = admin_kube_create(draft_of(round), round->name, json_pack("{s:O}", "data", data));
+        code =
+            admin_kube_create(draft_of(round), round->name, ADMIN_JSON("data", json_incref(data)));
     json_decref(data);
     return code;
 }
@@ -141,7 +136,7 @@ static int create_draft(const struct admin_kube_round *round)
 
 static int write_part(const struct admin_kube_round *round, const struct part *part, json_t *body)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     const char *name;
     json_t *value;
     json_object_foreach(json_object_get(body, "data"), name, value)
@@ -151,8 +146,8 @@ static int write_part(const struct admin_kube_round *round, const struct part *p
         const struct base_bytes content = part->kind == ADMIN_KUBE_SECRET
                                               ? decode(value)
                                               : base_bytes_text(json_string_value(value));
-        if (net_small_file_replace(path_of(round->profile, name, path), content, S_IRUSR | S_IWUSR,
-                                   NULL /* owner */, error) != TORC_OK)
+        if (net_small_file_replace(admin_path(round->profile, name).text, content,
+                                   S_IRUSR | S_IWUSR, NULL /* owner */, error) != TORC_OK)
             return admin_fail("%s", error);
     }
     return 0;
@@ -204,8 +199,8 @@ int admin_kube_secrets_store_certificate(const struct admin_kube_round *round)
     json_t *data = json_object();
     int code = add_part(data, round->profile, &parts[TLS_PART]);
     if (code == 0)
-        code =
-            admin_kube_patch(object_of(round, &parts[TLS_PART]), json_pack("{s:O}", "data", data));
+        code = admin_kube_patch(object_of(round, &parts[TLS_PART]),
+                                ADMIN_JSON("data", json_incref(data)));
     json_decref(data);
     return code;
 }
@@ -229,13 +224,12 @@ int admin_kube_secrets_is_recorded(const struct admin_kube_round *round, bool *r
 /* The ConfigMap stays empty if another pod has run `init`, since only that pod had the file. */
 int admin_kube_secrets_record(const struct admin_kube_round *round)
 {
-    char path[PATH_MAX];
     json_t *data = json_object();
-    const bool has_file = access(path_of(round->profile, ADMIN_SAVED_FILE, path), F_OK) == 0;
+    const bool has_file = access(admin_path(round->profile, ADMIN_SAVED_FILE).text, F_OK) == 0;
     int code = has_file ? add_file(data, round->profile, ADMIN_SAVED_FILE) : 0;
     if (code == 0)
         code = admin_kube_create(record_of(round), round->name,
-                                 json_pack("{s:O}", "binaryData", data));
+                                 ADMIN_JSON("binaryData", json_incref(data)));
     json_decref(data);
     /* The operator deletes the ConfigMap to allow a new cluster, which this copy would then prevent. */
     return code != 0 || !has_file ? code : admin_saved_remove(round->profile);

@@ -9,31 +9,26 @@
 #include "admin/client/view.h"
 #include "admin/install/kubernetes/round.h"
 
-void admin_kube_host(const struct admin_kube_round *round, uint32_t ordinal,
-                     char ret_host[CLUSTER_ADDRESS_SIZE])
+struct admin_text admin_kube_host(const struct admin_kube_round *round, uint32_t ordinal)
 {
     const char *mark = strchr(round->hosts, '#');
-    snprintf(ret_host, CLUSTER_ADDRESS_SIZE, "%.*s%u%s", (int)(mark - round->hosts), round->hosts,
-             ordinal, mark + 1);
+    return admin_text("%.*s%u%s", (int)(mark - round->hosts), round->hosts, ordinal, mark + 1);
 }
 
-void admin_kube_address(const struct admin_kube_round *round, uint32_t ordinal,
-                        char ret_address[CLUSTER_ADDRESS_SIZE])
+struct admin_text admin_kube_address(const struct admin_kube_round *round, uint32_t ordinal)
 {
-    char host[CLUSTER_ADDRESS_SIZE];
-    admin_kube_host(round, ordinal, host);
-    ret_address[0] = '\0';
-    admin_text_add(ret_address, CLUSTER_ADDRESS_SIZE, "tcp://%s:%u", host, (unsigned)round->port);
+    struct admin_text ret_address = {""};
+    admin_text_add(&ret_address, "tcp://%s:%u", admin_kube_host(round, ordinal).text,
+                   (unsigned)round->port);
+    return ret_address;
 }
 
 /* Returns ADMIN_KUBE_PODS_MAX if no pod has the address. */
 static uint32_t ordinal_of(const struct admin_kube_round *round, const char *address)
 {
-    char candidate[CLUSTER_ADDRESS_SIZE];
     uint32_t ordinal = 0;
     for (; ordinal < ADMIN_KUBE_PODS_MAX; ordinal++) {
-        admin_kube_address(round, ordinal, candidate);
-        if (strcmp(candidate, address) == 0)
+        if (strcmp(admin_kube_address(round, ordinal).text, address) == 0)
             break;
     }
     return ordinal;
@@ -70,8 +65,7 @@ static enum admin_kube_pod judge(const struct admin_view *view, const struct adm
                           cluster_map_had_node(map, found->node.id) &&
                           cluster_map_find_node(map, found->node.id) == NULL;
     /* A node that `recover` has left out may have the only copy of some writes. */
-    const bool may_have_more = view->status.map != NULL && view->status.map->recovery != NULL &&
-                               found->reply->n_replicas > 0;
+    const bool may_have_more = map->recovery.begun != 0 && found->reply->n_replicas > 0;
     return has_left && !may_have_more ? ADMIN_KUBE_LEFT : ADMIN_KUBE_FOREIGN;
 }
 
@@ -111,7 +105,8 @@ int admin_kube_survey(const struct admin_kube_round *round, struct admin_kube_fa
     struct admin_target *target = &view.target;
     memcpy(target->cluster.bytes, admin_keys()->file.cluster, WIRE_ID_SIZE);
     for (; target->count < facts->replicas && target->count < ADMIN_KUBE_PODS_MAX; target->count++)
-        admin_kube_address(round, (uint32_t)target->count, target->addresses[target->count]);
+        ADMIN_STORE(target->addresses[target->count], "%s",
+                    admin_kube_address(round, (uint32_t)target->count).text);
     admin_status_discover(target, &status);
     if (admin_view_borrow(&view, &status))
         take_members(round, &view, facts);

@@ -11,6 +11,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//admin/cli:text",
         "//lib/base",
         "//lib/base:whole_file",
     ],

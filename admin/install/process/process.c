@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,12 +159,10 @@ void admin_process_print_tail(const char *log, size_t line_count, const char *in
         fprintf(out, "%s%s\n", indent, line);
 }
 
-const char *admin_process_describe(int wait_status, char *buffer, size_t buffer_size)
+struct admin_text admin_process_describe(int wait_status)
 {
     if (WIFSIGNALED(wait_status))
-        snprintf(buffer, buffer_size, "was killed by signal %d (%s)", WTERMSIG(wait_status),
-                 strsignal(WTERMSIG(wait_status)));
-    else
-        snprintf(buffer, buffer_size, "exited with status %d", WEXITSTATUS(wait_status));
-    return buffer;
+        return admin_text("was killed by signal %d (%s)", WTERMSIG(wait_status),
+                          strsignal(WTERMSIG(wait_status)));
+    return admin_text("exited with status %d", WEXITSTATUS(wait_status));
 }

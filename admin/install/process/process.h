@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "admin/cli/text.h"
+
 /* Identifies a process. Its pid alone does not, since the system may give it to another process. */
 struct admin_process {
     pid_t pid;           /* 0: no process. */
@@ -39,6 +41,6 @@ struct admin_process admin_process_start(char *const *argv, const char *log, cha
 void admin_process_print_tail(const char *log, size_t line_count, const char *indent, FILE *out);
 
 /* Describes a wait status: "was killed by signal 9 (Killed)", "ended with exit status 1". */
-const char *admin_process_describe(int wait_status, char *buffer, size_t buffer_size);
+struct admin_text admin_process_describe(int wait_status);
 
 #endif /* TORC_ADMIN_INSTALL_PROCESS_PROCESS_H */

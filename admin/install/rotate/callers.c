@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 
 enum { ASK_MS = 2000 };
 
@@ -77,23 +77,23 @@ static bool is_left_out(const struct admin_rotate *rotation,
 static void visit_one(struct admin_rotate *rotation, const Torc__Wire__KeyedCaller *told,
                       admin_rotate_visit *visit, void *context)
 {
-    char name[ADMIN_SAID_SIZE], address[WIRE_ROUTER_TEXT_SIZE];
+    char address[WIRE_ROUTER_TEXT_SIZE];
     struct net_caller facts = {0};
     if (told->key.len != NET_KEY_SIZE)
         return;
     memcpy(facts.key.bytes, told->key.data, NET_KEY_SIZE);
     (void)net_caller_take_notice(&facts, base_bytes_of(told->trusted.data, told->trusted.len));
-    snprintf(facts.address, sizeof(facts.address), "%.*s", NET_CALLER_ADDRESS_SIZE - 1,
-             wire_router_text_copy(told->address, address));
+    ADMIN_STORE(facts.address, "%.*s", NET_CALLER_ADDRESS_SIZE - 1,
+                wire_router_text_copy(told->address, address));
     const struct access_key *key = access_record_find_key(&rotation->users.record, facts.key.bytes);
     /* Otherwise its key was revoked a moment ago. */
     if (key == NULL && !net_cluster_file_lists(&admin_keys()->file, &facts.key))
         return;
-    snprintf(name, sizeof(name), "%s at %s (%s%s%s)",
-             admin_rotate_holder(key != NULL ? key->role : ACCESS_ROLE_CLUSTER), facts.address,
-             key != NULL ? "key '" : "cluster key", key != NULL ? key->name : "",
-             key != NULL ? "'" : "");
-    const struct admin_rotate_caller caller = {&facts, key, name};
+    struct admin_text name = admin_text(
+        "%s at %s (%s%s%s)", admin_rotate_holder(key != NULL ? key->role : ACCESS_ROLE_CLUSTER),
+        facts.address, key != NULL ? "key '" : "cluster key", key != NULL ? key->name : "",
+        key != NULL ? "'" : "");
+    const struct admin_rotate_caller caller = {&facts, key, name.text};
     if (!is_left_out(rotation, &caller))
         visit(rotation, &caller, context);
 }

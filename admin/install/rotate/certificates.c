@@ -11,26 +11,24 @@
 #include "router/tls/inspect.h"
 #include "router/tls/issue.h"
 
-enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365, CA_NAME_SIZE = 65 };
+enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365 };
 
 static struct tls_facts present; /* Describes the profile's tls.crt. */
 
-/* Writes the name that `cluster new` gives to the CA. The names of its successors begin with that. */
-static void ca_name_begin(char name[CA_NAME_SIZE])
+/* Returns the name that `cluster new` gives to the CA. The names of its successors begin with that. */
+static struct admin_text ca_name_begin(void)
 {
-    char id[33];
-    snprintf(name, CA_NAME_SIZE, "torc %s",
-             admin_id_text(admin_keys()->file.cluster, NET_CLUSTER_ID_SIZE, id));
+    return admin_text("torc %s",
+                      admin_id_text(admin_keys()->file.cluster, NET_CLUSTER_ID_SIZE).text);
 }
 
 /* *ret_is_own: the CA of a profile has issued it, which may be that of another site. The CA itself may be lost, so the
  * name decides. */
 static int present_read(const struct admin_rotate *rotation, bool *ret_is_own)
 {
-    char path[PATH_MAX], text[TLS_TEXT_SIZE];
+    char text[TLS_TEXT_SIZE];
     uint64_t maker;
-    if (!tls_facts_read(admin_rotate_path(rotation->folder.profile, "tls.crt", path), text,
-                        &present))
+    if (!tls_facts_read(admin_path(rotation->folder.profile, "tls.crt").text, text, &present))
         return admin_fail("%s", text);
     *ret_is_own = admin_trust_is_profile_ca(present.issuer, &maker);
     return 0;
@@ -46,12 +44,12 @@ static int bundle_write(const struct admin_rotate_folder *folder, const char *fi
                         const char *second)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     struct base_builder bundle = base_builder_empty(base_allocator_system());
     int code = 0;
     for (size_t i = 0; i < 2 && code == 0; i++) {
-        admin_rotate_path(folder->own, i == 0 ? first : second, path);
-        enum torc_status status = net_small_file_read_text(path, error, &file);
+        struct admin_text path = admin_path(folder->own, i == 0 ? first : second);
+        enum torc_status status = net_small_file_read_text(path.text, error, &file);
         if (status == TORC_OK)
             base_builder_append(&bundle, base_bytes_of(file.bytes, file.size));
         else if (status != TORC_NOT_FOUND)
@@ -68,16 +66,16 @@ static int bundle_write(const struct admin_rotate_folder *folder, const char *fi
 /* The new CA gets another name, since some clients try only the first CA of a name. */
 static int authority_make(const struct admin_rotate_folder *folder)
 {
-    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE], date[ADMIN_NUMBER_SIZE];
-    char name[CA_NAME_SIZE];
-    const struct tls_issue_files files = {admin_rotate_path(folder->own, "ca.crt", cert),
-                                          admin_rotate_path(folder->own, "ca.key", key)};
+    char text[TLS_TEXT_SIZE];
+    struct admin_text cert = admin_path(folder->own, "ca.crt");
+    struct admin_text key = admin_path(folder->own, "ca.key");
+    const struct tls_issue_files files = {cert.text, key.text};
     if (admin_rotate_keep_old(folder, "ca.crt") != 0 ||
         admin_rotate_keep_old(folder, "ca.key") != 0)
         return 1;
-    ca_name_begin(name);
-    admin_text_add(name, sizeof(name), " %s", admin_date(admin_unix_ms(), "new", date));
-    if (tls_issue_authority(&files, name, CA_DAYS, text) != TORC_OK)
+    struct admin_text name = ca_name_begin();
+    admin_text_add(&name, " %s", admin_date(admin_unix_ms(), "new").text);
+    if (tls_issue_authority(&files, name.text, CA_DAYS, text) != TORC_OK)
         return admin_fail("%s", text);
     return 0;
 }
@@ -106,16 +104,16 @@ static void host_add(const struct tls_context *context, const char *address)
             return;
     }
     if (context == NULL || !tls_inspect_has_name(context, host))
-        snprintf(present.names[present.name_count++], TLS_FACTS_NAME_SIZE, "%s", host);
+        admin_store(present.names[present.name_count++], TLS_FACTS_NAME_SIZE, "%s", host);
 }
 
 /* A rebuilt profile has the certificate of one machine, which lacks the machines that joined after its last invite. */
 static void hosts_restore(const struct admin_rotate *rotation)
 {
-    char cert[PATH_MAX], key[PATH_MAX], text[TLS_TEXT_SIZE];
-    const struct tls_context_config files = {
-        .cert_file = admin_rotate_path(rotation->folder.profile, "tls.crt", cert),
-        .key_file = admin_rotate_path(rotation->folder.profile, "tls.key", key)};
+    char text[TLS_TEXT_SIZE];
+    struct admin_text cert = admin_path(rotation->folder.profile, "tls.crt");
+    struct admin_text key = admin_path(rotation->folder.profile, "tls.key");
+    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
     struct tls_context *context;
     if (admin_rotate_exists(rotation->folder.own, "old-ca.key"))
         return;
@@ -128,10 +126,8 @@ static void hosts_restore(const struct admin_rotate *rotation)
     }
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
-        char address[sizeof("tcp://") + ADMIN_ROUTER_ADDRESS_SIZE];
-        snprintf(address, sizeof(address), "tcp://%s", router->address);
         if (admin_rotate_has_router(rotation, router))
-            host_add(context, address);
+            host_add(context, admin_text("tcp://%s", router->address).text);
     }
     tls_context_free(context);
 }
@@ -155,12 +151,14 @@ static int names_restore(const char *profile)
 
 static int server_issue(const struct admin_rotate_folder *folder)
 {
-    char paths[4][PATH_MAX], text[TLS_TEXT_SIZE];
+    char text[TLS_TEXT_SIZE];
     const char *hosts[TLS_FACTS_NAMES_MAX + 1] = {"localhost"};
-    const struct tls_issue_files authority = {admin_rotate_path(folder->own, "ca.crt", paths[0]),
-                                              admin_rotate_path(folder->own, "ca.key", paths[1])};
-    const struct tls_issue_files server = {admin_rotate_path(folder->own, "tls.crt", paths[2]),
-                                           admin_rotate_path(folder->own, "tls.key", paths[3])};
+    const struct admin_text ca_cert = admin_path(folder->own, "ca.crt"),
+                            ca_key = admin_path(folder->own, "ca.key");
+    const struct admin_text cert = admin_path(folder->own, "tls.crt"),
+                            key = admin_path(folder->own, "tls.key");
+    const struct tls_issue_files authority = {ca_cert.text, ca_key.text},
+                                 server = {cert.text, key.text};
     for (size_t i = 0; i < present.name_count; i++)
         hosts[i] = present.names[i];
     if (tls_issue_server(&server, &authority, hosts, CERTIFICATE_DAYS, text) != TORC_OK)

@@ -33,24 +33,23 @@ static int check_reports(struct admin_rotate *rotation)
 static void old_logins_write(const struct admin_rotate *rotation, const struct admin_router *router,
                              bool with_past, char ret_text[ADMIN_SAID_SIZE])
 {
-    char age[ADMIN_NUMBER_SIZE];
     const Torc__Wire__OldLogins *old = router->report->old_logins;
     ret_text[0] = '\0';
     if (!admin_rotate_has_router(rotation, router) || rotation->users.record.user_count == 0)
         return;
     if (old == NULL && with_past) /* It runs the previous release. */
-        admin_text_add(ret_text, ADMIN_SAID_SIZE,
-                       "The router at %s is too old to tell who uses an old password. ",
-                       router->address);
+        admin_append(ret_text, ADMIN_SAID_SIZE,
+                     "The router at %s is too old to tell who uses an old password. ",
+                     router->address);
     if (old != NULL && old->connections > 0)
-        admin_text_add(ret_text, ADMIN_SAID_SIZE,
-                       "The router at %s has %u connection%s with an old password: %s. ",
-                       router->address, old->connections, old->connections == 1 ? "" : "s",
-                       old->names);
+        admin_append(ret_text, ADMIN_SAID_SIZE,
+                     "The router at %s has %u connection%s with an old password: %s. ",
+                     router->address, old->connections, old->connections == 1 ? "" : "s",
+                     old->names);
     if (old != NULL && with_past && old->last_name[0] != '\0' && old->last_age_ms < RECENT_LOGIN_MS)
-        admin_text_add(ret_text, ADMIN_SAID_SIZE,
-                       "%s has logged in at %s with an old password %s ago. ", old->last_name,
-                       router->address, admin_duration(old->last_age_ms, age));
+        admin_append(ret_text, ADMIN_SAID_SIZE,
+                     "%s has logged in at %s with an old password %s ago. ", old->last_name,
+                     router->address, admin_duration(old->last_age_ms).text);
     if (ret_text[0] != '\0')
         ret_text[strlen(ret_text) - 1] = '\0';
 }

@@ -17,23 +17,16 @@ enum { SECRET = S_IRUSR | S_IWUSR, PUBLIC = SECRET | S_IRGRP | S_IROTH };
 
 #define FIRST_MAP "first-map" /* See admin/install/init/saved.h. */
 
-const char *admin_rotate_path(const char *dir, const char *name, char path[PATH_MAX])
-{
-    snprintf(path, PATH_MAX, "%s/%s", dir, name);
-    return path;
-}
-
 bool admin_rotate_exists(const char *dir, const char *name)
 {
-    char path[PATH_MAX];
-    return access(admin_rotate_path(dir, name, path), F_OK) == 0;
+    return access(admin_path(dir, name).text, F_OK) == 0;
 }
 
 int admin_rotate_write(const char *dir, const char *name, struct base_bytes content)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     struct net_file_owner owner;
-    if (net_small_file_replace(admin_rotate_path(dir, name, path), content,
+    if (net_small_file_replace(admin_path(dir, name).text, content,
                                strstr(name, ".crt") != NULL ? PUBLIC : SECRET,
                                admin_cluster_files_owner(dir, &owner), error) != TORC_OK)
         return admin_fail("%s", error);
@@ -43,32 +36,31 @@ int admin_rotate_write(const char *dir, const char *name, struct base_bytes cont
 int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, const char *name)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read(admin_rotate_path(from_dir, from, path), error, &file) != TORC_OK)
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read(admin_path(from_dir, from).text, error, &file) != TORC_OK)
         return admin_fail("%s", error);
     return admin_rotate_write(dir, name, base_bytes_of(file.bytes, file.size));
 }
 
 int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *name)
 {
-    char old[NAME_MAX];
-    snprintf(old, sizeof(old), "old-%s", name);
     return admin_rotate_exists(folder->profile, name)
-               ? admin_rotate_copy(folder->profile, name, folder->own, old)
+               ? admin_rotate_copy(folder->profile, name, folder->own,
+                                   admin_text("old-%s", name).text)
                : 0;
 }
 
 static int read_taken(struct admin_rotate_folder *folder)
 {
     static struct net_small_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    enum torc_status status =
-        net_small_file_read(admin_rotate_path(folder->own, "step", path), error, &file);
+    char error[NET_KEY_ERROR_SIZE];
+    struct admin_text path = admin_path(folder->own, "step");
+    enum torc_status status = net_small_file_read(path.text, error, &file);
     folder->taken = 0;
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
     if (file.size != 2 || file.bytes[0] < '1' || file.bytes[0] > '9')
-        return admin_refuse("%s is damaged; it must have the number of the last step", path);
+        return admin_refuse("%s is damaged; it must have the number of the last step", path.text);
     folder->taken = (unsigned)(file.bytes[0] - '0');
     return 0;
 }
@@ -116,20 +108,18 @@ int admin_rotate_folder_make(const struct admin_rotate_folder *folder)
  * for new ones. */
 static int end(const struct admin_rotate_folder *folder)
 {
-    char ended[PATH_MAX];
-    snprintf(ended, sizeof(ended), "%s.ended", folder->own);
-    if (!admin_cluster_folder_remove(ended) || rename(folder->own, ended) != 0 ||
-        !base_directory_sync(folder->profile) || !admin_cluster_folder_remove(ended))
+    struct admin_text ended = admin_text("%s.ended", folder->own);
+    if (!admin_cluster_folder_remove(ended.text) || rename(folder->own, ended.text) != 0 ||
+        !base_directory_sync(folder->profile) || !admin_cluster_folder_remove(ended.text))
         return admin_fail("cannot delete %s: %s", folder->own, strerror(errno));
     return 0;
 }
 
 int admin_rotate_folder_advance(struct admin_rotate_folder *folder, bool is_last)
 {
-    char text[ADMIN_NUMBER_SIZE];
-    snprintf(text, sizeof(text), "%u\n", folder->taken + 1);
+    struct admin_text text = admin_text("%u\n", folder->taken + 1);
     int code =
-        is_last ? end(folder) : admin_rotate_write(folder->own, "step", base_bytes_text(text));
+        is_last ? end(folder) : admin_rotate_write(folder->own, "step", base_bytes_text(text.text));
     folder->taken += code == 0;
     return code;
 }

@@ -29,8 +29,6 @@ int admin_rotate_folder_make(const struct admin_rotate_folder *folder);
 /* Counts a step. After the last one, deletes the folder. */
 int admin_rotate_folder_advance(struct admin_rotate_folder *folder, bool is_last);
 
-/* `dir` is the profile, or the rotation's own folder. */
-const char *admin_rotate_path(const char *dir, const char *name, char path[PATH_MAX]);
 bool admin_rotate_exists(const char *dir, const char *name);
 /* These replace a file whole. Only its owner can read it, unless it is a certificate. */
 int admin_rotate_write(const char *dir, const char *name, struct base_bytes content);

@@ -31,15 +31,15 @@ static struct {                    /* The nodes' last answers about their caller
 static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
 {
     const char *own = rotation->folder.own;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     *ret_keys = (struct keys){.is_rebuilt = !admin_rotate_exists(own, old_files[ADMIN])};
     for (enum key key = CLUSTER; key < KEY_COUNT; key++) {
-        if (net_key_file_read(admin_rotate_path(own, new_files[key], path), error,
-                              &ret_keys->new[key]) != TORC_OK)
+        if (net_key_file_read(admin_path(own, new_files[key]).text, error, &ret_keys->new[key]) !=
+            TORC_OK)
             return admin_fail("%s", error);
         if ((key != ADMIN || !ret_keys->is_rebuilt) &&
-            net_key_file_read(admin_rotate_path(own, old_files[key], path), error,
-                              &ret_keys->old[key]) != TORC_OK)
+            net_key_file_read(admin_path(own, old_files[key]).text, error, &ret_keys->old[key]) !=
+                TORC_OK)
             return admin_fail("%s", error);
     }
     return 0;
@@ -70,9 +70,9 @@ static int install(const struct admin_rotate *rotation, enum key key)
 static int cluster_file_write(const struct admin_rotate *rotation,
                               const struct net_cluster_file *file)
 {
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    admin_rotate_path(rotation->folder.profile, "cluster.yaml", path);
-    if (net_cluster_file_replace(path, file, error) != TORC_OK)
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_cluster_file_replace(admin_path(rotation->folder.profile, "cluster.yaml").text, file,
+                                 error) != TORC_OK)
         return admin_fail("%s", error);
     return admin_cluster_invites_write(rotation->folder.profile);
 }
@@ -158,14 +158,13 @@ static void warn_of_unchecked(const struct admin_rotate *rotation)
 /* The old keys are kept before the first new one exists. Later, the profile may have a new one. */
 static int make_keys(const struct admin_rotate_folder *folder)
 {
-    char path[PATH_MAX];
     struct net_key half;
     int code = admin_rotate_folder_make(folder);
     bool has_begun = admin_rotate_exists(folder->own, new_files[CLUSTER]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0 && !has_begun; key++)
         code = admin_rotate_keep_old(folder, new_files[key]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0; key++)
-        code = admin_cluster_key_make(admin_rotate_path(folder->own, new_files[key], path), &half);
+        code = admin_cluster_key_make(admin_path(folder->own, new_files[key]).text, &half);
     return code;
 }
 
@@ -321,12 +320,12 @@ static int lock_old_out(struct admin_rotate *rotation)
     if (keys_read(rotation, &keys) != 0)
         return 1;
     Torc__Wire__ChangeAccess change = revocation_of(rotation, &keys);
-    char names[ADMIN_SAID_SIZE] = "";
+    struct admin_text names = {""};
     for (size_t i = 0; i < change.n_revoke_keys; i++)
-        admin_text_add(names, sizeof(names), ", the access key '%s'", change.revoke_keys[i]);
+        admin_text_add(&names, ", the access key '%s'", change.revoke_keys[i]);
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "This locks out the old cluster key%s, and so all older copies of the profile.",
-               names);
+               names.text);
     warn_of_unchecked(rotation);
     if (!rotation->routers.is_complete)
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,

@@ -56,13 +56,12 @@ int admin_passwords_begin(const struct admin_rotate *rotation)
 /* Call passwords_close in any case. */
 static int passwords_open(const struct admin_rotate *rotation, struct passwords *ret_passwords)
 {
-    char path[PATH_MAX];
     const struct base_builder empty = base_builder_empty(base_allocator_system());
     *ret_passwords = (struct passwords){.file = empty, .of_default = empty, .of_others = empty};
-    admin_rotate_path(rotation->folder.own, FILE_NAME, path);
-    if (admin_users_file(path, FILE_SIZE_MAX, BASE_TEXT_WORDS, &ret_passwords->file) != 0)
+    struct admin_text path = admin_path(rotation->folder.own, FILE_NAME);
+    if (admin_users_file(path.text, FILE_SIZE_MAX, BASE_TEXT_WORDS, &ret_passwords->file) != 0)
         return 1;
-    return ret_passwords->file.size >= SEED_SIZE ? 0 : admin_fail("%s is damaged", path);
+    return ret_passwords->file.size >= SEED_SIZE ? 0 : admin_fail("%s is damaged", path.text);
 }
 
 static void passwords_close(struct passwords *passwords)
@@ -108,12 +107,12 @@ static int plan_user(struct admin_users *users, const struct passwords *password
     struct base_bytes *rules = calloc(user->passwords.count + 1, sizeof(*rules));
     TORC_ASSERT(words != NULL && rules != NULL);
     size_t count = 0;
-    snprintf(words[count++], sizeof(*words), "#%s", fresh->hash);
+    admin_store(words[count++], sizeof(*words), "#%s", fresh->hash);
     for (size_t i = 0; i < user->passwords.count && passwords->retires; i++) {
         struct base_bytes hash = user->passwords.items[i].word;
         if (is_old(passwords, hash))
-            snprintf(words[count++], sizeof(*words), "!%.*s", ACL_HASH_SIZE,
-                     (const char *)hash.data);
+            admin_store(words[count++], sizeof(*words), "!%.*s", ACL_HASH_SIZE,
+                        (const char *)hash.data);
     }
     for (size_t i = 0; i < count; i++)
         rules[i] = base_bytes_text(words[i]);

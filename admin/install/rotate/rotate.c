@@ -27,11 +27,11 @@ static void print_next(const struct command *command)
     kind->steps[taken - 1].advise(rotation);
     if (taken == kind->step_count)
         return;
-    char without[ADMIN_SAID_SIZE] = "";
+    struct admin_text without = {""};
     for (size_t i = 0; i < rotation->without.count; i++)
-        admin_text_add(without, sizeof(without), " --without %s", rotation->without.items[i]);
+        admin_text_add(&without, " --without %s", rotation->without.items[i]);
     admin_print(rotation->out, "Then run `torc-admin cluster rotate %s%s%s`.\n", kind->name,
-                kind->steps[taken].show != NULL ? " --finish" : "", without);
+                kind->steps[taken].show != NULL ? " --finish" : "", without.text);
 }
 
 static int refuse_unsafe(const struct command *command)
@@ -121,11 +121,10 @@ static int run(struct command *command, const struct admin_target_options *where
     if (code == 0)
         code = take_next(command);
     if (admin_is_json && (code == 0 || code == ADMIN_ROTATE_WAITS))
-        admin_json_print(json_pack("{s:I, s:I, s:b, s:O}", "step",
-                                   (json_int_t)rotation->folder.taken, "steps",
-                                   (json_int_t)command->kind->step_count, "done",
-                                   rotation->folder.taken == command->kind->step_count,
-                                   "waiting_for", rotation->obstacles));
+        admin_json_print(
+            ADMIN_JSON("step", rotation->folder.taken, "steps", command->kind->step_count, "done",
+                       json_boolean(rotation->folder.taken == command->kind->step_count),
+                       "waiting_for", json_incref(rotation->obstacles)));
     admin_rotate_close(rotation);
     admin_users_close(&rotation->users);
     return code;
@@ -163,21 +162,21 @@ int admin_cluster_rotate_main(int argc, char **argv)
     struct admin_rotate *rotation = &command.rotation;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
-        {"--profile", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's profile (TORC_PROFILE)",
-         &admin_key_options.profile, 0, 0},
-        {"--nodes", ADMIN_OPTION_CLUSTER, "ADDRESSES", "nodes to ask (the profile's seeds)",
-         &where.nodes, 0, 0},
-        {"--finish", ADMIN_OPTION_FLAG, NULL,
-         "for `clients`: all of them have the new ca.crt and passwords", &rotation->finishes, 0, 0},
-        {"--without", ADMIN_OPTION_TEXTS, "HOST",
-         "do not wait for this host, node, router or access key; it is locked out",
-         &rotation->without, 0, 0},
+        ADMIN_CLUSTER_OPTION("--profile", "DIR", "the cluster's profile (TORC_PROFILE)",
+                             &admin_key_options.profile),
+        ADMIN_CLUSTER_OPTION("--nodes", "ADDRESSES", "nodes to ask (the profile's seeds)",
+                             &where.nodes),
+        ADMIN_FLAG_OPTION("--finish",
+                          "for `clients`: all of them have the new ca.crt and passwords",
+                          &rotation->finishes),
+        ADMIN_TEXTS_OPTION(
+            "--without", "HOST",
+            "do not wait for this host, node, router or access key; it is locked out",
+            &rotation->without),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "how long to wait until a step is safe (20s)", &command.patience_ms, 0, BASE_DAY_MS},
     };
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     bool of_keys = strcmp(argv[1], admin_rotate_of_keys.name) == 0;

@@ -3,11 +3,11 @@
 #include <stdarg.h>
 #include <strings.h>
 
+#include "admin/client/map.h"
 #include "admin/configure/access/record.h"
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
 #include "admin/install/cluster/hosts.h"
-#include "ring/cluster/codec.h"
 
 void admin_rotate_close(struct admin_rotate *rotation)
 {
@@ -29,10 +29,11 @@ int admin_rotate_look(struct admin_rotate *rotation)
     cluster_map_init(&rotation->map, base_allocator_system());
     admin_status_discover(&users->target, &rotation->status);
     admin_routers_join(&rotation->status, &rotation->routers);
-    const Torc__Wire__Map *map = rotation->status.map != NULL ? rotation->status.map : users->map;
-    if (cluster_map_read(map, &rotation->map) != TORC_OK)
-        return admin_fail("the cluster's map cannot be read; use the torc-admin of the nodes' "
-                          "version");
+    const struct cluster_map *map =
+        rotation->status.map != NULL ? rotation->status.map : users->map;
+    if (!admin_map_is_whole(map))
+        return admin_fail(ADMIN_MAP_UNREADABLE);
+    cluster_map_copy(&rotation->map, map);
     if (admin_access_read(map, &users->record, text) != TORC_OK)
         return admin_fail("%s", text);
     return 0;

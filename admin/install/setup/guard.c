@@ -89,11 +89,10 @@ static const char *addresses_of(const struct stop *stop, char list[ADDRESSES_SIZ
     char own[ADMIN_SETUP_VALUE_SIZE] = "";
     if (stop->running[0]->kind == ADMIN_SETUP_NODE)
         admin_setup_setting(stop->running[0], "advertise", own);
-    snprintf(list, ADDRESSES_SIZE, "%s", net_address_is_peer(own) ? own : "");
+    admin_store(list, ADDRESSES_SIZE, "%s", net_address_is_peer(own) ? own : "");
     for (size_t i = 0; i < file->seed_count; i++) {
         if (strcmp(file->seeds[i], own) != 0)
-            admin_text_add(list, ADDRESSES_SIZE, "%s%s", list[0] != '\0' ? "," : "",
-                           file->seeds[i]);
+            admin_append(list, ADDRESSES_SIZE, "%s%s", list[0] != '\0' ? "," : "", file->seeds[i]);
     }
     return list;
 }
@@ -162,7 +161,6 @@ static int ask(const struct stop *stop, const char *harm)
 static int check(struct stop *stop)
 {
     const struct admin_setup_guard *guard = stop->guard;
-    char harm[ADMIN_REVIEW_TEXT_SIZE];
     const struct admin_stop_manner manner = {.wait_ms = wait_ms_of(guard),
                                              .reserves = guard->waits};
     admin_stop_check(&stop->view, &stop->subject, manner, &stop->verdict);
@@ -173,21 +171,21 @@ static int check(struct stop *stop)
         return admin_fail(
             "nothing was stopped, since that has not become safe within --timeout: %s",
             stop->verdict.text);
-    snprintf(harm, sizeof(harm), "Clients may be unable to read and write during this stop: %s.%s",
-             stop->verdict.text, may_pass ? " --wait waits until the stop is safe." : "");
-    return ask(stop, harm);
+    struct admin_text harm =
+        admin_text("Clients may be unable to read and write during this stop: %s.%s",
+                   stop->verdict.text, may_pass ? " --wait waits until the stop is safe." : "");
+    return ask(stop, harm.text);
 }
 
 static int decide(struct stop *stop, const char *key_file)
 {
     static struct net_small_file settings;
-    char error[NET_KEY_ERROR_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     /* Without its settings a node would pass for one outside the cluster, whose stop harms nobody. */
     for (size_t i = 0; i < stop->count; i++) {
         if (net_small_file_read_text(stop->running[i]->settings, error, &settings) == TORC_OK)
             continue;
-        snprintf(harm, sizeof(harm), "This stop cannot be checked: %.400s.", error);
-        return ask(stop, harm);
+        return ask(stop, admin_text("This stop cannot be checked: %.400s.", error).text);
     }
     admin_name_wait_allow(wait_ms_of(stop->guard));
     enum reach reach = view_open(stop, key_file);

@@ -96,10 +96,11 @@ static int check_count(const struct install *install, enum admin_setup_kind kind
 static int check_port(const struct install *install, const struct admin_setup_process *process,
                       unsigned port, const char *option)
 {
-    char address[NET_TCP_ADDRESS_SIZE] = "", text[NET_TCP_TEXT_SIZE];
+    char text[NET_TCP_TEXT_SIZE];
+    struct admin_text address = {""};
     struct net_tcp_listener listener;
-    admin_text_add(address, sizeof(address), "%s:%u", install->wishes->listen, port);
-    if (net_tcp_listen(address, 1 /* backlog */, text, &listener) != TORC_OK)
+    admin_text_add(&address, "%s:%u", install->wishes->listen, port);
+    if (net_tcp_listen(address.text, 1 /* backlog */, text, &listener) != TORC_OK)
         return admin_refuse("%s %s; give another %s or --listen", process->name, text, option);
     close(listener.fd);
     return 0;
@@ -289,7 +290,7 @@ static int plan_step(const struct install *install, struct step *step)
 static bool agree_to_default_dirs(const struct install *install)
 {
     const struct admin_setup_wishes *wishes = install->wishes;
-    char harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct admin_text harm = {""};
     size_t count = 0;
     for (size_t i = wishes->data.count; wishes->data.count > 0 && i < wishes->nodes; i++) {
         const struct step *step = &install->steps[i];
@@ -297,7 +298,7 @@ static bool agree_to_default_dirs(const struct install *install)
     }
     if (count == 0)
         return true;
-    admin_text_add(harm, sizeof(harm),
+    admin_text_add(&harm,
                    "--data covers only %zu of %" PRIu64
                    " nodes. So %zu new node%s data in %s, which may be on the system disk. "
                    "Give --data once for each node. Nodes can share a disk, as in --data /disk1/a "
@@ -305,7 +306,7 @@ static bool agree_to_default_dirs(const struct install *install)
                    wishes->data.count, wishes->nodes, count,
                    count == 1 ? " keeps its" : "s keep their", install->machine->data);
     admin_agree_name_cluster(install->machine->etc, install->invite->cluster.cluster);
-    return admin_review_agree(ADMIN_IS_DOUBTFUL, "Continue anyway?", harm);
+    return admin_review_agree(ADMIN_IS_DOUBTFUL, "Continue anyway?", harm.text);
 }
 
 static int plan(struct install *install)
@@ -399,7 +400,6 @@ static int write_files(const struct install *install)
 
 static void print_files(const struct install *install)
 {
-    char date[ADMIN_NUMBER_SIZE];
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++)
         admin_setup_file_print(install->writer, &install->keys.files[i]);
     for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
@@ -410,7 +410,7 @@ static void print_files(const struct install *install)
     }
     if (install->keys.expiry_ms != 0)
         printf("the routers' certificate is valid until %s\n",
-               admin_date(install->keys.expiry_ms, "an unknown date", date));
+               admin_date(install->keys.expiry_ms, "an unknown date").text);
 }
 
 /* ---- Processes ---- */
@@ -461,7 +461,7 @@ static bool address_word(const char *host, unsigned port, char ret_word[WORD_SIZ
     char address[NET_CLUSTER_SEED_SIZE];
     if (!admin_host_address(host, port, address))
         return false;
-    snprintf(ret_word, WORD_SIZE, strchr(address, '[') != NULL ? "'%s'" : "%s", address);
+    admin_store(ret_word, WORD_SIZE, strchr(address, '[') != NULL ? "'%s'" : "%s", address);
     return true;
 }
 

@@ -109,7 +109,7 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
     static struct net_cluster_file found;
     static struct net_small_file note;
     char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
-    char id[sizeof(text)], made[ADMIN_NUMBER_SIZE], last[ADMIN_NUMBER_SIZE];
+    char id[sizeof(text)];
     admin_setup_path(path, "%s/cluster.yaml", machine->etc);
     if (net_cluster_file_read(path, error, &found) == TORC_OK &&
         memcmp(found.cluster, invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
@@ -134,15 +134,14 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
     admin_setup_path(path, "%s/invite-made", machine->notes);
     if (writer->force || is_successor || net_small_file_read(path, error, &note) != TORC_OK)
         return 0;
-    snprintf(text, sizeof(text), "%.*s", (int)(note.size < 20 ? note.size : 20),
-             (const char *)note.bytes);
+    ADMIN_STORE(text, "%.*s", (int)(note.size < 20 ? note.size : 20), (const char *)note.bytes);
     uint64_t last_ms = strtoull(text, NULL, 10);
     if (invite->made_ms >= last_ms)
         return 0;
     return admin_refuse("this machine has read a newer invite (%s), and this one (%s) could bring "
                         "back a key that was replaced; give the newest invite of the profile",
-                        admin_date(last_ms, "no date", last),
-                        admin_date(invite->made_ms, "no date", made));
+                        admin_date(last_ms, "no date").text,
+                        admin_date(invite->made_ms, "no date").text);
 }
 
 /* ---- Cluster keys ---- */

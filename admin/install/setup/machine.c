@@ -10,7 +10,6 @@
 #include "admin/install/cluster/hosts.h"
 #include "lib/base/assert.h"
 #include "lib/base/cgroup.h"
-#include "lib/base/settings.h"
 #include "lib/base/units.h"
 
 static const char *const kinds[] = {"node", "router"};
@@ -114,8 +113,8 @@ void admin_setup_process_of(const struct admin_setup_machine *machine,
 {
     struct admin_setup_process *process = ret_process;
     *process = (struct admin_setup_process){.kind = kind, .number = number};
-    admin_text_add(process->name, sizeof(process->name), "%s-%u", kinds[kind], number);
-    admin_text_add(process->unit, sizeof(process->unit), "torc-%s@%u", kinds[kind], number);
+    ADMIN_APPEND(process->name, "%s-%u", kinds[kind], number);
+    ADMIN_APPEND(process->unit, "torc-%s@%u", kinds[kind], number);
     admin_setup_path(process->settings, "%s/%s.yaml", machine->etc, process->name);
     admin_setup_path(process->log, "%s/%s.log", machine->users[kind].logs, process->name);
     admin_setup_path(process->pid_file, "%s/%s.pid", machine->run, process->name);

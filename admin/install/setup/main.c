@@ -97,30 +97,31 @@ static int setup_main(int argc, char **argv)
     const char *dir = NULL;
     struct admin_option options[ADMIN_SETUP_OPTIONS + 6] = {
         [ADMIN_SETUP_OPTIONS] =
-            {"--dir", ADMIN_OPTION_TEXT, "DIR",
-             "keep all files in DIR, and run the processes as yourself, without "
-             "systemd; it needs no root",
-             &dir, 0, 0},
-        {"--size", ADMIN_OPTION_TEXT, "HOW",
-         "for a first setup. auto: as many nodes and routers as suit the CPUs, memory and disks; "
-         "one: one of each (auto if the invite says so; otherwise one, after a question on a "
-         "terminal)",
-         &wishes.size, 0, 0},
+            ADMIN_TEXT_OPTION("--dir", "DIR",
+                              "keep all files in DIR, and run the processes as yourself, without "
+                              "systemd; it needs no root",
+                              &dir),
+        ADMIN_TEXT_OPTION(
+            "--size", "HOW",
+            "for a first setup. auto: as many nodes and routers as suit the CPUs, memory and "
+            "disks; "
+            "one: one of each (auto if the invite says so; otherwise one, after a question on a "
+            "terminal)",
+            &wishes.size),
         {"--cpus", ADMIN_OPTION_NUMBER, "N",
          "as --size auto, for so many CPUs (those that the affinity and the cgroup allow)",
          &wishes.cpus, 1, UINT16_MAX},
-        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only print what would be done", &writer.dry_run, 0,
-         0},
-        {"--force", ADMIN_OPTION_FLAG, NULL,
-         "replace edited files too (each stays as FILE.old), and accept an outdated invite, "
-         "another "
-         "--host or --port, or nodes on loopback",
-         &writer.force, 0, 0},
+        ADMIN_FLAG_OPTION("--dry-run", "only print what would be done", &writer.dry_run),
+        ADMIN_FLAG_OPTION(
+            "--force",
+            "replace edited files too (each stays as FILE.old), and accept an outdated invite, "
+            "another "
+            "--host or --port, or nodes on loopback",
+            &writer.force),
         ADMIN_YES_OPTION};
     size_t count;
     admin_setup_wishes_init(&wishes, options);
-    int code = admin_options_read(&setup_usage, options, sizeof(options) / sizeof(options[0]), argc,
-                                  argv, &count);
+    int code = admin_options_read(&setup_usage, ADMIN_OPTIONS(options), argc, argv, &count);
     if (code >= 0)
         return code;
     if (machine_find(dir) != 0 || admin_setup_machine_check_user(&machine) != 0 ||
@@ -161,7 +162,7 @@ static int processes_find(char *const *names, size_t name_count)
             admin_setup_process_of(&machine, &none, kind, number, process);
             if (access(process->settings, F_OK) != 0)
                 continue;
-            admin_text_add(all, sizeof(all), " %s", process->name);
+            ADMIN_APPEND(all, " %s", process->name);
             process_count += name_count == 0 || is_among(process->name, names, name_count);
         }
     }
@@ -184,10 +185,9 @@ static int status_print(bool json)
         bool runs = admin_setup_runs(&machine, process);
         bool awaits = runs && admin_setup_awaits_restart(&machine, process);
         code = runs ? code : EXIT_STOPPED;
-        json_array_append_new(list, json_pack("{ss sb sb ss? ss?}", "name", process->name, "runs",
-                                              runs, "awaits_restart", awaits, "unit",
-                                              machine.systemd ? process->unit : NULL, "log",
-                                              machine.systemd ? NULL : process->log));
+        ADMIN_JSON_APPEND(list, "name", process->name, "runs", runs, "awaits_restart", awaits,
+                          "unit", machine.systemd ? process->unit : NULL, "log",
+                          machine.systemd ? NULL : process->log);
         if (!json)
             printf("%-10s %-8s %s%s%s\n", process->name, runs ? "runs" : "stopped",
                    machine.systemd ? "journalctl -u " : "",
@@ -195,7 +195,7 @@ static int status_print(bool json)
                    awaits ? "  (its files have changed since its start)" : "");
     }
     if (json)
-        admin_json_print(json_pack("{so}", "processes", list));
+        admin_json_print(ADMIN_JSON("processes", list));
     else
         json_decref(list);
     return code;
@@ -283,22 +283,20 @@ static int verb_main(enum verb verb, int argc, char **argv)
     bool json = false;
     struct admin_setup_guard guard = {.timeout_ms = ADMIN_STOP_TIMEOUT_MS};
     struct admin_option options[] = {
-        {"--dir", ADMIN_OPTION_TEXT, "DIR", "the directory of a setup with --dir", &dir, 0, 0},
-        {"--wait", ADMIN_OPTION_FLAG, NULL, "wait until the stop is safe, or else stop nothing",
-         &guard.waits, 0, 0},
+        ADMIN_TEXT_OPTION("--dir", "DIR", "the directory of a setup with --dir", &dir),
+        ADMIN_FLAG_OPTION("--wait", "wait until the stop is safe, or else stop nothing",
+                          &guard.waits),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION",
          "with --wait; 0: no limit (10m)", &guard.timeout_ms, 0, BASE_DAY_MS},
         ADMIN_YES_OPTION};
     static const size_t option_counts[] = {2, 1, 4, 4};
     if (verb == STATUS)
-        options[1] =
-            (struct admin_option){"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0};
-    char synopsis[64], examples[128];
-    snprintf(synopsis, sizeof(synopsis), "torc-setup %s [PROCESS]... [OPTIONS]", verbs[verb]);
-    snprintf(examples, sizeof(examples),
-             "  sudo torc-setup %s%s\n  torc-setup %s node-2 --dir ~/torc\n", verbs[verb],
-             verb == RESTART ? " --wait" : "", verbs[verb]);
-    const struct admin_usage usage = {synopsis, descriptions[verb], examples, 0,
+        options[1] = (struct admin_option)ADMIN_FLAG_OPTION("--json", "for programs", &json);
+    struct admin_text synopsis = admin_text("torc-setup %s [PROCESS]... [OPTIONS]", verbs[verb]);
+    struct admin_text examples =
+        admin_text("  sudo torc-setup %s%s\n  torc-setup %s node-2 --dir ~/torc\n", verbs[verb],
+                   verb == RESTART ? " --wait" : "", verbs[verb]);
+    const struct admin_usage usage = {synopsis.text, descriptions[verb], examples.text, 0,
                                       ADMIN_SETUP_PROCESSES_MAX};
     size_t count;
     int code = admin_options_read(&usage, options, option_counts[verb], argc, argv, &count);

@@ -173,7 +173,6 @@ static int notify_open(struct sockaddr_un *address)
 static int await_start(const struct admin_setup_process *process, pid_t pid, int notify,
                        const sigset_t *signals)
 {
-    char end[128];
     int status;
     for (unsigned turn = 1; poll(&(struct pollfd){notify, POLLIN, 0}, 1, POLL_MS) <= 0; turn++) {
         if (turn == PATIENCE_MS / POLL_MS) {
@@ -183,7 +182,7 @@ static int await_start(const struct admin_setup_process *process, pid_t pid, int
         if (waitpid(pid, &status, WNOHANG) != pid)
             continue;
         admin_fail("%s %s; these are the last lines of %s:", process->name,
-                   admin_process_describe(status, end, sizeof(end)), process->log);
+                   admin_process_describe(status).text, process->log);
         admin_process_print_tail(process->log, TAIL_LINES, "  ", stderr);
         return 1;
     }

@@ -13,8 +13,6 @@
 #include "lib/base/cgroup.h"
 #include "lib/base/cpus.h"
 
-enum { WORDS_SIZE = 64 };
-
 _Static_assert((int)ADMIN_SETUP_NODES_MAX <= (int)ADMIN_TEXTS_MAX, "each node can have a --data");
 
 static bool has_file(const char *dir, const char *name)
@@ -40,44 +38,41 @@ static const char *plural(uint64_t count)
     return count == 1 ? "" : "s";
 }
 
-static const char *counts_text(struct admin_setup_counts counts, char text[WORDS_SIZE])
+static struct admin_text counts_text(struct admin_setup_counts counts)
 {
-    snprintf(text, WORDS_SIZE, "%" PRIu64 " node%s and %" PRIu64 " router%s", counts.nodes,
-             plural(counts.nodes), counts.routers, plural(counts.routers));
-    return text;
+    return admin_text("%" PRIu64 " node%s and %" PRIu64 " router%s", counts.nodes,
+                      plural(counts.nodes), counts.routers, plural(counts.routers));
 }
 
-static const char *ports_text(uint64_t first, uint64_t count, char text[WORDS_SIZE])
+static struct admin_text ports_text(uint64_t first, uint64_t count)
 {
-    snprintf(text, WORDS_SIZE, "port%s %" PRIu64, plural(count), first);
+    struct admin_text text = admin_text("port%s %" PRIu64, plural(count), first);
     if (count > 1)
-        admin_text_add(text, WORDS_SIZE, "-%" PRIu64, first + count - 1);
+        admin_text_add(&text, "-%" PRIu64, first + count - 1);
     return text;
 }
 
 static void print_kind(const struct admin_setup_wishes *wishes, enum admin_setup_kind kind,
                        FILE *out)
 {
-    char text[WORDS_SIZE], memory[ADMIN_NUMBER_SIZE];
     bool is_node = kind == ADMIN_SETUP_NODE;
     uint64_t count = is_node ? wishes->nodes : wishes->routers;
     uint64_t first = is_node ? wishes->port : wishes->resp_port;
     if (count == 0)
         return;
     fprintf(out, "  %s: %s of memory each; open %s to %s", is_node ? "nodes" : "routers",
-            admin_bytes(admin_setup_memory(wishes, kind), memory),
-            ports_text(first, is_node ? count : 1, text),
+            admin_bytes(admin_setup_memory(wishes, kind)).text,
+            ports_text(first, is_node ? count : 1).text,
             is_node ? "the cluster's machines and torc-admin" : "clients");
     if (!is_node && wishes->cluster_port != ADMIN_SETUP_UNSET)
-        fprintf(out, ", and %s to cluster clients", ports_text(wishes->cluster_port, count, text));
-    fprintf(out, "; /metrics on %s\n", ports_text(first + ADMIN_HOST_HTTP_OFFSET, count, text));
+        fprintf(out, ", and %s to cluster clients", ports_text(wishes->cluster_port, count).text);
+    fprintf(out, "; /metrics on %s\n", ports_text(first + ADMIN_HOST_HTTP_OFFSET, count).text);
 }
 
 void admin_setup_size_print(const struct admin_setup_wishes *wishes, FILE *out)
 {
-    char text[WORDS_SIZE];
     const struct admin_setup_counts counts = {.nodes = wishes->nodes, .routers = wishes->routers};
-    fprintf(out, "plan: %s\n", counts_text(counts, text));
+    fprintf(out, "plan: %s\n", counts_text(counts).text);
     print_kind(wishes, ADMIN_SETUP_NODE, out);
     print_kind(wishes, ADMIN_SETUP_ROUTER, out);
 }
@@ -212,23 +207,23 @@ static struct admin_setup_resources measure(const struct admin_setup_machine *ma
 static bool offer(const struct admin_setup_writer *writer, const struct admin_invite *invite,
                   const struct admin_setup_wishes *wishes, struct admin_setup_counts counts)
 {
-    char text[WORDS_SIZE], host[NET_ADDRESS_HOST_SIZE];
+    char host[NET_ADDRESS_HOST_SIZE];
     if (wishes->nodes != ADMIN_SETUP_UNSET || wishes->routers != ADMIN_SETUP_UNSET ||
         (counts.nodes <= 1 && counts.routers <= 1))
         return false;
     if (writer->dry_run || !admin_can_ask()) {
         printf("note: this machine has room for %s; to run them, give --nodes %" PRIu64
                " --routers %" PRIu64 "\n",
-               counts_text(counts, text), counts.nodes, counts.routers);
+               counts_text(counts).text, counts.nodes, counts.routers);
         return false;
     }
     uint64_t port = wishes->port != ADMIN_SETUP_UNSET
                         ? wishes->port
                         : admin_host_of(invite->cluster.seeds[0], host);
-    fprintf(stderr, "This machine has room for %s.\n", counts_text(counts, text));
+    fprintf(stderr, "This machine has room for %s.\n", counts_text(counts).text);
     if (counts.nodes > 1)
         fprintf(stderr, "Its firewall must then admit the cluster's machines to the %s.\n",
-                ports_text(port, counts.nodes, text));
+                ports_text(port, counts.nodes).text);
     return admin_ask(counts.nodes > 0 ? "Run that many, instead of one of each?"
                                       : "Run that many, instead of one router?");
 }
@@ -236,9 +231,8 @@ static bool offer(const struct admin_setup_writer *writer, const struct admin_in
 static void adopt(const struct admin_setup_resources *resources, struct admin_setup_counts counts,
                   struct admin_setup_wishes *wishes)
 {
-    char memory[ADMIN_NUMBER_SIZE];
     printf("sizing for %" PRIu64 " CPU%s, %s of memory for torc, and %zu disk%s\n", resources->cpus,
-           plural(resources->cpus), admin_bytes(resources->memory, memory), resources->disk_count,
+           plural(resources->cpus), admin_bytes(resources->memory).text, resources->disk_count,
            plural(resources->disk_count));
     if (counts.reason != NULL)
         printf("note: the plan has no more processes, because %s; --nodes and --routers set other "

@@ -26,22 +26,24 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
         {"--routers", ADMIN_OPTION_NUMBER, "N",
          "routers on this machine; they share one port (as --size says)", &wishes->routers, 0,
          ADMIN_SETUP_ROUTERS_MAX},
-        {"--host", ADMIN_OPTION_TEXT, "NAME",
-         "the name or IP address by which others reach this machine (the host of the invite that "
-         "has one of this machine's addresses, or its host name)",
-         &wishes->host, 0, 0},
-        {"--zone", ADMIN_OPTION_TEXT, "NAME", "the machine's zone, such as a rack", &wishes->zone,
-         0, 0},
+        ADMIN_TEXT_OPTION("--host", "NAME",
+                          "the name or IP address by which others reach this machine (the host of "
+                          "the invite that "
+                          "has one of this machine's addresses, or its host name)",
+                          &wishes->host),
+        ADMIN_TEXT_OPTION("--zone", "NAME", "the machine's zone, such as a rack", &wishes->zone),
         {"--memory", ADMIN_OPTION_SIZE, "SIZE",
          "for all processes together, such as 16GiB (half of the machine's memory)",
          &wishes->memory, BASE_MEMORY_MIN, UINT64_C(1) << 40},
-        {"--data", ADMIN_OPTION_TEXTS, "DIR",
-         "the data directory of the first node; again for the second, and so on "
-         "(/var/lib/torc/node-1, ...). With --size auto, give it once for each disk",
-         &wishes->data, 0, 0},
-        {"--listen", ADMIN_OPTION_TEXT, "IP",
-         "listen only on this address; * is all of IPv4 (::, which is all of IPv4 and IPv6)",
-         &wishes->listen, 0, 0},
+        ADMIN_TEXTS_OPTION(
+            "--data", "DIR",
+            "the data directory of the first node; again for the second, and so on "
+            "(/var/lib/torc/node-1, ...). With --size auto, give it once for each disk",
+            &wishes->data),
+        ADMIN_TEXT_OPTION(
+            "--listen", "IP",
+            "listen only on this address; * is all of IPv4 (::, which is all of IPv4 and IPv6)",
+            &wishes->listen),
         {"--port", ADMIN_OPTION_NUMBER, "PORT",
          "the port of the first node; the others take the next ones (as in the invite)",
          &wishes->port, 1024, ADMIN_HOST_PORT_MAX},
@@ -51,10 +53,11 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
          "only for cluster and Sentinel clients, with TLS; further routers take the next ports (0: "
          "none)",
          &wishes->cluster_port, 0, ADMIN_HOST_PORT_MAX},
-        {"--metrics", ADMIN_OPTION_TEXT, "WHEN",
-         "on: other machines may read /metrics, without a login; off: only this one; cluster: as "
-         "`torc-admin config` says (cluster)",
-         &wishes->metrics, 0, 0},
+        ADMIN_TEXT_OPTION("--metrics", "WHEN",
+                          "on: other machines may read /metrics, without a login; off: only this "
+                          "one; cluster: as "
+                          "`torc-admin config` says (cluster)",
+                          &wishes->metrics),
     };
     _Static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");
     memcpy(ret_options, options, sizeof(options));
@@ -78,7 +81,7 @@ int admin_setup_wishes_read(const char *path, struct admin_setup_wishes *ret_wis
     enum torc_status status = net_small_file_read_text(path, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_fail("%s", error);
-    snprintf(text, sizeof(text), "%.*s", (int)file.size, (const char *)file.bytes);
+    ADMIN_STORE(text, "%.*s", (int)file.size, (const char *)file.bytes);
     while (count < sizeof(words) / sizeof(words[0]) &&
            (words[count] = strtok_r(count == 1 ? text : NULL, "\r\n", &rest)) != NULL)
         count++;
@@ -127,8 +130,7 @@ static bool resolve(const char *path, char ret_path[PATH_MAX])
     }
     for (const char *rest = path + size; *(rest += strspn(rest, "/")) != '\0'; rest += size) {
         size = strcspn(rest, "/");
-        admin_text_add(ret_path, PATH_MAX, "%s%.*s", ret_path[1] != '\0' ? "/" : "", (int)size,
-                       rest);
+        admin_append(ret_path, PATH_MAX, "%s%.*s", ret_path[1] != '\0' ? "/" : "", (int)size, rest);
     }
     return true;
 }
@@ -166,7 +168,8 @@ static int settle_host(struct admin_setup_wishes *wishes, const struct admin_set
                        const struct net_cluster_file *cluster)
 {
     static char found[NET_ADDRESS_HOST_SIZE];
-    char address[NET_CLUSTER_SEED_SIZE], hosts[1024] = "", host[NET_ADDRESS_HOST_SIZE];
+    char address[NET_CLUSTER_SEED_SIZE], host[NET_ADDRESS_HOST_SIZE];
+    struct admin_text hosts = {""};
     /* Another spelling of the earlier host must not change the node's label. */
     if (wishes->host != NULL && earlier->host != NULL &&
         net_address_equal(wishes->host, earlier->host) && admin_host_read(wishes->host, host))
@@ -185,12 +188,12 @@ static int settle_host(struct admin_setup_wishes *wishes, const struct admin_set
         return 0;
     for (size_t i = 0; i < cluster->seed_count; i++) {
         admin_host_of(cluster->seeds[i], host);
-        admin_text_add(hosts, sizeof(hosts), "%s%s", i == 0 ? "" : ", ", host);
+        admin_text_add(&hosts, "%s%s", i == 0 ? "" : ", ", host);
     }
     return admin_refuse("neither the addresses nor the name of this machine tell which of the "
                         "invite's hosts (%s) it is; give --host NAME, with the name or IP address "
                         "by which the other machines reach this one",
-                        hosts);
+                        hosts.text);
 }
 
 static int settle_listen(struct admin_setup_wishes *wishes,

@@ -94,10 +94,11 @@ static struct http_response answer(void *context, const struct http_request *req
 static int serve(struct console *console, uint64_t port)
 {
     static const struct admin_service service = {.name = "console"};
-    char address[NET_TCP_ADDRESS_SIZE] = "127.0.0.1:*", text[NET_TCP_TEXT_SIZE];
+    char text[NET_TCP_TEXT_SIZE];
+    struct admin_text address = {"127.0.0.1:*"};
     if (port != 0)
-        snprintf(address, sizeof(address), "127.0.0.1:%u", (unsigned)port);
-    const struct http_server_config config = {.address = address,
+        address = admin_text("127.0.0.1:%u", (unsigned)port);
+    const struct http_server_config config = {.address = address.text,
                                               .timeout_ms = CONNECTION_MS,
                                               .security_policy = admin_site_policy,
                                               .answer = answer,
@@ -146,9 +147,7 @@ int admin_console_main(int argc, char **argv)
         "  torc-admin console\n"
         "  torc-admin console --nodes tcp://10.0.0.1:7380 --port 7400\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_watch_open(&console.watch, &where);

@@ -1,6 +1,6 @@
 /*
  * admin/services/console/fields -- short ways to read the JSON that the console has made itself. A field that is
- * missing or null reads as 0, false or "".
+ * missing or null reads as "".
  */
 #ifndef TORC_ADMIN_SERVICES_CONSOLE_FIELDS_H
 #define TORC_ADMIN_SERVICES_CONSOLE_FIELDS_H
@@ -9,21 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "admin/cli/json.h"
+
 enum { ADMIN_CONSOLE_KEPT_MS = 3600 * 1000 }; /* The timeline and the charts reach so far back. */
-
-static inline json_int_t field_number(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
-static inline bool field_flag(const json_t *object, const char *name)
-{
-    return json_is_true(json_object_get(object, name));
-}
 
 static inline const char *field_text(const json_t *object, const char *name)
 {
-    const char *text = json_string_value(json_object_get(object, name));
+    const char *text = admin_json_get_text(object, name);
     return text == NULL ? "" : text;
 }
 
@@ -33,7 +25,7 @@ static inline const json_t *field_find(const json_t *object, const char *list, c
 {
     const json_t *array = json_object_get(object, list);
     for (size_t i = 0; i < json_array_size(array); i++) {
-        if (field_number(json_array_get(array, i), name) == id)
+        if (admin_json_get_number(json_array_get(array, i), name) == id)
             return json_array_get(array, i);
     }
     return NULL;

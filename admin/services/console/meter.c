@@ -59,7 +59,7 @@ static void columns_add(json_t *traffic, const struct admin_client_sum *sum, str
         return;
     json_t *times = json_object();
     admin_client_times_json_add(times, &sum->counts.times);
-    json_object_set_new(traffic, names.rate, rate_json(sum->commands_per_s));
+    ADMIN_JSON_SET(traffic, names.rate, rate_json(sum->commands_per_s));
     json_object_set(traffic, names.p99, json_object_get(times, "p99_us"));
     if (names.mean != NULL)
         json_object_set(traffic, names.mean, json_object_get(times, "mean_us"));
@@ -89,12 +89,12 @@ json_t *admin_meter_look(struct admin_meter *meter, const struct admin_client_so
     }
     admin_meter_fini(meter);
     *meter = (struct admin_meter){readings, count};
-    json_t *traffic = json_pack("{s:o}", "failed", admin_json_number(true, failed));
+    json_t *traffic = ADMIN_JSON("failed", admin_json_number(true, failed));
     for (size_t kind = 0; kind < ADMIN_CLIENT_KINDS; kind++)
         columns_add(traffic, &sums[kind], names[kind]);
     if (all.counts.span_ms > 0) {
-        json_object_set_new(traffic, "failures", rate_json(all.failures_per_s));
-        json_object_set_new(traffic, "other_errors", rate_json(all.other_errors_per_s));
+        ADMIN_JSON_SET(traffic, "failures", rate_json(all.failures_per_s), "other_errors",
+                       rate_json(all.other_errors_per_s));
     }
     return traffic;
 }

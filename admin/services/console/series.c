@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/client/clients.h"
 #include "admin/services/console/fields.h"
 
@@ -15,7 +16,7 @@ json_t *admin_series_new(void)
 {
     json_t *series = json_object();
     for (size_t i = 0; i < COLUMN_COUNT; i++)
-        json_object_set_new(series, columns[i], json_array());
+        ADMIN_JSON_SET(series, columns[i], json_array());
     return series;
 }
 
@@ -23,17 +24,20 @@ json_t *admin_series_new(void)
  * counters be compared. */
 static const json_t *same_run(const json_t *before, const json_t *node)
 {
-    const json_t *was = field_find(before, "nodes", "node", field_number(node, "node"));
-    return field_flag(was, "answers") && field_flag(node, "answers") &&
-                   field_number(was, "incarnation") == field_number(node, "incarnation") &&
-                   field_number(was, "uptime_ms") < field_number(node, "uptime_ms")
+    const json_t *was = field_find(before, "nodes", "node", admin_json_get_number(node, "node"));
+    return admin_json_get_truth(was, "answers") && admin_json_get_truth(node, "answers") &&
+                   admin_json_get_number(was, "incarnation") ==
+                       admin_json_get_number(node, "incarnation") &&
+                   admin_json_get_number(was, "uptime_ms") <
+                       admin_json_get_number(node, "uptime_ms")
                ? was
                : NULL;
 }
 
 static double field_rise(const json_t *was, const json_t *node, const char *name)
 {
-    double difference = (double)field_number(node, name) - (double)field_number(was, name);
+    double difference =
+        (double)admin_json_get_number(node, name) - (double)admin_json_get_number(was, name);
     return difference > 0 ? difference : 0;
 }
 
@@ -104,10 +108,10 @@ void admin_series_add(json_t *series, uint64_t at_ms, const json_t *before, cons
     /* The times of a chart must rise, even if the clock was set back. */
     json_int_t last_ms = json_integer_value(json_array_get(times, json_array_size(times) - 1));
     json_int_t now_ms = (json_int_t)at_ms > last_ms ? (json_int_t)at_ms : last_ms + 1;
-    json_t *point = json_pack("{s:I, s:s, s:o, s:o, s:O?}", "at_ms", now_ms, "health",
-                              health_of(state), "requests", rate(before, state, "requests"),
-                              "syncs", rate(before, state, "log_syncs"), "vnodes_left",
-                              json_object_get(json_object_get(state, "ring"), "left"));
+    json_t *point = ADMIN_JSON(
+        "at_ms", now_ms, "health", health_of(state), "requests", rate(before, state, "requests"),
+        "syncs", rate(before, state, "log_syncs"), "vnodes_left",
+        admin_json_shared(json_object_get(json_object_get(state, "ring"), "left")));
     commits_set(point, before, state);
     if (json_is_object(json_object_get(state, "traffic")))
         json_object_update(point, json_object_get(state, "traffic"));

@@ -1,8 +1,8 @@
 #include "admin/services/console/usage.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/cli/json.h"
 #include "admin/client/figures_show.h"
 #include "admin/services/console/state.h"
 #include "admin/change/rebalance/oversized.h"
@@ -24,7 +24,7 @@ json_t *admin_console_usage_names(const struct admin_status *status,
     struct admin_figure *largest = admin_figures_top(figures->vnodes, figures->vnode_count,
                                                      CLUSTER_BY_SIZE, NAMED_MAX, &count);
     for (size_t i = 0; i < count; i++) {
-        char name[ADMIN_PLAN_NAME_SIZE] = "", number[16];
+        char name[ADMIN_PLAN_NAME_SIZE] = "";
         const struct admin_name_question question = {.vnode = largest[i].vnode,
                                                      .shard = largest[i].shard,
                                                      .by = CLUSTER_BY_SIZE,
@@ -34,9 +34,8 @@ json_t *admin_console_usage_names(const struct admin_status *status,
         /* Each further question to a silent node would hold the reports up. */
         if (!admin_vnode_name(status, &question, name))
             break;
-        snprintf(number, sizeof(number), "%u", question.vnode);
         if (name[0] != '\0')
-            json_object_set_new(names, number, admin_console_text(name));
+            ADMIN_JSON_SET(names, admin_text("%u", question.vnode).text, admin_console_text(name));
     }
     free(largest);
     return names;
@@ -47,12 +46,12 @@ char *admin_console_usage(const struct admin_figures *figures, json_t *names)
     json_t *shards = json_array();
     for (size_t i = 0; figures->knows_any && i < figures->shard_count; i++) {
         json_t *shard = admin_figure_json(&figures->shards[i]);
-        json_object_set_new(shard, "shard", json_integer(figures->shards[i].shard));
+        ADMIN_JSON_SET(shard, "shard", figures->shards[i].shard);
         json_array_append_new(shards, shard);
     }
     json_t *json =
-        json_pack("{s:o, s:o, s:o, s:O?}", "missing", admin_console_text(figures->missing),
-                  "shards", shards, "vnodes", admin_figures_columns_json(figures), "names", names);
+        ADMIN_JSON("missing", admin_console_text(figures->missing), "shards", shards, "vnodes",
+                   admin_figures_columns_json(figures), "names", admin_json_shared(names));
     char *text = json_dumps(json, JSON_COMPACT);
     TORC_ASSERT(text != NULL);
     json_decref(json);

@@ -1,9 +1,10 @@
 #include "admin/services/console/watch.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/services/console/fields.h"
 #include "admin/services/console/series.h"
 #include "admin/services/console/state.h"
@@ -90,9 +91,7 @@ static json_t *txns_gather(const struct admin_view *view, const json_t *before)
     size_t answered = 0;
     for (size_t i = 0; i < asking.count; i++) {
         if (asking.failures[i] != NULL)
-            json_array_append_new(missing, json_pack("{s:I, s:s}", "shard",
-                                                     (json_int_t)asking.answers[i].shard, "why",
-                                                     asking.failures[i]));
+            ADMIN_JSON_APPEND(missing, "shard", asking.answers[i].shard, "why", asking.failures[i]);
         if (asking.answers[i].txns != NULL)
             asking.answers[answered++] = asking.answers[i];
     }
@@ -102,8 +101,7 @@ static json_t *txns_gather(const struct admin_view *view, const json_t *before)
         json_array_remove(list, json_array_size(list) - 1);
     for (size_t i = 0; i < answered; i++)
         torc__wire__txns__free_unpacked(asking.answers[i].txns, NULL);
-    return json_pack("{s:o, s:I, s:b, s:o}", "list", list, "count", (json_int_t)count, "all_asked",
-                     is_whole, "missing", missing);
+    return ADMIN_JSON("list", list, "count", count, "all_asked", is_whole, "missing", missing);
 }
 
 /* ---- The watch ---- */
@@ -115,8 +113,7 @@ int admin_watch_open(struct admin_watch *watch, const struct admin_target_option
     watch->meter = (struct admin_meter){0};
     watch->state = watch->activity = watch->names = NULL;
     watch->looked_ms = watch->usage_ms = watch->named_ms = watch->slow_looks = 0;
-    snprintf(watch->address, sizeof(watch->address), "%s",
-             where->nodes == NULL ? "" : where->nodes);
+    ADMIN_STORE(watch->address, "%s", where->nodes == NULL ? "" : where->nodes);
     int code = admin_view_open(&watch->view, where);
     admin_advice_set_target(&watch->view.target);
     return code;
@@ -140,7 +137,7 @@ static void address_renew(struct admin_watch *watch)
     for (uint32_t i = 0; watch->address[0] != '\0' && i < view->map.node_count; i++) {
         if (view->replies[i] == NULL)
             continue;
-        snprintf(watch->address, sizeof(watch->address), "%s", view->map.nodes[i].address);
+        ADMIN_STORE(watch->address, "%s", view->map.nodes[i].address);
         admin_cluster_option_add("--nodes", watch->address);
         return;
     }
@@ -153,8 +150,8 @@ static void activity_gather(struct admin_watch *watch)
                        ? json_null()
                        : txns_gather(&watch->view, json_object_get(watch->activity, "txns"));
     json_decref(watch->activity);
-    watch->activity = json_pack("{s:o, s:o}", "txns", txns, "hot",
-                                admin_hot_gather(&watch->view.status, HOT_SHOWN_MAX));
+    watch->activity =
+        ADMIN_JSON("txns", txns, "hot", admin_hot_gather(&watch->view.status, HOT_SHOWN_MAX));
     bool is_slow = admin_now_ms() - began_ms >= ADMIN_STATUS_TIMEOUT_MS;
     watch->slow_looks = is_slow ? watch->slow_looks + 1 : 0;
 }
@@ -187,7 +184,7 @@ static void origins_add(const json_t *before, json_t *state)
             json_array_append_new(origins, json_integer(0));
         json_array_append(origins, origin);
     }
-    json_object_set_new(ring, "came_from", origins);
+    ADMIN_JSON_SET(ring, "came_from", origins);
 }
 
 static void traffic_add(struct admin_watch *watch, json_t *state)
@@ -197,7 +194,7 @@ static void traffic_add(struct admin_watch *watch, json_t *state)
     admin_routers_join(&watch->view.status, &routers);
     struct admin_client_source *sources =
         admin_client_sources(&watch->view.status, &routers, &count);
-    json_object_set_new(state, "traffic", admin_meter_look(&watch->meter, sources, count));
+    ADMIN_JSON_SET(state, "traffic", admin_meter_look(&watch->meter, sources, count));
     free(sources);
     admin_routers_free(&routers);
 }
@@ -220,10 +217,10 @@ char *admin_watch_look(struct admin_watch *watch)
         watch->state = state;
         activity_gather(watch);
     }
-    json_t *report = json_pack(
-        "{s:I, s:I, s:I, s:O?, s:O?, s:O, s:O}", "at_ms", (json_int_t)at_ms, "usage_ms",
-        (json_int_t)watch->usage_ms, "lost_ms", watch->timeline.lost_ms, "cluster", watch->state,
-        "activity", watch->activity, "series", watch->series, "events", watch->timeline.events);
+    json_t *report = ADMIN_JSON(
+        "at_ms", at_ms, "usage_ms", watch->usage_ms, "lost_ms", watch->timeline.lost_ms, "cluster",
+        admin_json_shared(watch->state), "activity", admin_json_shared(watch->activity), "series",
+        json_incref(watch->series), "events", json_incref(watch->timeline.events));
     char *text = json_dumps(report, JSON_COMPACT | JSON_REAL_PRECISION(15));
     TORC_ASSERT(text != NULL);
     json_decref(report);
@@ -238,8 +235,8 @@ char *admin_watch_usage(struct admin_watch *watch)
     if (watch->slow_looks == 1)
         return NULL;
     /* If the clock was set back, the difference is huge, and the usage is due. */
-    if (status->map == NULL ||
-        at_ms - watch->usage_ms < admin_console_usage_interval_ms(status->map->ring->n_owners))
+    if (status->map == NULL || at_ms - watch->usage_ms < admin_console_usage_interval_ms(
+                                                             admin_map_vnode_count(status->map)))
         return NULL;
     struct admin_figures figures;
     watch->usage_ms = at_ms;

@@ -1,10 +1,9 @@
 #include "admin/services/follow/applier.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/scope.h"
 #include "admin/services/follow/sweep.h"
@@ -65,15 +64,15 @@ static uint64_t value_size_of(const struct admin_source_command *command)
 static void command_name(struct admin_applier *applier, const struct admin_source_command *command,
                          uint32_t database, struct base_bytes known_key)
 {
-    char name[ADMIN_SOURCE_SHOWN_SIZE], key[ADMIN_SOURCE_SHOWN_SIZE];
     const struct base_bytes second = command->count > 1 ? command->words[1] : base_bytes_text("");
-    snprintf(applier->last, sizeof(applier->last), "%.*s \"%.*s%s\" in database %" PRIu32,
-             WORD_SHOWN_MAX, admin_source_show(command->words[0], name), WORD_SHOWN_MAX,
-             admin_source_show(second, key), second.size > WORD_SHOWN_MAX ? "..." : "", database);
+    ADMIN_STORE(applier->last, "%.*s \"%.*s%s\" in database %" PRIu32, WORD_SHOWN_MAX,
+                admin_source_show(command->words[0]).text, WORD_SHOWN_MAX,
+                admin_source_show(second).text, second.size > WORD_SHOWN_MAX ? "..." : "",
+                database);
     if (known_key.data != NULL && !base_bytes_equal(known_key, second))
-        admin_text_add(applier->last, sizeof(applier->last), ", with the key \"%.*s%s\",",
-                       WORD_SHOWN_MAX, admin_source_show(known_key, key),
-                       known_key.size > WORD_SHOWN_MAX ? "..." : "");
+        ADMIN_APPEND(applier->last, ", with the key \"%.*s%s\",", WORD_SHOWN_MAX,
+                     admin_source_show(known_key).text,
+                     known_key.size > WORD_SHOWN_MAX ? "..." : "");
     applier->key_size = known_key.size;
     applier->value_size = value_size_of(command);
 }
@@ -100,33 +99,33 @@ static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
                                                enum admin_scope_verdict verdict)
 {
     struct admin_follow_site *site = applier->config.site;
-    snprintf(site->trouble, sizeof(site->trouble), "the source's command %s %s", applier->last,
-             verdict == ADMIN_SCOPE_FOREIGN
-                 ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
-                 : "mixes excluded keys with others. Exclude its other keys too, and run this "
-                   "command again. Or stop the source's clients from sending such commands, and "
-                   "add --restart, which takes a new snapshot");
+    ADMIN_STORE(site->trouble, "the source's command %s %s", applier->last,
+                verdict == ADMIN_SCOPE_FOREIGN
+                    ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
+                    : "mixes excluded keys with others. Exclude its other keys too, and run this "
+                      "command again. Or stop the source's clients from sending such commands, and "
+                      "add --restart, which takes a new snapshot");
     return ADMIN_FOLLOW_STOPPED;
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
                                                  struct base_bytes reason, bool has_keys)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_follow_site *site = applier->config.site;
-    (void)admin_source_show(reason, shown); /* The reason may be the site's trouble. */
+    struct admin_text shown = admin_source_show(reason); /* The reason may be the site's trouble. */
     /* The error advises a setting of routers, which does not reach the router in this process. */
-    if (strstr(shown, "transaction_size_max") != NULL && strstr(shown, "value_size_max") == NULL)
-        snprintf(shown, sizeof(shown), "it works on more than 256 MiB of data");
-    bool can_raise = can_raise_limit(applier, shown);
-    snprintf(site->trouble, sizeof(site->trouble),
-             "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
-             "sending such commands, and add --restart, which takes a new snapshot",
-             applier->last, shown,
-             can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. "
-                       : "",
-             has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
-             can_raise || has_keys ? "Or stop" : "Stop");
+    if (strstr(shown.text, "transaction_size_max") != NULL &&
+        strstr(shown.text, "value_size_max") == NULL)
+        shown = admin_text("it works on more than 256 MiB of data");
+    bool can_raise = can_raise_limit(applier, shown.text);
+    ADMIN_STORE(site->trouble,
+                "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
+                "sending such commands, and add --restart, which takes a new snapshot",
+                applier->last, shown.text,
+                can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. "
+                          : "",
+                has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
+                can_raise || has_keys ? "Or stop" : "Stop");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -154,15 +153,15 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
     if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset) {
-        snprintf(site->trouble, sizeof(site->trouble), "another command has changed the cluster");
+        ADMIN_STORE(site->trouble, "another command has changed the cluster");
         return ADMIN_FOLLOW_AGAIN;
     }
     if (site->swaps == swaps)
         return admin_follow_site_run(site, 0 /* database */, words, 3, NULL);
     if (site->swaps == swaps + 1)
         return ADMIN_FOLLOW_DONE;
-    snprintf(site->trouble, sizeof(site->trouble),
-             "the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64, site->swaps, swaps);
+    ADMIN_STORE(site->trouble, "the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64,
+                site->swaps, swaps);
     return ADMIN_FOLLOW_REFUSED;
 }
 

@@ -1,10 +1,7 @@
 #include "admin/services/follow/audit.h"
 
-#include <string.h>
-
 #include "admin/data/source/reply.h"
 #include "lib/base/hash.h"
-#include "lib/base/number.h"
 #include "lib/base/slice.h"
 #include "router/dispatch/commands.h"
 

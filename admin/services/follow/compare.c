@@ -59,7 +59,6 @@ static int libraries_list(struct finish_primary *primary, struct admin_source_re
 /* The cluster has the functions of the first primary, so no other primary may have further ones. */
 static int functions_compare(struct finish *finish)
 {
-    char name[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_source_reply taken = {.type = ADMIN_SOURCE_NULL}, others, library;
     for (size_t i = 1; i < finish->count; i++) {
         if (finish->primaries[i].first.libraries == 0)
@@ -73,7 +72,7 @@ static int functions_compare(struct finish *finish)
                 return admin_fail("the library \"%s\" of %s is missing or different on %s, whose "
                                   "functions the cluster has. Give both servers the same library "
                                   "with FUNCTION LOAD REPLACE, and run this command again. " CLOSED,
-                                  admin_source_show(library_field(library, "library_name"), name),
+                                  admin_source_show(library_field(library, "library_name")).text,
                                   finish->primaries[i].source.name,
                                   finish->primaries[0].source.name);
         }
@@ -142,11 +141,10 @@ static int count_judge(struct finish *finish, bool *ret_fits, uint64_t *ret_thei
     if (!*ret_fits && finish->is_copied &&
         finish->keys + finish->excluded.count <= before + expired &&
         finish->keys + expiring >= *ret_theirs) {
-        char ours[ADMIN_NUMBER_SIZE], theirs[ADMIN_NUMBER_SIZE];
         fprintf(stderr,
                 "note: the cluster stores %s keys, and the source %s. Expired keys that only one "
                 "side has removed can explain that difference.\n",
-                admin_count(finish->keys, ours), admin_count(*ret_theirs, theirs));
+                admin_count(finish->keys).text, admin_count(*ret_theirs).text);
         *ret_fits = true;
         finish->keys = *ret_theirs;
     }
@@ -156,7 +154,6 @@ static int count_judge(struct finish *finish, bool *ret_fits, uint64_t *ret_thei
 
 static int counts_compare(struct finish *finish)
 {
-    char text[256], ours[ADMIN_NUMBER_SIZE], theirs[ADMIN_NUMBER_SIZE];
     struct admin_follow_site *site = &finish->site;
     bool fits = false;
     uint64_t source_keys = 0;
@@ -175,9 +172,10 @@ static int counts_compare(struct finish *finish)
         return admin_fail("%s. " CLOSED, site->trouble);
     if ((code = count_judge(finish, &fits, &source_keys)) != 0 || fits)
         return code;
-    snprintf(text, sizeof(text), "the cluster has %s keys, and the source %s",
-             admin_count(finish->keys, ours), admin_count(source_keys, theirs));
-    return difference_report(finish, text);
+    struct admin_text text =
+        admin_text("the cluster has %s keys, and the source %s", admin_count(finish->keys).text,
+                   admin_count(source_keys).text);
+    return difference_report(finish, text.text);
 }
 
 /* ---- The sample ---- */

@@ -180,14 +180,13 @@ static const struct torc_value *field_find(const struct torc_value *map, struct 
 
 static bool values_match(const struct torc_value *ours, struct admin_source_reply theirs)
 {
-    char text[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_source_reply name, item;
     bool matches = theirs.type == ADMIN_SOURCE_ARRAY;
     switch (ours->kind) {
     case TORC_VALUE_INTEGER:
         return theirs.type == ADMIN_SOURCE_INTEGER && theirs.number == ours->integer;
     case TORC_VALUE_DOUBLE: /* Servers print a score in different ways. */
-        return strtod(admin_source_show(theirs.text, text), NULL) == ours->real;
+        return strtod(admin_source_show(theirs.text).text, NULL) == ours->real;
     case TORC_VALUE_BYTES:
     case TORC_VALUE_STATUS:
         return (theirs.type == ADMIN_SOURCE_BULK || theirs.type == ADMIN_SOURCE_STATUS) &&

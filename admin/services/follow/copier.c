@@ -52,10 +52,11 @@ static enum admin_follow_outcome copy_discard(struct copier_primary *primary, co
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
     if (copier->follower->wish->is_alone && copier->has_passed) {
-        snprintf(copier->site->trouble, sizeof(copier->site->trouble),
-                 "the copy of %s may be stale: %s. Stop its writers and run this command again, or "
-                 "use --follow",
-                 server_of(primary)->name, reason);
+        ADMIN_STORE(
+            copier->site->trouble,
+            "the copy of %s may be stale: %s. Stop its writers and run this command again, or "
+            "use --follow",
+            server_of(primary)->name, reason);
         return ADMIN_FOLLOW_STOPPED;
     }
     admin_service_log(BASE_LOG_WARN, "import_trouble", "all keys of %s must be copied again: %s",
@@ -97,7 +98,7 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
     if (admin_primaries_find(source->source, &copier->next, trouble, &source->seen) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
     if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, trouble)) {
-        admin_text_add(trouble, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        admin_append(trouble, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     source->layout.primaries[primary->index] = source->seen.primaries[primary->index];
@@ -116,8 +117,8 @@ static enum admin_follow_outcome subscribe(struct copier_primary *primary)
         status = admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary);
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
-    snprintf(trouble, ADMIN_SOURCE_ERROR_SIZE, "%s",
-             admin_source_link_error(primary->subscription));
+    admin_store(trouble, ADMIN_SOURCE_ERROR_SIZE, "%s",
+                admin_source_link_error(primary->subscription));
     admin_source_link_close(primary->subscription);
     primary->subscription = NULL;
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_CONDITION
@@ -165,8 +166,9 @@ static enum admin_follow_outcome look(struct copier_primary *primary)
         (primary->has_lost_subscription ||
          admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary) !=
              TORC_OK)) {
-        snprintf(primary->copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE,
-                 "the subscription is broken: %s", admin_source_link_error(primary->subscription));
+        admin_store(primary->copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE,
+                    "the subscription is broken: %s",
+                    admin_source_link_error(primary->subscription));
         return ADMIN_FOLLOW_AGAIN;
     }
     struct admin_audit_verdict verdict = admin_audit_judge(&primary->audit, &seen);
@@ -195,14 +197,14 @@ static bool pass_is_due(struct copier_primary *primary)
         primary->copier->follower->wish->is_alone ||
         admin_now_ms() - primary->changed_ms >= QUIET_MS)
         return true;
-    snprintf(primary->trouble, sizeof(primary->trouble),
-             "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
-             "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE",
-             server_of(primary)->name,
-             !primary->audit.look.has_calls ? "hides INFO commandstats"
-             : letters[0] == '\0'           ? "sends no keyspace notifications"
-                                            : "has sent no keyspace notification of the classes ",
-             letters);
+    ADMIN_STORE(primary->trouble,
+                "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
+                "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE",
+                server_of(primary)->name,
+                !primary->audit.look.has_calls ? "hides INFO commandstats"
+                : letters[0] == '\0'           ? "sends no keyspace notifications"
+                                     : "has sent no keyspace notification of the classes ",
+                letters);
     return false;
 }
 
@@ -317,7 +319,7 @@ static enum admin_follow_outcome turn_take(struct copier_primary *primary)
     if (outcome != ADMIN_FOLLOW_AGAIN)
         return outcome;
     if (copier->follower->wish->is_alone) {
-        admin_text_add(copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE, ". Run this command again");
+        admin_append(copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE, ". Run this command again");
         return ADMIN_FOLLOW_STOPPED;
     }
     memcpy(primary->trouble, copier->site->trouble, sizeof(primary->trouble));
@@ -384,7 +386,7 @@ static enum admin_follow_outcome position_take(struct copier *copier)
     if (!admin_follow_position_is_copied(&site->position) ||
         site->position.layout_checksum != follower->source.layout.checksum ||
         !admin_exclusions_cover(&follower->wish->import.exclusions, &site->position.exclusions)) {
-        snprintf(site->trouble, sizeof(site->trouble), "another command has restarted the import");
+        ADMIN_STORE(site->trouble, "another command has restarted the import");
         return ADMIN_FOLLOW_STOPPED;
     }
     struct admin_follow_position *next = &copier->next;
@@ -417,16 +419,15 @@ static enum admin_follow_outcome position_take(struct copier *copier)
 
 static int trial_end(struct admin_follow_site *site)
 {
-    char number[ADMIN_NUMBER_SIZE];
     uint64_t keys;
     admin_view_refresh(site->view);
     if (!admin_follow_site_count_keys(site, &keys) ||
         (admin_follow_is_marked(site->view) && !admin_follow_site_open_cluster(site)))
         return admin_fail("%s. Run this command again", site->trouble);
     fprintf(admin_out(), "Imported. The cluster has %s keys, which were not compared.\n",
-            admin_count(keys, number));
+            admin_count(keys).text);
     if (admin_is_json)
-        admin_json_print(json_pack("{s:o, s:n}", "keys", admin_json_number(true, keys), "error"));
+        admin_json_print(ADMIN_JSON("keys", admin_json_number(true, keys), "error", json_null()));
     return 0;
 }
 
@@ -448,10 +449,11 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
         }
         i++;
     }
-    snprintf(copier->site->trouble, sizeof(copier->site->trouble), "%s",
-             admin_is_interrupted() ? "interrupted"
-                                    : "the source is still being written. Stop its writers and run "
-                                      "this command again, or use --follow");
+    ADMIN_STORE(copier->site->trouble, "%s",
+                admin_is_interrupted()
+                    ? "interrupted"
+                    : "the source is still being written. Stop its writers and run "
+                      "this command again, or use --follow");
     return ADMIN_FOLLOW_STOPPED;
 }
 

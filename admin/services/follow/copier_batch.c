@@ -2,7 +2,6 @@
  * The writes of an import without PSYNC. APPEND and RPUSH must not run twice, so each commit raises a count in the
  * position. After a lost answer, that count tells whether the commit has taken effect.
  */
-#include <string.h>
 
 #include "admin/cli/report.h"
 #include "admin/services/follow/copier_int.h"
@@ -25,7 +24,7 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     while (outcome == ADMIN_FOLLOW_AGAIN) {
         if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX) {
-            admin_text_add(site->trouble, sizeof(site->trouble), ". Run this command again");
+            ADMIN_APPEND(site->trouble, ". Run this command again");
             return ADMIN_FOLLOW_STOPPED;
         }
         admin_copier_tell(copier, retry->tries > 1 ? site->trouble : NULL);
@@ -51,10 +50,10 @@ static enum admin_follow_outcome position_judge(struct admin_follow_site *site, 
         return ADMIN_FOLLOW_OPEN;
     if (position_is(&site->position, run_id, commits) && !admin_follow_site_has_recovered(site))
         return ADMIN_FOLLOW_DONE;
-    snprintf(site->trouble, sizeof(site->trouble), "%s",
-             admin_follow_site_has_recovered(site)
-                 ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
-                 : "another command has taken the import over");
+    ADMIN_STORE(site->trouble, "%s",
+                admin_follow_site_has_recovered(site)
+                    ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
+                    : "another command has taken the import over");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -88,24 +87,24 @@ static size_t piece_take(const struct copier *copier, struct base_bytes *rest,
 static enum admin_follow_outcome refusal_report(struct copier *copier,
                                                 struct admin_source_reply command)
 {
-    char reason[ADMIN_SOURCE_SHOWN_SIZE], shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct admin_follow_site *site = copier->site;
     struct admin_source_reply name = {.number = 0}, key = name;
-    (void)admin_source_show(base_bytes_text(site->trouble), reason);
+    struct admin_text reason = admin_source_show(base_bytes_text(site->trouble));
     if (admin_source_reply_next(&command, &name) && admin_source_reply_next(&command, &key) &&
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
-        snprintf(site->trouble, sizeof(site->trouble),
-                 "a library of the source's functions cannot be copied: %s. Change it there, and "
-                 "run this command again",
-                 reason);
+        ADMIN_STORE(
+            site->trouble,
+            "a library of the source's functions cannot be copied: %s. Change it there, and "
+            "run this command again",
+            reason.text);
     else
-        snprintf(site->trouble, sizeof(site->trouble),
-                 "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, "
-                 "raise it with `torc-admin limits`. Or add --exclude PATTERN, and run this "
-                 "command again",
-                 admin_source_show(key.text, shown), copier->database, reason);
+        ADMIN_STORE(site->trouble,
+                    "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, "
+                    "raise it with `torc-admin limits`. Or add --exclude PATTERN, and run this "
+                    "command again",
+                    admin_source_show(key.text).text, copier->database, reason.text);
     return ADMIN_FOLLOW_STOPPED;
 }
 

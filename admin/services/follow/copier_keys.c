@@ -2,7 +2,6 @@
  * The reads of an import without PSYNC. The keys of a page share their round trips, each with its next read.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "admin/cli/report.h"
 #include "admin/data/source/keys.h"
@@ -33,7 +32,7 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
                                                  enum torc_status status)
 {
     struct admin_follow_site *site = primary->copier->site;
-    snprintf(site->trouble, sizeof(site->trouble), "%s", admin_source_link_error(primary->link));
+    ADMIN_STORE(site->trouble, "%s", admin_source_link_error(primary->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_TOO_LARGE
                ? ADMIN_FOLLOW_STOPPED
                : ADMIN_FOLLOW_AGAIN;
@@ -42,10 +41,8 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
 static enum admin_follow_outcome key_refuse(struct copier *copier, struct admin_set_key key,
                                             const char *reason)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
-    snprintf(copier->site->trouble, sizeof(copier->site->trouble),
-             "the key \"%s\" in database %" PRIu32 " %s", admin_source_show(key.name, shown),
-             key.database, reason);
+    ADMIN_STORE(copier->site->trouble, "the key \"%s\" in database %" PRIu32 " %s",
+                admin_source_show(key.name).text, key.database, reason);
     return ADMIN_FOLLOW_STOPPED;
 }
 

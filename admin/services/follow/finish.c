@@ -75,7 +75,6 @@ static size_t copies_count(const struct finish *finish, enum admin_follow_copy_s
 /* Without PSYNC. While the writers run, it waits only for the end of a pass, since no copy stays whole for long. */
 static int copier_await(struct finish *finish, bool wants_quiet)
 {
-    char keys[ADMIN_NUMBER_SIZE];
     const struct admin_follow_position *position = &finish->site.position;
     uint64_t commits = position->swaps, moved_ms = admin_now_ms(), told_ms = moved_ms;
     for (struct admin_wait wait = admin_wait_for(BASE_NEVER, POLL_MAX_MS / 4);;
@@ -107,7 +106,7 @@ static int copier_await(struct finish *finish, bool wants_quiet)
             return admin_fail("the follower has stopped: %s. " CLOSED, trouble);
         if (copies_count(finish, ADMIN_COPY_IS_PARTIAL) > 0)
             fprintf(stderr, "Waiting for the follower, which copies all keys: %s so far.\n",
-                    admin_count(position->kept_keys, keys));
+                    admin_count(position->kept_keys).text);
         else
             fputs("Waiting for the follower.\n", stderr);
         told_ms = now_ms;
@@ -119,7 +118,6 @@ static int follower_await(struct finish *finish, bool wants_quiet)
 {
     if (finish->is_copied)
         return copier_await(finish, wants_quiet);
-    char bytes[ADMIN_NUMBER_SIZE];
     uint64_t left = 0, left_before = 0, moved_ms = admin_now_ms(), told_ms = moved_ms;
     for (struct admin_wait wait = admin_wait_for(BASE_NEVER, POLL_MIN_MS);;) {
         bool has_answered;
@@ -136,7 +134,7 @@ static int follower_await(struct finish *finish, bool wants_quiet)
                 "the cluster lacks the last %s of the source's writes, and has got "
                 "none for 30 s. Does `import --follow` still run? `torc-admin status` "
                 "may say more. " CLOSED,
-                admin_bytes(left, bytes));
+                admin_bytes(left).text);
         if (now_ms - told_ms >= CLOSE_MS) {
             const char *trouble = now_ms - moved_ms >= CLOSE_MS / 2
                                       ? admin_finish_follower_trouble(finish->site.view)
@@ -146,7 +144,7 @@ static int follower_await(struct finish *finish, bool wants_quiet)
             /* After a failover, the follower never reaches the first look. */
             if ((code = admin_finish_streams_check(finish)) != 0)
                 return code;
-            fprintf(stderr, "Waiting for the follower: %s to go.\n", admin_bytes(left, bytes));
+            fprintf(stderr, "Waiting for the follower: %s to go.\n", admin_bytes(left).text);
             told_ms = now_ms;
         }
         if (wants_quiet && now_ms - finish->primaries[0].last.at_ms >= POLL_MAX_MS &&
@@ -165,13 +163,12 @@ static const char *pause_send(struct finish *finish)
                    from_ms = finish->paused_ms != 0 ? finish->paused_ms : now_ms;
     const uint64_t end_ms = from_ms + finish->wish->pause_ms;
     const char *error = NULL;
-    char command[64];
     if (end_ms <= now_ms)
         return "the pause has ended";
-    snprintf(command, sizeof(command), "CLIENT PAUSE %llu WRITE",
-             (unsigned long long)(end_ms - now_ms));
+    struct admin_text command =
+        admin_text("CLIENT PAUSE %llu WRITE", (unsigned long long)(end_ms - now_ms));
     for (size_t i = 0; i < finish->count; i++) {
-        if (admin_finish_ask(&finish->primaries[i], &reply, command) == TORC_OK)
+        if (admin_finish_ask(&finish->primaries[i], &reply, command.text) == TORC_OK)
             finish->paused_ms = from_ms;
         else
             error = admin_source_link_error(finish->primaries[i].link);
@@ -196,7 +193,6 @@ static bool unpause_send(struct finish *finish)
 
 static int writers_pause(struct finish *finish)
 {
-    char time[ADMIN_NUMBER_SIZE];
     /* Without a pause, QUIET_MS gives the follower that time. */
     admin_wait_delay(PROMOTION_NEWS_MS);
     for (int i = 0;; i++) {
@@ -215,7 +211,7 @@ static int writers_pause(struct finish *finish)
     fprintf(stderr,
             "The source's writers are paused for %s. If this command is killed before it opens the "
             "cluster, send each primary CLIENT UNPAUSE.\n",
-            admin_duration(finish->wish->pause_ms, time));
+            admin_duration(finish->wish->pause_ms).text);
     return 0;
 }
 
@@ -317,21 +313,19 @@ static bool has_database(const struct finish *finish, size_t database)
 /* Prints the keys that the stream has not brought. */
 static void exceptions_print(const struct finish *finish, FILE *out)
 {
-    char rules[ADMIN_EXCLUSIONS_TEXT_SIZE], number[ADMIN_NUMBER_SIZE];
     if (finish->site.position.exclusions.size > 0)
         fprintf(out, "The import leaves keys out with%s.\n",
-                admin_exclusions_text(&finish->site.position.exclusions, rules));
+                admin_exclusions_text(&finish->site.position.exclusions).text);
     admin_excluded_print(&finish->excluded, out);
     if (finish->fetched > 0)
         fprintf(out,
                 "Keys that are fetched again, since a command with an undefined result made them "
                 "differ: %s\n",
-                admin_count(finish->fetched, number));
+                admin_count(finish->fetched).text);
 }
 
 static int conclude(struct finish *finish, uint64_t began_ms)
 {
-    char a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE], c[ADMIN_NUMBER_SIZE];
     const struct admin_follow_wish *wish = finish->wish;
     const uint64_t now_ms = admin_now_ms();
     const uint64_t pause_end_ms = admin_unix_ms() + finish->paused_ms + wish->pause_ms - now_ms;
@@ -348,8 +342,8 @@ static int conclude(struct finish *finish, uint64_t began_ms)
     fprintf(out,
             "Both sides have %s keys, and a sample of %s shows no difference.\n"
             "The cluster is open after %s. Point the application at it.\n",
-            admin_count(finish->keys, a), admin_count(finish->sampled, b),
-            admin_duration(now_ms - began_ms, c));
+            admin_count(finish->keys).text, admin_count(finish->sampled).text,
+            admin_duration(now_ms - began_ms).text);
     for (size_t count = BASE_DATABASES_MAX; count > DATABASES_PRESET; count--) {
         if (has_database(finish, count - 1)) {
             fprintf(out,
@@ -364,23 +358,21 @@ static int conclude(struct finish *finish, uint64_t began_ms)
             "The source's writers are paused until %s. The source then runs their waiting "
             "writes, and these never reach the cluster. So move all clients, or shut the source "
             "down, before that time.\n",
-            admin_date(pause_end_ms, "the end of the pause", a));
+            admin_date(pause_end_ms, "the end of the pause").text);
     if (admin_is_json)
-        admin_json_print(json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "keys",
-                                   admin_json_number(true, finish->keys), "sampled",
-                                   admin_json_number(true, finish->sampled), "fetched",
-                                   admin_json_number(true, finish->fetched), "excluded",
-                                   admin_excluded_json(&finish->excluded), "took_ms",
-                                   admin_json_number(true, now_ms - began_ms), "paused_until_ms",
-                                   admin_json_number(finish->paused_ms != 0, pause_end_ms), "error",
-                                   admin_json_error(code)));
+        admin_json_print(ADMIN_JSON("keys", admin_json_number(true, finish->keys), "sampled",
+                                    admin_json_number(true, finish->sampled), "fetched",
+                                    admin_json_number(true, finish->fetched), "excluded",
+                                    admin_excluded_json(&finish->excluded), "took_ms",
+                                    admin_json_number(true, now_ms - began_ms), "paused_until_ms",
+                                    admin_json_number(finish->paused_ms != 0, pause_end_ms),
+                                    "error", admin_json_error(code)));
     return code;
 }
 
 /* Ends a dry run. A pause would stop the source's writers, and the two sides cannot be compared while those write. */
 static int plan_show(const struct finish *finish)
 {
-    char a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE];
     const struct admin_follow_wish *wish = finish->wish;
     FILE *out = admin_out();
     bool pauses = wish->pause_ms != 0;
@@ -391,13 +383,12 @@ static int plan_show(const struct finish *finish)
         fprintf(out,
                 "Both sides have %s keys, and a sample of %s shows no difference. The import ends, "
                 "and the cluster opens.\n",
-                admin_count(finish->keys, a), admin_count(finish->sampled, b));
-    admin_json_plan(json_pack("{s:o, s:o, s:o, s:o, s:o}", "keys",
-                              admin_json_number(!pauses, finish->keys), "sampled",
-                              admin_json_number(!pauses, finish->sampled), "fetched",
-                              admin_json_number(!pauses, finish->fetched), "excluded",
-                              pauses ? json_null() : admin_excluded_json(&finish->excluded),
-                              "pause_ms", admin_json_number(pauses, wish->pause_ms)));
+                admin_count(finish->keys).text, admin_count(finish->sampled).text);
+    admin_json_plan(ADMIN_JSON("keys", admin_json_number(!pauses, finish->keys), "sampled",
+                               admin_json_number(!pauses, finish->sampled), "fetched",
+                               admin_json_number(!pauses, finish->fetched), "excluded",
+                               pauses ? json_null() : admin_excluded_json(&finish->excluded),
+                               "pause_ms", admin_json_number(pauses, wish->pause_ms)));
     return admin_dry_run_stops();
 }
 
@@ -421,9 +412,8 @@ static int run(struct finish *finish)
         return code;
     signal(SIGPIPE, SIG_IGN); /* Ctrl-C also ends a `tee` behind this command. */
     if (finish->wish->pause_ms != 0) {
-        char pause[ADMIN_NUMBER_SIZE];
         admin_harm(ADMIN_INTERRUPTS_CLIENTS, "The writers of %s are paused for %s.",
-                   finish->wish->source.name, admin_duration(finish->wish->pause_ms, pause));
+                   finish->wish->source.name, admin_duration(finish->wish->pause_ms).text);
         if (!admin_agree("Pause them?"))
             return admin_is_dry_run ? plan_show(finish) : 1;
     }

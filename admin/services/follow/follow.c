@@ -59,7 +59,7 @@ static int spools_open(struct follower *follower)
 /* Tells the nodes too, since `status` would otherwise show only a follower that does not report. */
 static int migration_refuse(struct follower *follower, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    admin_text_add(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     Torc__Wire__ToolReport report =
         admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__IMPORT, "stopped", error);
     report.point_ms = follower->site.position.unix_ms;
@@ -87,7 +87,6 @@ static int primaries_find(struct follower *follower, bool begins)
 
 static int cluster_check(struct follower *follower)
 {
-    char number[ADMIN_NUMBER_SIZE];
     struct admin_follow_site *site = &follower->site;
     const struct cluster_map *map = &site->view->map;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
@@ -105,7 +104,7 @@ static int cluster_check(struct follower *follower)
     return count == 0 ? 0
                       : admin_fail("the cluster is open and has %s keys, so nothing was imported. "
                                    "--follow needs an empty cluster",
-                                   admin_count(count, number));
+                                   admin_count(count).text);
 }
 
 static bool is_excluded(const void *exclusions, uint64_t database)
@@ -119,14 +118,13 @@ static json_t *checks_merge(json_t *all, json_t *one, const char *source)
     json_t *findings = json_object_get(one, "findings"), *value;
     const char *name;
     for (size_t i = 0; i < json_array_size(findings); i++)
-        json_object_set_new(json_array_get(findings, i), "source", json_string(source));
+        ADMIN_JSON_SET(json_array_get(findings, i), "source", source);
     if (all == NULL)
         return one;
     json_object_foreach(all, name, value)
     {
         if (json_is_integer(value))
-            json_integer_set(value, json_integer_value(value) +
-                                        json_integer_value(json_object_get(one, name)));
+            json_integer_set(value, json_integer_value(value) + admin_json_get_number(one, name));
     }
     json_array_extend(json_object_get(all, "findings"), findings);
     json_decref(one);
@@ -179,11 +177,10 @@ static int source_check(struct follower *follower)
     if (wish->is_alone && code == 0 && !wish->import.only_checks && !admin_is_dry_run) {
         json_decref(json);
     } else if (json != NULL) {
-        json_object_set_new(json, "scans", json_boolean(wish->scans));
-        json_object_set_new(json, "primaries", admin_json_number(true, count));
-        json_object_set_new(json, "error", admin_json_error(code));
+        ADMIN_JSON_SET(json, "scans", wish->scans, "primaries", admin_json_number(true, count),
+                       "error", admin_json_error(code));
         if (admin_is_dry_run)
-            json_object_set_new(json, "dry_run", json_true());
+            ADMIN_JSON_SET(json, "dry_run", json_true());
         admin_json_print(json);
     }
     return code;
@@ -214,23 +211,21 @@ static int spool_check(const struct follower *follower, size_t index)
 /* The cluster lacks the earlier writes of an excluded key, so only a new snapshot can bring the key back. */
 static int exclusions_check(const struct follower *follower)
 {
-    char text[ADMIN_EXCLUSIONS_TEXT_SIZE];
     const struct admin_exclusions *stored = &follower->site.position.exclusions;
     const struct admin_exclusions *given = &follower->wish->import.exclusions;
     if (!admin_exclusions_cover(given, stored))
         return admin_refuse("this import has left keys out with%s, so nothing was changed. Repeat "
                             "these options, or " RESTART_ADVICE,
-                            admin_exclusions_text(stored, text));
+                            admin_exclusions_text(stored).text);
     if (!admin_exclusions_cover(stored, given))
         fprintf(follower->out,
                 "The import now leaves keys out with%s, and deletes those keys from the cluster.\n",
-                admin_exclusions_text(given, text));
+                admin_exclusions_text(given).text);
     return 0;
 }
 
 static int begin(struct follower *follower)
 {
-    char cluster[33], rules[ADMIN_EXCLUSIONS_TEXT_SIZE];
     const struct admin_follow_wish *wish = follower->wish;
     struct admin_follow_site *site = &follower->site;
     bool has_functions;
@@ -240,12 +235,12 @@ static int begin(struct follower *follower)
     if (!admin_follow_site_find_functions(site, &has_functions))
         return admin_fail("%s; `torc-admin status` may say more", site->trouble);
     fprintf(follower->out, "Cluster %s will follow %s.%s\n",
-            admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE, cluster), wish->source.name,
+            admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE).text, wish->source.name,
 
             has_functions ? " Its libraries of functions are replaced by the source's." : "");
     if (wish->import.exclusions.size > 0)
         fprintf(follower->out, "The import leaves keys out with%s.\n",
-                admin_exclusions_text(&wish->import.exclusions, rules));
+                admin_exclusions_text(&wish->import.exclusions).text);
     if (has_keys(&site->position))
         admin_harm(ADMIN_DELETES_DATA, "The keys that the cluster has so far are deleted.");
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
@@ -279,7 +274,7 @@ static int prepare(struct follower *follower)
         return begin(follower);
     if (code == 0 && admin_dry_run_stops()) {
         fputs("The cluster continues the import that it has begun.\n", follower->out);
-        admin_json_plan(json_pack("{s:b}", "continues", true));
+        admin_json_plan(ADMIN_JSON("continues", json_true()));
         return 1;
     }
     if (code == 0)
@@ -325,14 +320,14 @@ static int serve(struct follower *follower)
     if (outcome == ADMIN_FOLLOW_OPEN) {
         fputs("The cluster is open, so it follows the source no longer.\n", follower->out);
         if (admin_is_json)
-            admin_json_print(json_pack("{s:s, s:n}", "phase", "ended", "error"));
+            admin_json_print(ADMIN_JSON("phase", "ended", "error", json_null()));
         return 0;
     }
     admin_fail("%s%s%s", site->trouble,
                strstr(site->trouble, " anew") != NULL ? ": " RESTART_ADVICE : "",
                admin_follow_is_marked(site->view) ? ". The cluster stays closed" : "");
     if (admin_is_json)
-        admin_json_print(json_pack("{s:s, s:o}", "phase", "stopped", "error", admin_json_error(1)));
+        admin_json_print(ADMIN_JSON("phase", "stopped", "error", admin_json_error(1)));
     return follower->code;
 }
 

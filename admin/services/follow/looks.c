@@ -70,8 +70,10 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
         .keyspace = admin_keyspace_read(info, &finish->site.position.exclusions)};
     /* Where the count is hidden, all that the source sends has to count as a write. */
     look.changes = admin_source_info_number(info, "rdb_changes_since_last_save", look.offset);
-    (void)admin_source_show(admin_source_info_text(info, "master_replid"), look.replication_id);
-    (void)admin_source_show(admin_source_info_text(info, "master_replid2"), look.earlier_id);
+    ADMIN_STORE(look.replication_id, "%s",
+                admin_source_show(admin_source_info_text(info, "master_replid")).text);
+    ADMIN_STORE(look.earlier_id, "%s",
+                admin_source_show(admin_source_info_text(info, "master_replid2")).text);
     *ret_look = look;
     return 0;
 }
@@ -101,7 +103,6 @@ int admin_finish_streams_check(struct finish *finish)
 
 int admin_finish_quiet_check(struct finish *finish)
 {
-    char number[ADMIN_NUMBER_SIZE];
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
         const struct finish_look *first = &primary->first, *last = &primary->last;
@@ -114,7 +115,7 @@ int admin_finish_quiet_check(struct finish *finish)
             return admin_fail(
                 "%s is still being written: its count of changes has just risen by %s. Stop its "
                 "writers, or %s. " CLOSED,
-                primary->source.name, admin_count(last->changes - first->changes, number),
+                primary->source.name, admin_count(last->changes - first->changes).text,
                 finish->wish->is_alone ? "use --follow"
                                        : "let this command pause them with --pause-writers 1h");
     }
@@ -128,7 +129,7 @@ static int unreachable_report(const struct finish *finish, enum torc_status stat
         return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error);
     /* A server that misses a client certificate may just reset the connection. */
     if (finish->wish->source.tls != NULL)
-        admin_text_add(error, ADMIN_SOURCE_ERROR_SIZE, ". " SAME_OPTIONS);
+        admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " SAME_OPTIONS);
     return admin_fail(
         "%s. " CLOSED
         ", since only the source can confirm that no write is missing. If the source is gone "
@@ -139,14 +140,13 @@ static int unreachable_report(const struct finish *finish, enum torc_status stat
 /* Logs in as the follower does, which also accepts a certificate for the host of its command line. */
 static int address_recall(struct finish *finish)
 {
-    char address[ADMIN_SOURCE_NAME_SIZE];
     const struct admin_follow_position *position = &finish->site.position;
     const struct admin_source_peer *server = &position->streams[0].server;
     struct admin_source *source = &finish->wish->source;
     char joined[NET_ADDRESS_TEXT_SIZE];
-    snprintf(address, sizeof(address), "%s://%s", position->has_tls ? "rediss" : "redis",
-             net_address_join(position->host, server->port, joined));
-    int code = admin_source_open(source, address, &finish->wish->login);
+    struct admin_text address = admin_text("%s://%s", position->has_tls ? "rediss" : "redis",
+                                           net_address_join(position->host, server->port, joined));
+    int code = admin_source_open(source, address.text, &finish->wish->login);
     if (code != 0)
         return code;
     memcpy(source->user, position->user, sizeof(source->user));
@@ -188,7 +188,7 @@ static bool slots_are_kept(const struct finish *finish, const struct admin_sourc
     bool are_kept =
         admin_primaries_keep_slots(layout, finish->site.position.layout_checksum, error);
     if (!are_kept && layout->is_cluster)
-        admin_text_add(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     return are_kept;
 }
 
@@ -239,9 +239,9 @@ bool admin_finish_servers_are_steady(struct finish *finish, char error[ADMIN_SOU
             !slots_are_kept(finish, &finish->seen, error))
             return false;
         if (finish->count > 1 && !admin_source_layout_equal(&finish->seen, &finish->layout)) {
-            snprintf(error, ADMIN_SOURCE_ERROR_SIZE,
-                     "%s names another primary for some slots. " FAILOVER_ADVICE,
-                     primary->source.name);
+            admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
+                        "%s names another primary for some slots. " FAILOVER_ADVICE,
+                        primary->source.name);
             return false;
         }
     }

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/data/source/visit.h"
 #include "admin/services/frame/log.h"
 #include "lib/base/assert.h"
@@ -31,10 +31,11 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
         layout->primaries[0] = given;
     if (status != TORC_OK || layout->count <= ADMIN_FOLLOW_PRIMARIES_MAX)
         return status;
-    snprintf(error, ADMIN_SOURCE_ERROR_SIZE,
-             "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the writers, "
-             "and import without --follow",
-             layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
+    admin_store(
+        error, ADMIN_SOURCE_ERROR_SIZE,
+        "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the writers, "
+        "and import without --follow",
+        layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
     return TORC_TOO_LARGE;
 }
 
@@ -43,7 +44,7 @@ bool admin_primaries_keep_slots(const struct admin_source_layout *layout, uint64
 {
     if (layout->checksum == checksum && !layout->is_migrating)
         return true;
-    snprintf(
+    admin_store(
         error, ADMIN_SOURCE_ERROR_SIZE, "%s",
         layout->is_migrating ? "a slot of the Redis Cluster is migrating"
         : layout->is_cluster
@@ -61,8 +62,8 @@ bool admin_primaries_name(struct admin_primaries *primaries, char error[ADMIN_SO
         const struct admin_source_peer *peer = &primaries->layout.primaries[i];
         primaries->servers[i] = *primaries->source;
         if (!admin_source_move(&primaries->servers[i], peer->host, peer->port)) {
-            snprintf(error, ADMIN_SOURCE_ERROR_SIZE, "%s names a primary without a valid host",
-                     primaries->source->name);
+            admin_store(error, ADMIN_SOURCE_ERROR_SIZE, "%s names a primary without a valid host",
+                        primaries->source->name);
             return false;
         }
     }
@@ -72,7 +73,7 @@ bool admin_primaries_name(struct admin_primaries *primaries, char error[ADMIN_SO
 /* The first spool is the directory itself, so its lock covers the other spools. */
 static const char *dir_of(const struct admin_primaries *primaries, size_t index, char dir[PATH_MAX])
 {
-    snprintf(dir, PATH_MAX, "%s/primary-%zu", primaries->dir, index + 1);
+    admin_store(dir, PATH_MAX, "%s/primary-%zu", primaries->dir, index + 1);
     return index == 0 ? primaries->dir : dir;
 }
 
@@ -216,14 +217,13 @@ static bool tells_one_key(struct admin_source_reply reply)
 bool admin_primaries_has_one_key(struct admin_primaries *primaries, size_t index,
                                  struct base_bytes command)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE], entry[ADMIN_SOURCE_SHOWN_SIZE + 2];
     const struct base_bytes words[] = {base_bytes_text("COMMAND"), base_bytes_text("INFO"),
                                        command};
     struct admin_source_state state;
     struct admin_source_visit visit;
     struct admin_source_reply reply;
-    snprintf(entry, sizeof(entry), " %s ", admin_source_show(command, shown));
-    if (strstr(primaries->one_key_commands, entry) != NULL)
+    struct admin_text entry = admin_text(" %s ", admin_source_show(command).text);
+    if (strstr(primaries->one_key_commands, entry.text) != NULL)
         return true;
     admin_source_replica_state(primaries->replicas[index], &state);
     const struct admin_source_peer server = server_of(&state);
@@ -233,7 +233,6 @@ bool admin_primaries_has_one_key(struct admin_primaries *primaries, size_t index
         admin_source_call(visit.link, words, 3, &reply) == TORC_OK && tells_one_key(reply);
     admin_source_visit_end(&visit);
     if (has_one)
-        admin_text_add(primaries->one_key_commands, sizeof(primaries->one_key_commands), "%s",
-                       entry);
+        ADMIN_APPEND(primaries->one_key_commands, "%s", entry.text);
     return has_one;
 }

@@ -1,6 +1,5 @@
 #include "admin/services/follow/quiet.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -28,10 +27,7 @@ struct look {
 __attribute__((format(printf, 2, 3))) static bool refuse(struct admin_quiet *quiet,
                                                          const char *format, ...)
 {
-    va_list words;
-    va_start(words, format);
-    vsnprintf(quiet->error, sizeof(quiet->error), format, words);
-    va_end(words);
+    ADMIN_FORMAT(quiet->error, format);
     return false;
 }
 
@@ -100,10 +96,10 @@ static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *
         if (look_take(quiet, &primary->source, &look))
             continue;
         if (hops > 0)
-            admin_text_add(quiet->error, sizeof(quiet->error),
-                           ". That is the primary of %s, and only a primary can confirm that no "
-                           "write is missing",
-                           source->name);
+            ADMIN_APPEND(quiet->error,
+                         ". That is the primary of %s, and only a primary can confirm that no "
+                         "write is missing",
+                         source->name);
         return false;
     }
     primary->audit.look = look.counts;

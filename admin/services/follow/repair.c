@@ -2,8 +2,6 @@
  * Compares the suspects (suspects.h) for `import --finish`, and fetches those that differ. The application waits
  * meanwhile, so the keys of a page share their round trips and their commit.
  */
-#include <inttypes.h>
-#include <string.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
@@ -68,13 +66,12 @@ static bool must_end(const struct repair *repair)
 
 static bool fail(struct repair *repair, const struct key *key, const char *reason)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     repair->code =
         admin_finish_is_open(repair->finish)
             ? admin_fail(OPENED)
             : admin_fail("the key \"%s\" in database %u may come from a command with an undefined "
                          "result, and cannot be compared or fetched: %s. " CLOSED,
-                         admin_source_show(base_builder_bytes(&key->name), shown), repair->database,
+                         admin_source_show(base_builder_bytes(&key->name)).text, repair->database,
                          reason);
     return false;
 }
@@ -321,10 +318,10 @@ static void page_fetch(struct repair *repair)
         }
         if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
             continue;
-        admin_text_add(site->trouble, sizeof(site->trouble), ". %s",
-                       outcome == ADMIN_FOLLOW_AGAIN
-                           ? "Run this command again; --pause-writers also holds expiries back"
-                           : "Delete or exclude the key, or run the follower with --restart");
+        ADMIN_APPEND(site->trouble, ". %s",
+                     outcome == ADMIN_FOLLOW_AGAIN
+                         ? "Run this command again; --pause-writers also holds expiries back"
+                         : "Delete or exclude the key, or run the follower with --restart");
         (void)fail(repair, round.keys[0], site->trouble);
     }
 }

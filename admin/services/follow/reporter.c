@@ -88,9 +88,8 @@ static void primary_look(struct admin_reporter *reporter, size_t index,
     char address[NET_ADDRESS_TEXT_SIZE];
     /* The receiver's own text advises a restart of the whole import. */
     if (sight->trouble[0] == '\0' && source->needs_snapshot && reporter->count > 1)
-        snprintf(sight->trouble, sizeof(sight->trouble),
-                 "no server continues the stream of the primary %s",
-                 net_address_join(source->host, source->port, address));
+        ADMIN_STORE(sight->trouble, "no server continues the stream of the primary %s",
+                    net_address_join(source->host, source->port, address));
     else if (sight->trouble[0] == '\0')
         memcpy(sight->trouble, source->trouble, sizeof(sight->trouble));
     sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble[0] == '\0';
@@ -121,8 +120,8 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
     }
     char address[NET_ADDRESS_TEXT_SIZE];
     if (ret_sight->trouble[0] == '\0' && promoted.port != 0)
-        snprintf(ret_sight->trouble, sizeof(ret_sight->trouble), ADMIN_SOURCE_PROMOTED ": %s",
-                 net_address_join(promoted.host, promoted.port, address));
+        ADMIN_STORE(ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
+                    net_address_join(promoted.host, promoted.port, address));
     reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
@@ -140,44 +139,43 @@ static bool has_caught_up(const struct sight *sight)
 static void line_log(const struct admin_reporter *reporter, const struct sight *sight,
                      uint64_t passed_ms)
 {
-    char line[LINE_SIZE] = "", a[ADMIN_NUMBER_SIZE], b[ADMIN_NUMBER_SIZE], c[ADMIN_NUMBER_SIZE];
+    char line[LINE_SIZE] = "";
     uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
     if (sight->phase == ADMIN_PHASE_WAITING)
-        admin_text_add(line, sizeof(line), "waiting for the snapshot%s",
-                       sight->trouble[0] != '\0'
-                           ? ""
-                           : ", which the source begins after its repl-diskless-sync-delay");
+        ADMIN_APPEND(line, "waiting for the snapshot%s",
+                     sight->trouble[0] != '\0'
+                         ? ""
+                         : ", which the source begins after its repl-diskless-sync-delay");
     else if (sight->phase == ADMIN_PHASE_RECEIVING)
-        admin_text_add(line, sizeof(line), "receiving the snapshot: %s%s%s",
-                       admin_bytes(sight->snapshot_received, a),
-                       sight->lacks_snapshot_size ? "" : " of ",
-                       sight->lacks_snapshot_size ? "" : admin_bytes(sight->snapshot_size, b));
+        ADMIN_APPEND(line, "receiving the snapshot: %s%s%s",
+                     admin_bytes(sight->snapshot_received).text,
+                     sight->lacks_snapshot_size ? "" : " of ",
+                     sight->lacks_snapshot_size ? "" : admin_bytes(sight->snapshot_size).text);
     else if (sight->phase != ADMIN_PHASE_APPLYING)
-        admin_text_add(line, sizeof(line), "%s the %s", phase_names[sight->phase],
-                       reporter->replicas != NULL ? "snapshot" : "keys");
+        ADMIN_APPEND(line, "%s the %s", phase_names[sight->phase],
+                     reporter->replicas != NULL ? "snapshot" : "keys");
     else
-        admin_text_add(line, sizeof(line), "%s: %s and %s behind, %s writes per second",
-                       has_caught_up(sight) ? "caught up"
-                       : sight->catches_up  ? "catching up"
-                                            : "not catching up",
-                       admin_bytes(sight->lag_bytes, a), admin_duration(sight->lag_ms, b),
-                       admin_count(rate, c));
+        ADMIN_APPEND(line, "%s: %s and %s behind, %s writes per second",
+                     has_caught_up(sight) ? "caught up"
+                     : sight->catches_up  ? "catching up"
+                                          : "not catching up",
+                     admin_bytes(sight->lag_bytes).text, admin_duration(sight->lag_ms).text,
+                     admin_count(rate).text);
     if (sight->trouble[0] != '\0')
         admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line, sight->trouble);
     else
         admin_service_log(BASE_LOG_INFO, "import_progress", "%s", line);
     /* Scripts wait for this line before they stop the writers. */
     if (!reporter->json && has_caught_up(sight) && !has_caught_up(&reporter->shown))
-        printf("%s %s\n", admin_date(admin_unix_ms(), "", a), line);
+        printf("%s %s\n", admin_date(admin_unix_ms(), "").text, line);
 }
 
 static void json_print(const struct admin_reporter *reporter, const struct sight *sight)
 {
-    json_t *json = json_pack(
-        "{s:s, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "phase", phase_names[sight->phase],
-        "lag_bytes", admin_json_number(true, sight->lag_bytes), "lag_ms",
-        admin_json_number(true, sight->lag_ms), "catches_up", sight->catches_up, "caught_up",
-        has_caught_up(sight), "writes", admin_json_number(true, sight->write_count),
+    json_t *json = ADMIN_JSON(
+        "phase", phase_names[sight->phase], "lag_bytes", admin_json_number(true, sight->lag_bytes),
+        "lag_ms", admin_json_number(true, sight->lag_ms), "catches_up", sight->catches_up,
+        "caught_up", has_caught_up(sight), "writes", admin_json_number(true, sight->write_count),
         "snapshot_bytes", admin_json_number(true, sight->snapshot_received), "spool_bytes",
         admin_json_number(true, sight->spool_size), "trouble", admin_json_label(sight->trouble),
         "primaries", admin_json_number(true, reporter->count));
@@ -288,8 +286,7 @@ void admin_reporter_tell(struct admin_reporter *reporter,
 {
     TORC_ASSERT(progress->phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
-    snprintf(reporter->trouble, sizeof(reporter->trouble), "%s",
-             progress->trouble != NULL ? progress->trouble : "");
+    ADMIN_STORE(reporter->trouble, "%s", progress->trouble != NULL ? progress->trouble : "");
     reporter->progress = *progress;
     reporter->progress.trouble = NULL;
     pthread_mutex_unlock(&reporter->mutex);

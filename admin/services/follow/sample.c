@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -178,8 +177,7 @@ static enum torc_status source_receive(struct sample *sample, struct base_builde
         theirs_add(out, reply, 0 /* depth */);
     if (status == TORC_OK || status == TORC_UNSUPPORTED)
         return TORC_OK;
-    snprintf(sample->site->trouble, sizeof(sample->site->trouble), "%s",
-             admin_source_link_error(sample->link));
+    ADMIN_STORE(sample->site->trouble, "%s", admin_source_link_error(sample->link));
     return status == TORC_DENIED ? TORC_DENIED : TORC_IO;
 }
 
@@ -197,7 +195,6 @@ static enum torc_status source_ask(struct sample *sample, const struct base_byte
 static enum torc_status difference_judge(struct sample *sample, const struct base_bytes *words,
                                          size_t count)
 {
-    char key[ADMIN_SOURCE_SHOWN_SIZE];
     const struct base_bytes exists[] = {base_bytes_text("EXISTS"), words[1]};
     enum torc_status status = source_ask(sample, words, count, &sample->ours);
     if (status != TORC_OK ||
@@ -206,10 +203,11 @@ static enum torc_status difference_judge(struct sample *sample, const struct bas
     status = source_ask(sample, exists, 2, &sample->ours);
     if (status != TORC_OK || !base_word_is(first_text(&sample->ours), "1"))
         return status;
-    snprintf(sample->site->trouble, sizeof(sample->site->trouble),
-             "%.*s of the key \"%s\" in database %" PRIu32
-             " has another reply in the cluster than in the source",
-             (int)words[0].size, words[0].data, admin_source_show(words[1], key), sample->database);
+    ADMIN_STORE(sample->site->trouble,
+                "%.*s of the key \"%s\" in database %" PRIu32
+                " has another reply in the cluster than in the source",
+                (int)words[0].size, words[0].data, admin_source_show(words[1]).text,
+                sample->database);
     return TORC_CONDITION;
 }
 
@@ -426,8 +424,8 @@ static enum torc_status names_compare(struct sample *sample, struct base_bytes *
 /* SCAN goes by the hashes of names, so its first keys are as good a sample as any. */
 static enum torc_status database_compare(struct sample *sample)
 {
-    char number[BASE_NUMBER_SIZE_MAX], cursor[ADMIN_SOURCE_SHOWN_SIZE] = "0",
-                                       count[BASE_NUMBER_SIZE_MAX];
+    char number[BASE_NUMBER_SIZE_MAX], count[BASE_NUMBER_SIZE_MAX];
+    struct admin_text cursor = {"0"};
     const struct base_bytes select[] = {
         base_bytes_text("SELECT"),
         base_bytes_of(number, base_number_write(sample->database, number))};
@@ -436,20 +434,20 @@ static enum torc_status database_compare(struct sample *sample)
         sample->database == 0 ? TORC_OK : source_ask(sample, select, 2, &sample->keys);
     do {
         const struct base_bytes scan[] = {
-            base_bytes_text("SCAN"), base_bytes_text(cursor), base_bytes_text("COUNT"),
+            base_bytes_text("SCAN"), base_bytes_text(cursor.text), base_bytes_text("COUNT"),
             base_bytes_of(count, base_number_write(SCAN_COUNT, count))};
         if (status == TORC_OK)
             status = source_ask(sample, scan, 4, &sample->keys);
         struct base_bytes rest = base_builder_bytes(&sample->keys), text;
         if (status != TORC_OK || !text_next(&rest, &text))
             break;
-        (void)admin_source_show(text, cursor);
+        cursor = admin_source_show(text);
         while (status == TORC_OK && rest.size > 0) {
             status = names_compare(sample, &rest);
             if (must_end(sample))
                 return status;
         }
-    } while (strcmp(cursor, "0") != 0 && !must_end(sample));
+    } while (strcmp(cursor.text, "0") != 0 && !must_end(sample));
     return status;
 }
 

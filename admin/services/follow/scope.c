@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "admin/services/follow/effect.h"
-#include "lib/base/key.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
 #include "router/command/slots.h"

@@ -53,14 +53,12 @@ static bool mark_change(struct admin_follow_site *site, const char *source, bool
     char copy[CLUSTER_SOURCE_SIZE], text[ADMIN_PLACE_TEXT_SIZE];
     const struct cluster_map_settings *settings = &site->view->map.settings;
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     snprintf(copy, sizeof(copy), "%.*s", CLUSTER_SOURCE_SIZE - 1, source);
     change.source = copy;
     change.begins = change.renews = begins;
     change.mark = begins ? WIRE_MARK_FOLLOWS : WIRE_MARK_RESTORE;
     change.settings_version = settings->version;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
-    place.set_loading = &change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_LOADING, set_loading, &change);
     if (!admin_settings_try(site->view, &place, text)) {
         (void)note(site, ADMIN_FOLLOW_AGAIN, text);
         return false;

@@ -47,7 +47,7 @@ void admin_follower_tell(struct follower *follower, enum admin_follow_phase phas
 static enum admin_follow_outcome note(struct follower *follower, enum admin_follow_outcome outcome,
                                       const char *trouble)
 {
-    snprintf(follower->site.trouble, sizeof(follower->site.trouble), "%s", trouble);
+    ADMIN_STORE(follower->site.trouble, "%s", trouble);
     return outcome;
 }
 
@@ -157,10 +157,10 @@ static enum admin_follow_outcome resync(struct follower *follower, size_t index)
         primary->resync_count = 0;
     primary->resynced_ms = admin_now_ms();
     if (primary->resync_count == RESYNCS_MAX) {
-        snprintf(follower->site.trouble, sizeof(follower->site.trouble),
-                 "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
-                 "nodes, and run this command again",
-                 follower->source.servers[index].name, RESYNCS_MAX);
+        ADMIN_STORE(follower->site.trouble,
+                    "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
+                    "nodes, and run this command again",
+                    follower->source.servers[index].name, RESYNCS_MAX);
         return ADMIN_FOLLOW_STOPPED;
     }
     next.streams[index] =
@@ -178,7 +178,7 @@ static enum admin_follow_outcome source_watch(struct follower *follower)
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_DONE;
     const uint64_t began_ms = admin_now_ms();
     if (!admin_primaries_watch(&follower->source, site->trouble)) {
-        admin_text_add(site->trouble, sizeof(site->trouble), ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        ADMIN_APPEND(site->trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     bool one_continues = false;
@@ -233,13 +233,12 @@ static void on_checked(void *context)
 
 static bool file_owns(void *context, size_t file, struct base_bytes name)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct follower *follower = context;
     const size_t index = follower->file_owners[file];
     follower->has_foreign_key = admin_scope_owner(&follower->source.layout, name) != index;
     if (follower->has_foreign_key)
         admin_fail("the snapshot of %s has the key \"%s\" of another primary's slot",
-                   follower->source.servers[index].name, admin_source_show(name, shown));
+                   follower->source.servers[index].name, admin_source_show(name).text);
     return !follower->has_foreign_key;
 }
 

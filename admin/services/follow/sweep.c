@@ -10,10 +10,10 @@
 enum admin_follow_outcome admin_sweep_walk(struct admin_follow_site *site, uint32_t database,
                                            admin_sweep_taker *take, void *context)
 {
-    char cursor[ADMIN_SOURCE_SHOWN_SIZE] = "0";
+    struct admin_text cursor = {"0"};
     enum admin_follow_outcome outcome;
     do {
-        const struct base_bytes words[] = {base_bytes_text("SCAN"), base_bytes_text(cursor),
+        const struct base_bytes words[] = {base_bytes_text("SCAN"), base_bytes_text(cursor.text),
                                            base_bytes_text("COUNT"), base_bytes_text("2000")};
         struct torc_reply *reply;
         if ((outcome = admin_follow_site_run(site, database, words, 4, &reply)) !=
@@ -21,11 +21,11 @@ enum admin_follow_outcome admin_sweep_walk(struct admin_follow_site *site, uint3
             return outcome;
         const struct torc_value *page = torc_reply_value(reply);
         TORC_ASSERT(page->count == 2); /* The router in this process has made the reply. */
-        (void)admin_source_show(base_bytes_of(page->items[0].bytes.data, page->items[0].bytes.size),
-                                cursor);
+        cursor =
+            admin_source_show(base_bytes_of(page->items[0].bytes.data, page->items[0].bytes.size));
         outcome = take(context, &page->items[1]);
         torc_reply_free(reply);
-    } while (outcome == ADMIN_FOLLOW_DONE && strcmp(cursor, "0") != 0);
+    } while (outcome == ADMIN_FOLLOW_DONE && strcmp(cursor.text, "0") != 0);
     return outcome;
 }
 

@@ -1,10 +1,9 @@
 #include "admin/services/frame/log.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "admin/cli/report.h"
-#include "lib/base/assert.h"
 #include "lib/base/log_queue.h"
 
 enum {
@@ -15,17 +14,10 @@ enum {
 
 void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    char plain[BASE_LOG_LINE_SIZE_MAX], quoted[QUOTED_SIZE], *text;
-    size_t size;
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(plain, sizeof(plain), format, arguments);
-    va_end(arguments);
-    FILE *out = open_memstream(&text, &size);
-    TORC_ASSERT(out != NULL);
-    admin_print(out, "%s", plain);
-    fclose(out);
-    base_log(level, event, "text=%s", base_log_quote(quoted, sizeof(quoted), text, size));
+    char plain[BASE_LOG_LINE_SIZE_MAX], quoted[QUOTED_SIZE];
+    ADMIN_FORMAT(plain, format);
+    char *text = admin_shown(plain);
+    base_log(level, event, "text=%s", base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
     free(text);
 }
 

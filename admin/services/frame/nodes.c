@@ -1,6 +1,6 @@
 #include "admin/services/frame/nodes.h"
 
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/level.h"
@@ -12,7 +12,7 @@ enum { LOOK_MS = 500, REPORT_TIMEOUT_MS = 300 };
 void admin_service_await_cluster(const struct admin_target *target, void (*warn)(const char *text))
 {
     static struct admin_status status;
-    char text[ADMIN_SAID_SIZE];
+    struct admin_text text;
     struct admin_wait wait = admin_wait_for(BASE_NEVER, LOOK_MS);
     uint64_t warned_ms = 0;
     bool is_ready;
@@ -21,15 +21,15 @@ void admin_service_await_cluster(const struct admin_target *target, void (*warn)
         const struct admin_status_node *first = &status.nodes[0];
         is_ready = status.map != NULL && !admin_level_is_old(status.map);
         if (status.map == NULL)
-            snprintf(text, sizeof(text), "waiting for the cluster: the node at %s %s",
-                     first->address, first->reply == NULL ? first->reason : "has no map");
+            text = admin_text("waiting for the cluster: the node at %s %s", first->address,
+                              first->reply == NULL ? first->reason : "has no map");
         else
-            snprintf(text, sizeof(text),
-                     "waiting for the cluster: it has feature level %u, and serves nobody until "
-                     "`torc-admin upgrade` has raised it",
-                     status.map->feature_level);
+            text = admin_text(
+                "waiting for the cluster: it has feature level %u, and serves nobody until "
+                "`torc-admin upgrade` has raised it",
+                status.map->feature_level);
         if (!is_ready && admin_service_warning_is_due(&warned_ms))
-            warn(text);
+            warn(text.text);
         admin_status_free(&status);
     } while (!is_ready && admin_wait_next(&wait));
 }

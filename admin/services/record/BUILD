@@ -34,6 +34,7 @@ cc_library(
     ],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//admin/cli:text",
         "//admin/data/cut:instant",
         "//admin/data/cut:reader",
         "//admin/data/history/check:finding",

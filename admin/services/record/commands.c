@@ -43,7 +43,7 @@ static int record(struct recorder_order *order, const struct admin_target_option
 {
     static const struct admin_service service = {.name = "recorder", .log_exit = exit_log};
     static struct admin_view view;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], every[ADMIN_NUMBER_SIZE];
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     int code = admin_target_find(where, &view.target);
     if (code != 0)
         return code;
@@ -54,7 +54,7 @@ static int record(struct recorder_order *order, const struct admin_target_option
     if (code == 0) {
         admin_service_ready();
         admin_service_log(BASE_LOG_INFO, "history_starting", "recording a point every %s into %s",
-                          admin_duration(order->interval_ms, every), order->objects->location);
+                          admin_duration(order->interval_ms).text, order->objects->location);
         admin_service_await_cluster(&view.target, wait_log);
         code = admin_view_open(&view, where);
         if (code == 0)
@@ -69,7 +69,6 @@ static int record_preview(const struct recorder_order *order,
                           const struct admin_target_options *where)
 {
     static struct admin_view view;
-    char text[ADMIN_NUMBER_SIZE];
     uint64_t now_ms = admin_unix_ms();
     int code = admin_view_open(&view, where);
     if (code == 0 && view.map.settings.history.id != 0)
@@ -78,21 +77,21 @@ static int record_preview(const struct recorder_order *order,
     if (code != 0)
         return code;
     printf("The recorder adds a point to %s every %s. A dry run does not check that archive.\n",
-           order->location, admin_duration(order->interval_ms, text));
+           order->location, admin_duration(order->interval_ms).text);
     if (order->keep_ms == 0)
         puts("The recorder deletes the points that are older than the archive's retention, or else "
              "7 days.");
     else if (order->keep_ms < now_ms && !order->may_shorten)
         printf("The recorder begins to delete the points before %s, unless the archive has a "
                "longer retention.\n",
-               admin_date(now_ms - order->keep_ms, "", text));
+               admin_date(now_ms - order->keep_ms, "").text);
     return admin_dry_run_stops();
 }
 
 /* Returns whether the archive has a longer retention than the order, and names that harm. */
 static bool shortening_warn(const struct recorder_order *order)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], date[ADMIN_NUMBER_SIZE];
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct admin_history_retention stored;
     struct admin_objects *objects =
         admin_objects_open(order->location, false /* may_create */, failure);
@@ -103,7 +102,7 @@ static bool shortening_warn(const struct recorder_order *order)
         admin_harm(ADMIN_DELETES_DATA,
                    "The recorder begins to delete the points before %s, although %s has a longer "
                    "retention.",
-                   admin_date(admin_unix_ms() - order->keep_ms, "", date), order->location);
+                   admin_date(admin_unix_ms() - order->keep_ms, "").text, order->location);
     return shortens;
 }
 
@@ -136,10 +135,11 @@ int admin_history_record_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--every", ADMIN_OPTION_DURATION, "DURATION", "between two points, from 100ms to 1h (1s)",
          &order.interval_ms, ADMIN_CUT_INTERVAL_MS_MIN, INTERVAL_MS_MAX},
-        {"--keep", ADMIN_OPTION_TEXT, "DURATION",
-         "delete older points, unless it is `forever` (as before, or 7d)", &keep, 0, 0},
-        {"--shorten-keep", ADMIN_OPTION_FLAG, NULL,
-         "let --keep shorten the time that the archive has stored", &order.may_shorten, 0, 0},
+        ADMIN_TEXT_OPTION("--keep", "DURATION",
+                          "delete older points, unless it is `forever` (as before, or 7d)", &keep),
+        ADMIN_FLAG_OPTION("--shorten-keep",
+                          "let --keep shorten the time that the archive has stored",
+                          &order.may_shorten),
         {"--verify-rate", ADMIN_OPTION_RATE, "RATE",
          "read the archive back at most so fast (16MiB/s)", &order.verify_rate, VERIFY_RATE_MIN,
          VERIFY_RATE_MAX},
@@ -147,9 +147,7 @@ int admin_history_record_main(int argc, char **argv)
          "disk space on each node for changes that are not recorded yet (4GiB)",
          &order.journal_size, CLUSTER_JOURNAL_LIMIT_MIN, JOURNAL_SIZE_MAX},
     };
-    size_t count;
-    int code = admin_options_read(&record_usage, options, sizeof(options) / sizeof(options[0]),
-                                  argc, argv, &count);
+    int code = admin_options_read(&record_usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     const struct admin_option keep_option = {.name = "--keep",
@@ -211,7 +209,7 @@ static int stop(struct admin_view *view)
     char archive[CLUSTER_SOURCE_SIZE];
     bool was_on = view->map.settings.history.id != 0;
     memcpy(archive, view->map.settings.archive, sizeof(archive));
-    admin_json_plan(json_pack("{s:s?}", "archive", was_on ? archive : NULL));
+    admin_json_plan(ADMIN_JSON("archive", was_on ? archive : NULL));
     if (was_on) {
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "The history in %s ends, and the shards drop their journals. The archive stays, "
@@ -228,8 +226,7 @@ static int stop(struct admin_view *view)
     if (code != 0)
         return code;
     if (admin_is_json)
-        admin_json_print(
-            json_pack("{s:b, s:s?}", "stopped", was_on, "archive", was_on ? archive : NULL));
+        admin_json_print(ADMIN_JSON("stopped", was_on, "archive", was_on ? archive : NULL));
     else if (was_on)
         admin_print(stdout,
                     "The history is stopped: the shards drop their journals, and the recorder "
@@ -258,8 +255,8 @@ int admin_history_stop_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(line.where),
     };
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &line.positional_count);
+    int code =
+        admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &line.positional_count);
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &line.where);

@@ -1,20 +1,15 @@
 #include "admin/services/record/context.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
 void recorder_note(const struct recorder_context *context, const char *event, bool is_warning,
                    const char *format, ...)
 {
     char text[2 * ADMIN_RECORDER_TEXT_SIZE];
-    va_list arguments;
     if (context->config.note == NULL)
         return;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(text, format);
     context->config.note(context->config.context, event, is_warning, text);
 }
 

@@ -109,8 +109,8 @@ static void name_make(const struct recorder_order *order, char name[CLUSTER_SOUR
     if (size < CLUSTER_SOURCE_SIZE)
         memcpy(name, whole, size + 1);
     else
-        snprintf(name, CLUSTER_SOURCE_SIZE, "...%.*s (%08" PRIx32 ")", (int)TAIL_SIZE,
-                 whole + size - TAIL_SIZE, (uint32_t)base_hash(base_bytes_text(whole)));
+        admin_store(name, CLUSTER_SOURCE_SIZE, "...%.*s (%08" PRIx32 ")", (int)TAIL_SIZE,
+                    whole + size - TAIL_SIZE, (uint32_t)base_hash(base_bytes_text(whole)));
     for (char *at = name; *at != '\0'; at++) {
         if (*at < ' ' || *at > '~')
             *at = '?';
@@ -143,13 +143,13 @@ static int archive_try(struct service *service)
 {
     struct admin_objects *objects = service->order->objects;
     struct admin_history_span span = {.newest = 0};
-    char probe[32];
     enum torc_status status = admin_history_read_span(service->reader, &span);
     service->newest = span.newest;
     /* An archive in a bucket may be a copy from another store. */
     if (status == TORC_OK && (span.newest == 0 || admin_objects_is_remote(objects->location))) {
-        snprintf(probe, sizeof(probe), "probe-%016" PRIx64, base_entropy_number());
-        if (admin_objects_probe(objects, probe) != ADMIN_OBJECTS_OK) {
+        if (admin_objects_probe(objects,
+                                admin_text("probe-%016" PRIx64, base_entropy_number()).text) !=
+            ADMIN_OBJECTS_OK) {
             memcpy(service->failure, objects->failure, sizeof(service->failure));
             return GOES_ON;
         }
@@ -162,8 +162,7 @@ static int archive_try(struct service *service)
         status = admin_history_read_state(service->reader, span.newest, &service->state);
     if (status == TORC_OK)
         return 0;
-    snprintf(service->failure, sizeof(service->failure), "%s",
-             admin_history_reader_failure(service->reader));
+    ADMIN_STORE(service->failure, "%s", admin_history_reader_failure(service->reader));
     if (status == TORC_NEWER)
         return admin_fail("%s", service->failure);
     return span.newest != 0 && (status == TORC_DAMAGED || status == TORC_NOT_FOUND)

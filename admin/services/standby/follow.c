@@ -4,6 +4,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/log.h"
@@ -67,23 +68,23 @@ static void images_log(struct admin_site *site)
 static void show(struct follower *follower, const char *phase, const char *trouble)
 {
     struct admin_standby_point point = follower->site.standby->position.base;
-    char text[ADMIN_POINT_TEXT_SIZE];
     bool is_new = follower->shown_phase == NULL || strcmp(phase, follower->shown_phase) != 0 ||
                   strncmp(trouble, follower->trouble, sizeof(follower->trouble) - 1) != 0;
     if (is_new)
-        snprintf(follower->trouble, sizeof(follower->trouble), "%s", trouble);
+        ADMIN_STORE(follower->trouble, "%s", trouble);
     if (admin_is_json && (is_new || point.number != follower->shown_point)) {
         json_t *line = admin_standby_point_json(point);
-        json_object_set_new(line, "phase", json_string(phase));
-        json_object_set_new(line, "trouble", admin_json_label(follower->trouble));
+        ADMIN_JSON_SET(line, "phase", phase, "trouble", admin_json_label(follower->trouble));
         admin_json_print(line);
         fflush(stdout);
     }
-    const char *has = point.number != 0 ? admin_standby_point_text(point, text) : "no point";
+    const struct admin_text has =
+        point.number != 0 ? admin_standby_point_text(point) : admin_text("no point");
     if (is_new && trouble[0] != '\0')
-        admin_service_log(BASE_LOG_WARN, "standby_waits", "%s, with %s: %s", phase, has, trouble);
+        admin_service_log(BASE_LOG_WARN, "standby_waits", "%s, with %s: %s", phase, has.text,
+                          trouble);
     else if (is_new)
-        admin_service_log(BASE_LOG_INFO, "standby_progress", "%s, with %s", phase, has);
+        admin_service_log(BASE_LOG_INFO, "standby_progress", "%s, with %s", phase, has.text);
     follower->shown_phase = phase;
     follower->shown_point = point.number;
 }
@@ -121,18 +122,17 @@ static int retry(struct follower *follower, const char *trouble)
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {
     const struct cluster_map_settings *settings = &follower->site.view.map.settings;
-    char count[ADMIN_NUMBER_SIZE], source[33];
-    admin_id_text(head->cluster, WIRE_ID_SIZE, source);
+    struct admin_text source = admin_id_text(head->cluster, WIRE_ID_SIZE);
     if (keys > 0)
         admin_harm(ADMIN_DELETES_DATA,
                    "This cluster has %s keys. They are deleted, and it gets those of cluster %s.",
-                   admin_count(keys, count), source);
+                   admin_count(keys).text, source.text);
     else
-        fprintf(stderr, "This cluster gets the keys of cluster %s.\n", source);
+        fprintf(stderr, "This cluster gets the keys of cluster %s.\n", source.text);
     if (settings->history.id != 0)
         admin_harm(ADMIN_ENDS_PROTECTION, "Its own history in %s ends.", settings->archive);
     admin_harm(ADMIN_INTERRUPTS_CLIENTS, "Its clients get the error LOADING from now on.");
-    admin_json_plan(json_pack("{s:s, s:I}", "source", source, "deleted_keys", (json_int_t)keys));
+    admin_json_plan(ADMIN_JSON("source", source.text, "deleted_keys", keys));
     if (admin_agree("Make it a standby of that cluster?"))
         return GOES_ON;
     if (follower->was_standby)
@@ -162,8 +162,7 @@ static int check(struct follower *follower)
     uint64_t keys = admin_site_key_count(site);
     if (keys == UINT64_MAX)
         return retry(follower, NO_LEADER);
-    if (admin_ring_moves_left(site->view.status.map != NULL ? site->view.status.map->ring : NULL) >
-        0)
+    if (admin_map_moves_left(site->view.status.map) > 0)
         return retry(follower, "vnodes are moving; `torc-admin move list` shows them");
     if ((keys > 0 || map->settings.history.id != 0) && !site->input.may_replace) {
         if (ask(follower, &head, keys) != GOES_ON)
@@ -407,10 +406,10 @@ int admin_standby_follow_main(int argc, char **argv)
     struct admin_loader_input wish = {0};
     const char *spool = NULL;
     const struct admin_option options[] = {
-        {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not copy the users of the source",
-         &wish.keeps_users, 0, 0},
-        {"--spool", ADMIN_OPTION_TEXT, "DIR",
-         "for changes on their way ($STATE_DIRECTORY, $TMPDIR or /var/tmp)", &spool, 0, 0},
+        ADMIN_FLAG_OPTION("--keep-users", "do not copy the users of the source", &wish.keeps_users),
+        ADMIN_TEXT_OPTION("--spool", "DIR",
+                          "for changes on their way ($STATE_DIRECTORY, $TMPDIR or /var/tmp)",
+                          &spool),
         {"--accept-recovery", ADMIN_OPTION_NUMBER, "N",
          "continue after this recovery of the source, and drop what it has lost",
          &wish.accepted_recovery, 1, UINT32_MAX},
@@ -437,9 +436,7 @@ int admin_standby_follow_main(int argc, char **argv)
         "  torc-admin standby follow s3://backups/prod --profile dr\n"
         "  torc-admin standby follow /mnt/history --profile dr --keep-users\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_site_name_archive(argv[1], follower.archive);

@@ -9,7 +9,6 @@ static int pause_run(struct admin_site *site, const char *archive)
 {
     const struct admin_position *position = &site->standby->position;
     struct admin_history_head newest;
-    char text[ADMIN_POINT_TEXT_SIZE];
     int code = admin_site_look(site);
     if (code == 0 && site->view.map.settings.mark != WIRE_MARK_PAUSED) {
         if (position->base.number == 0)
@@ -32,7 +31,7 @@ static int pause_run(struct admin_site *site, const char *archive)
         admin_print(stdout,
                     "The standby is paused at %s. Clients may read.\n"
                     "It falls behind until you run `torc-admin standby resume`.\n",
-                    admin_standby_point_text(position->target, text));
+                    admin_standby_point_text(position->target).text);
     return code;
 }
 
@@ -55,9 +54,7 @@ int admin_standby_pause_main(int argc, char **argv)
         "\n"
         "Fields of --json: point, time_ms (its Unix time)\n",
         "  torc-admin standby pause --profile dr\n", 0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_site_open(&site, &where);
@@ -79,7 +76,7 @@ static int resume_run(struct admin_site *site)
     if (!admin_agree("Let the standby follow again?") || admin_site_mark(site) != 0)
         return 1;
     if (admin_is_json)
-        admin_json_print(json_pack("{s:b, s:b}", "resumed", was_paused, "has_loader", has_loader));
+        admin_json_print(ADMIN_JSON("resumed", was_paused, "has_loader", has_loader));
     else
         printf("%s Clients get the error LOADING.\n%s",
                was_paused ? "The standby may load points again." : "The standby was not paused.",
@@ -100,9 +97,7 @@ int admin_standby_resume_main(int argc, char **argv)
         "  torc-admin standby resume --profile dr\n", 0, 0};
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {ADMIN_TARGET_OPTIONS(where)};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_site_open(&site, &where);

@@ -127,7 +127,7 @@ static int open_unloaded(struct promotion *promotion)
     else
         fputs("The standby has loaded no point. It opens with the keys that it had before.\n",
               admin_out());
-    admin_json_plan(json_pack("{s:n, s:b}", "point", "deletes_keys", promotion->empties));
+    admin_json_plan(ADMIN_JSON("point", json_null(), "deletes_keys", promotion->empties));
     if (!admin_agree("Let clients use this cluster?"))
         return 1;
     if (admin_site_mark(site) != 0 || admin_site_take(site) != 0)
@@ -215,7 +215,7 @@ static int rehearse(struct promotion *promotion)
         last != NULL ? (struct admin_standby_point){last->number, last->time_ms}
                      : site->standby->position.target;
     admin_json_plan(admin_standby_point_json(point));
-    admin_json_plan(json_pack("{s:o}", "settings", settings_settle(promotion, point.number)));
+    admin_json_plan(ADMIN_JSON("settings", settings_settle(promotion, point.number)));
     return 0;
 }
 
@@ -235,15 +235,14 @@ static void life_warn(struct promotion *promotion, const char *sign)
 
 static void age_check(struct promotion *promotion)
 {
-    char sign[2 * ADMIN_NUMBER_SIZE], age[ADMIN_NUMBER_SIZE];
     const struct admin_history_head *newest = &promotion->newest;
     uint64_t now_ms = admin_unix_ms(),
              age_ms = now_ms > newest->time_ms ? now_ms - newest->time_ms : 0;
     if (promotion->site.input.reader == NULL || newest->number == 0 ||
         age_ms > 2 * newest->interval_ms + POINT_LATE_MS)
         return;
-    snprintf(sign, sizeof(sign), "its newest point is only %s old", admin_duration(age_ms, age));
-    life_warn(promotion, sign);
+    life_warn(promotion,
+              admin_text("its newest point is only %s old", admin_duration(age_ms).text).text);
 }
 
 static void plan_print(const struct promotion *promotion)
@@ -251,18 +250,18 @@ static void plan_print(const struct promotion *promotion)
     const struct admin_site *site = &promotion->site;
     const struct admin_position *position = &site->standby->position;
     const struct admin_history_head *newest = &promotion->newest;
-    char text[ADMIN_POINT_TEXT_SIZE];
     if (position->target.number != 0)
         fprintf(admin_out(), "The standby %s %s.\n", site->standby->is_whole ? "has" : "is loading",
-                admin_standby_point_text(position->target, text));
+                admin_standby_point_text(position->target).text);
     if (site->input.reader == NULL)
         admin_print(admin_out(), "The archive cannot be read, so no later point is loaded: %s.\n",
                     site->archive_failure);
     else if (later_point(promotion) != NULL)
-        fprintf(admin_out(), "The archive has %s, which %s.\n",
-                admin_standby_point_text(
-                    (struct admin_standby_point){newest->number, newest->time_ms}, text),
-                promotion->is_as_is ? "is not loaded" : "is loaded first; --as-is leaves it out");
+        fprintf(
+            admin_out(), "The archive has %s, which %s.\n",
+            admin_standby_point_text((struct admin_standby_point){newest->number, newest->time_ms})
+                .text,
+            promotion->is_as_is ? "is not loaded" : "is loaded first; --as-is leaves it out");
     if (promotion->is_drill)
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "This cluster stops being a standby, and the source stays open. Keep the "
@@ -331,15 +330,12 @@ static int reach(struct promotion *promotion)
 static void result_print(struct promotion *promotion, bool was_standby,
                          struct admin_standby_point point)
 {
-    char text[ADMIN_POINT_TEXT_SIZE];
     json_t *settings = point.number != 0 ? settings_settle(promotion, point.number) : json_null();
     if (admin_is_json) {
         json_t *result = admin_standby_point_json(point);
-        json_object_set_new(result, "promoted", json_boolean(was_standby));
-        json_object_set_new(
-            result, "archive_point",
-            admin_json_number(promotion->newest.number != 0, promotion->newest.number));
-        json_object_set_new(result, "source_notified", json_boolean(promotion->has_told));
+        ADMIN_JSON_SET(result, "promoted", was_standby, "archive_point",
+                       admin_json_number(promotion->newest.number != 0, promotion->newest.number),
+                       "source_notified", promotion->has_told);
         json_object_set(result, "settings", settings);
         admin_json_print(result);
     } else if (!was_standby) {
@@ -351,7 +347,7 @@ static void result_print(struct promotion *promotion, bool was_standby,
             stdout,
             "The cluster is open. It has the source's keys as of %s; later writes are lost.\n"
             "It has no history yet: start `torc-admin history record` with a new archive.\n",
-            admin_standby_point_text(point, text));
+            admin_standby_point_text(point).text);
     }
     json_decref(settings);
 }
@@ -414,12 +410,11 @@ int admin_standby_promote_main(int argc, char **argv)
     static struct promotion promotion;
     struct admin_target_options where = {NULL, NULL};
     const struct admin_option options[] = {
-        {"--as-is", ADMIN_OPTION_FLAG, NULL, "give up the later points in the archive",
-         &promotion.is_as_is, 0, 0},
-        {"--drill", ADMIN_OPTION_FLAG, NULL, "only a test: leave the source open",
-         &promotion.is_drill, 0, 0},
-        {"--empty", ADMIN_OPTION_FLAG, NULL, "give the standby up: delete all keys, and open it",
-         &promotion.empties, 0, 0},
+        ADMIN_FLAG_OPTION("--as-is", "give up the later points in the archive",
+                          &promotion.is_as_is),
+        ADMIN_FLAG_OPTION("--drill", "only a test: leave the source open", &promotion.is_drill),
+        ADMIN_FLAG_OPTION("--empty", "give the standby up: delete all keys, and open it",
+                          &promotion.empties),
         ADMIN_STANDBY_ARCHIVE_OPTION(promotion.archive),
         ADMIN_TARGET_OPTIONS(where),
     };
@@ -447,9 +442,7 @@ int admin_standby_promote_main(int argc, char **argv)
         "  torc-admin standby promote --profile dr\n"
         "  torc-admin standby promote --profile dr --as-is\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (promotion.is_as_is && promotion.empties)

@@ -199,9 +199,7 @@ static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)
 {
     static char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_site *site = context;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
-    place.set_loading = change;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_LOADING, set_loading, change);
     if (admin_settings_try(&site->view, &place, text))
         return NULL;
     admin_view_refresh(&site->view);
@@ -311,11 +309,9 @@ static bool on_store_wait(void *context)
 bool admin_site_open_archive(struct admin_site *site, const char *name)
 {
     archive_close(site);
-    snprintf(site->archive_name, sizeof(site->archive_name), "%s",
-             name != NULL ? name : site->standby->position.archive);
+    ADMIN_STORE(site->archive_name, "%s", name != NULL ? name : site->standby->position.archive);
     if (site->archive_name[0] == '\0') {
-        snprintf(site->archive_failure, sizeof(site->archive_failure),
-                 "the standby has not followed an archive");
+        ADMIN_STORE(site->archive_failure, "the standby has not followed an archive");
         return false;
     }
     site->archive =
@@ -346,12 +342,10 @@ bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_h
         return true;
     site->archive_failure[0] = '\0';
     if (is_late)
-        admin_text_add(site->archive_failure, sizeof(site->archive_failure),
-                       "%s has given no useful answer within %d s", site->archive_name,
-                       ARCHIVE_PATIENCE_MS / 1000);
+        ADMIN_APPEND(site->archive_failure, "%s has given no useful answer within %d s",
+                     site->archive_name, ARCHIVE_PATIENCE_MS / 1000);
     else
-        admin_text_add(site->archive_failure, sizeof(site->archive_failure), "%s",
-                       admin_history_reader_failure(reader));
+        ADMIN_APPEND(site->archive_failure, "%s", admin_history_reader_failure(reader));
     archive_close(site);
     return false;
 }
@@ -380,16 +374,18 @@ int admin_site_check_spool(const char *dir)
 
 int admin_site_open_spool(struct admin_site *site, const char *dir)
 {
-    char path[PATH_MAX], id[33], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct stat found;
-    snprintf(path, sizeof(path), "%s/torc-spool-%s-%u", spool_parent(dir),
-             admin_id_text(site->view.map.cluster.bytes, WIRE_ID_SIZE, id), (unsigned)geteuid());
-    if (name_make(path, true /* is_path */, site->spool_name) != 0)
+    struct admin_text path = admin_text(
+        "%s/torc-spool-%s-%u", spool_parent(dir),
+        admin_id_text(site->view.map.cluster.bytes, WIRE_ID_SIZE).text, (unsigned)geteuid());
+    if (name_make(path.text, true /* is_path */, site->spool_name) != 0)
         return 2;
-    if ((mkdir(path, 0700) != 0 && errno != EEXIST) || lstat(path, &found) != 0)
-        return admin_refuse("the spool %s cannot be made: %s", path, strerror(errno));
+    if ((mkdir(path.text, 0700) != 0 && errno != EEXIST) || lstat(path.text, &found) != 0)
+        return admin_refuse("the spool %s cannot be made: %s", path.text, strerror(errno));
     if (!S_ISDIR(found.st_mode) || found.st_uid != geteuid() || (found.st_mode & 077) != 0)
-        return admin_refuse("the spool %s must be a directory that only this user can use", path);
+        return admin_refuse("the spool %s must be a directory that only this user can use",
+                            path.text);
     site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, failure);
     return site->input.spool != NULL ? 0 : admin_refuse("%s", failure);
 }
@@ -537,16 +533,14 @@ void admin_site_mirror(struct admin_site *site, const struct admin_saved_setting
 
 /* ---- Points ---- */
 
-const char *admin_standby_point_text(struct admin_standby_point point,
-                                     char text[ADMIN_POINT_TEXT_SIZE])
+struct admin_text admin_standby_point_text(struct admin_standby_point point)
 {
-    snprintf(text, ADMIN_POINT_TEXT_SIZE, "point %" PRIu64 " of %s", point.number,
-             admin_history_time_text(point.time_ms).text);
-    return text;
+    return admin_text("point %" PRIu64 " of %s", point.number,
+                      admin_history_time_text(point.time_ms).text);
 }
 
 json_t *admin_standby_point_json(struct admin_standby_point point)
 {
-    return json_pack("{s:o, s:o}", "point", admin_json_number(point.number != 0, point.number),
-                     "time_ms", admin_json_number(point.number != 0, point.time_ms));
+    return ADMIN_JSON("point", admin_json_number(point.number != 0, point.number), "time_ms",
+                      admin_json_number(point.number != 0, point.time_ms));
 }

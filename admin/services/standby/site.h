@@ -9,12 +9,11 @@
 #include <jansson.h>
 
 #include "admin/cli/progress.h"
+#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/view.h"
 #include "admin/data/backup/settings_copy.h"
 #include "admin/services/standby/loader.h"
-
-enum { ADMIN_POINT_TEXT_SIZE = 96 };
 
 struct admin_site { /* It is large: keep it in static memory, where it begins as all zero. */
     struct admin_view view;
@@ -96,9 +95,8 @@ int admin_site_conclude(struct admin_site *site,
  * source's. A failure is only a warning, since clients use the cluster already. */
 void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source);
 
-/* Writes "point 81234 of 2026-01-12T14:02:59.120Z", and returns `text`. */
-const char *admin_standby_point_text(struct admin_standby_point point,
-                                     char text[ADMIN_POINT_TEXT_SIZE]);
+/* Returns "point 81234 of 2026-01-12T14:02:59.120Z". */
+struct admin_text admin_standby_point_text(struct admin_standby_point point);
 /* Returns an object with `point` and `time_ms`, which are null if there is no point. */
 json_t *admin_standby_point_json(struct admin_standby_point point);
 

@@ -11,6 +11,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/data/backup/settings.h"
 #include "admin/data/history/prune/retention.h"
 #include "admin/data/points/lineage.h"
@@ -104,7 +105,7 @@ static int source_check(struct handover *handover)
         return admin_fail("%s cannot hand over: %s", name, cluster_loading_text(map));
     if (map->settings.history.id == 0)
         return admin_fail("%s has no history, so the standby cannot get its last writes", name);
-    if (site->view.status.map == NULL || admin_ring_moves_left(site->view.status.map->ring) > 0 ||
+    if (site->view.status.map == NULL || admin_map_moves_left(site->view.status.map) > 0 ||
         admin_site_key_count(site) == UINT64_MAX)
         return admin_fail(
             "%s moves vnodes, or has a group without a leader. Wait until that is over", name);
@@ -117,13 +118,12 @@ static int source_check(struct handover *handover)
 /* Only its owner can read a file of an archive. Root gives its files to the owner of the directory. */
 static int owner_check(const char *archive)
 {
-    char path[PATH_MAX];
     struct stat top, points;
     if (admin_objects_is_remote(archive) || stat(archive, &top) != 0)
         return 0;
-    snprintf(path, sizeof(path), "%s/" ADMIN_HISTORY_POINTS, archive);
+    struct admin_text path = admin_text("%s/" ADMIN_HISTORY_POINTS, archive);
     uid_t writer = geteuid() == 0 ? top.st_uid : geteuid();
-    uid_t owner = stat(path, &points) == 0 ? points.st_uid : top.st_uid;
+    uid_t owner = stat(path.text, &points) == 0 ? points.st_uid : top.st_uid;
     return owner == writer || owner == 0
                ? 0
                : admin_fail("%s belongs to user %u, whose services could not read what this "
@@ -239,20 +239,19 @@ static int standby_check(struct handover *handover, struct admin_history_head *r
 static void unreachable_warn(const struct end *end)
 {
     const struct admin_view *view = &end->site.view;
-    char nodes[ADMIN_POINT_TEXT_SIZE] = "";
+    struct admin_text nodes = {""};
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->map.node_count; i++) {
         if (view->replies[i] == NULL && count++ < LISTED_MAX)
-            admin_text_add(nodes, sizeof(nodes), "%snode %u", count == 1 ? "" : ", ",
-                           view->map.nodes[i].id);
+            admin_text_add(&nodes, "%snode %u", count == 1 ? "" : ", ", view->map.nodes[i].id);
     }
     if (count > 0)
         admin_harm(
             ADMIN_INTERRUPTS_CLIENTS,
             "In %s, %s%s %s not answer. If another node fails or stalls during the switch, both "
             "sites may stay closed for long. `torc-admin status %s %s` says what helps.",
-            end->name, nodes, count > LISTED_MAX ? " and others" : "", count == 1 ? "does" : "do",
-            end->option, end->name);
+            end->name, nodes.text, count > LISTED_MAX ? " and others" : "",
+            count == 1 ? "does" : "do", end->option, end->name);
 }
 
 static const struct admin_saved_settings *source_settings(const struct handover *handover)
@@ -276,7 +275,7 @@ static int ask(const struct handover *handover)
         &(struct admin_cluster_name){handover->to.option, to});
     admin_settings_print(settings, out);
     admin_site_check_trust(&handover->to.site, handover->to.profile, handover->from.profile);
-    admin_json_plan(json_pack("{s:s, s:s, s:o}", "from", from, "to", to, "settings", settings));
+    admin_json_plan(ADMIN_JSON("from", from, "to", to, "settings", settings));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Clients get the error LOADING from %s from now on, so they must move to %s.", from,
                to);
@@ -493,13 +492,11 @@ static void result_print(const struct handover *handover, bool has_switched)
 {
     const struct end *from = &handover->from, *to = &handover->to;
     const struct cluster_map_settings *settings = &to->site.view.map.settings;
-    char text[ADMIN_NUMBER_SIZE];
     uint64_t closed_ms = admin_now_ms() - handover->closed_ms;
     if (admin_is_json) {
         json_t *result = admin_standby_point_json(handover->point);
-        json_object_set_new(result, "switched", json_boolean(has_switched));
-        json_object_set_new(result, "closed_ms",
-                            admin_json_number(handover->closed_ms != 0, closed_ms));
+        ADMIN_JSON_SET(result, "switched", has_switched, "closed_ms",
+                       admin_json_number(handover->closed_ms != 0, closed_ms));
         admin_json_print(result);
         return;
     }
@@ -512,7 +509,7 @@ static void result_print(const struct handover *handover, bool has_switched)
         printf("%s is open, with all writes of %s, which is a standby now.\n", to->name,
                from->name);
     if (handover->closed_ms != 0)
-        printf("Both were closed for %s.\n", admin_duration(closed_ms, text));
+        printf("Both were closed for %s.\n", admin_duration(closed_ms).text);
     /* The map shortens a long name. */
     const char *archive = handover->new_name[0] != '\0' ? handover->new_name
                           : settings->history.id != 0   ? settings->archive
@@ -553,7 +550,7 @@ static int switch_run(struct handover *handover)
     if (is_retired && (code = admin_site_equip(&to->site, handover->archive,
                                                &(struct admin_history_head){0})) != 0)
         return code;
-    admin_json_plan(json_pack("{s:s, s:s}", "from", from->name, "to", to->name));
+    admin_json_plan(ADMIN_JSON("from", from->name, "to", to->name));
     code = is_retired ? admin_dry_run_stops() : hand_over(handover);
     if (code == 0) {
         stage_set(handover, OPENS);
@@ -577,12 +574,13 @@ int admin_standby_switch_main(int argc, char **argv)
 {
     static struct handover handover;
     const struct admin_option options[] = {
-        {"--from", ADMIN_OPTION_TEXT, "CLUSTER", "the cluster that clients use now",
-         &handover.from.name, 0, 0},
-        {"--to", ADMIN_OPTION_TEXT, "CLUSTER", "its standby", &handover.to.name, 0, 0},
-        {"--new-archive", ADMIN_OPTION_TEXT, "ARCHIVE",
-         "begin the standby's own history there, so that the old source can follow it",
-         &handover.new_archive, 0, 0},
+        ADMIN_TEXT_OPTION("--from", "CLUSTER", "the cluster that clients use now",
+                          &handover.from.name),
+        ADMIN_TEXT_OPTION("--to", "CLUSTER", "its standby", &handover.to.name),
+        ADMIN_TEXT_OPTION(
+            "--new-archive", "ARCHIVE",
+            "begin the standby's own history there, so that the old source can follow it",
+            &handover.new_archive),
         ADMIN_STANDBY_ARCHIVE_OPTION(handover.archive),
     };
     static const struct admin_usage usage = {
@@ -609,9 +607,7 @@ int admin_standby_switch_main(int argc, char **argv)
         "  torc-admin standby switch --from prod --to dr --new-archive s3://backups/dr\n"
         "  torc-admin standby switch --from dr --to prod --new-archive s3://backups/prod\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (handover.from.name == NULL || handover.to.name == NULL)

@@ -2,7 +2,6 @@
  * The command `standby verify`. It adds up hashes of each vnode's rows, in a cut of the standby and in the archive.
  * Versions are left out, since the standby has its own.
  */
-#include <stdlib.h>
 
 #include "admin/cli/interrupt.h"
 #include "admin/cli/json.h"
@@ -128,7 +127,7 @@ static int recorded_read(struct verification *run, const char *workspace)
 static int compare(const struct verification *run, bool json)
 {
     struct admin_standby_point point = run->site.standby->position.target;
-    char text[ADMIN_POINT_TEXT_SIZE], number[ADMIN_NUMBER_SIZE], list[128] = "";
+    struct admin_text list = {""};
     json_t *different = json_array();
     uint64_t rows = 0;
     for (uint32_t vnode = 0; vnode >> run->vnode_bits == 0; vnode++) {
@@ -137,22 +136,21 @@ static int compare(const struct verification *run, bool json)
             continue;
         json_array_append_new(different, json_integer(vnode));
         if (json_array_size(different) <= LISTED_MAX)
-            admin_text_add(list, sizeof(list), "%s%u", list[0] != '\0' ? ", " : "", vnode);
+            admin_text_add(&list, "%s%u", list.text[0] != '\0' ? ", " : "", vnode);
     }
     size_t count = json_array_size(different);
     json_t *result = admin_standby_point_json(point);
-    json_object_set_new(result, "rows", json_integer((json_int_t)rows));
-    json_object_set_new(result, "different_vnodes", different);
+    ADMIN_JSON_SET(result, "rows", rows, "different_vnodes", different);
     if (json)
         admin_json_print(json_incref(result));
     else if (count == 0)
-        printf("The standby has exactly the %s keys and pages of %s.\n", admin_count(rows, number),
-               admin_standby_point_text(point, text));
+        printf("The standby has exactly the %s keys and pages of %s.\n", admin_count(rows).text,
+               admin_standby_point_text(point).text);
     json_decref(result);
     return count == 0 ? 0
                       : admin_fail("%zu vnodes differ from %s: %s%s. To load all keys again, run "
                                    "`torc-admin standby promote --empty`, and follow again",
-                                   count, admin_standby_point_text(point, text), list,
+                                   count, admin_standby_point_text(point).text, list.text,
                                    count > LISTED_MAX ? " and more" : "");
 }
 
@@ -191,7 +189,7 @@ int admin_standby_verify_main(int argc, char **argv)
     const struct admin_option options[] = {
         ADMIN_STANDBY_ARCHIVE_OPTION(archive),
         ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
     };
     static const struct admin_usage usage = {
         "torc-admin standby verify [OPTIONS]",
@@ -203,9 +201,7 @@ int admin_standby_verify_main(int argc, char **argv)
         "\n"
         "Fields of --json: point, time_ms, rows (keys and pages), different_vnodes[]\n",
         "  torc-admin standby verify --profile dr\n", 0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     code = admin_site_open(&run.site, &where);

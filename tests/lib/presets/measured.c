@@ -54,9 +54,12 @@ struct router_config presets_measured_router(uint64_t memory_size, const char *c
 void presets_init_append(const struct admin_map_spec *spec, struct base_builder *body)
 {
     Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    const char *flaw = admin_map_make(spec, &init.map);
+    struct cluster_map *map;
+    const char *flaw = admin_map_make(spec, &map);
     TORC_ASSERT(flaw == NULL);
+    init.map = admin_map_message(map);
     protobuf_c_message_pack(
         &init.base, base_builder_grow(body, protobuf_c_message_get_packed_size(&init.base)));
-    admin_map_free(init.map);
+    torc__wire__map__free_unpacked(init.map, NULL);
+    admin_map_free(map);
 }

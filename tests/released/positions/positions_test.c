@@ -36,7 +36,6 @@ static void streams_check(const json_t *facts)
 
 static void position_check(const json_t *facts, uint8_t format)
 {
-    char rules[ADMIN_EXCLUSIONS_TEXT_SIZE];
     const json_t *suspects = json_object_get(facts, "suspects");
     const uint8_t database = (uint8_t)number_of(facts, "database");
     streams_check(facts);
@@ -47,7 +46,7 @@ static void position_check(const json_t *facts, uint8_t format)
     cr_assert(position.recovery == 0 && position.kept_keys == 0 && !position.has_excluded_keys);
     cr_assert(position.user[0] == '\0' && !position.has_tls);
     cr_assert_str_eq(position.host, position.streams[0].server.host);
-    cr_assert_str_eq(admin_exclusions_text(&position.exclusions, rules),
+    cr_assert_str_eq(admin_exclusions_text(&position.exclusions).text,
                      text_of(facts, "exclusions"));
     cr_assert_eq(position.lacks_suspects, format == 1);
     for (size_t i = 0; i < json_array_size(suspects) && format > 1; i++)

@@ -33,6 +33,16 @@ cc_library(
     deps = ["//admin/client"],
 )
 
+cc_library(
+    name = "sent",
+    testonly = True,
+    hdrs = ["sent.h"],
+    deps = [
+        "//admin/client",
+        "//tests/lib:simple_map",
+    ],
+)
+
 # The status of a cluster of machines in zones, with routers.
 cc_library(
     name = "site",

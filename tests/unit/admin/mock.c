@@ -29,8 +29,10 @@ static void map_make(struct mock *mock)
     spec.nodes[0].id = 1;
     spec.nodes[0].storage.bytes[0] = 1;
     snprintf(spec.nodes[0].address, sizeof(spec.nodes[0].address), "%s", mock->address);
-    cr_assert_null(admin_map_make(&spec, &mock->map));
-    Torc__Wire__Map *map = mock->map;
+    struct cluster_map *first;
+    cr_assert_null(admin_map_make(&spec, &first));
+    Torc__Wire__Map *map = mock->map = admin_map_message(first);
+    admin_map_free(first);
     for (uint32_t v = 0; v < MOCK_VNODES; v++)
         map->ring->owners[v] = 1 + v % (options->shards - options->empty_shards);
     memcpy(map->ring->targets, map->ring->owners, MOCK_VNODES * sizeof(*map->ring->targets));
@@ -390,7 +392,7 @@ void mock_stop(struct mock *mock)
     uv_async_send(&mock->stop);
     pthread_join(mock->thread, NULL);
     pthread_barrier_destroy(&mock->ready);
-    admin_map_free(mock->map);
+    torc__wire__map__free_unpacked(mock->map, NULL);
 }
 
 int mock_run(const struct mock *mock, int (*command)(int argc, char **argv), char *text,

@@ -1,5 +1,6 @@
 #include "tests/unit/admin/site.h"
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
@@ -19,15 +20,15 @@ Torc__Wire__ReplicaStatus *site_replica(uint32_t node, uint32_t group)
 static void elect(void)
 {
     for (uint32_t g = 0; g < SITE_SHARDS; g++) {
-        const Torc__Wire__Group *group = &site.groups[g];
+        const struct cluster_map_group *group = &site.groups[g];
         size_t running = 0;
         bool is_led = false;
-        for (size_t i = 0; i < group->n_replicas; i++)
-            running += site.status.nodes[group->replicas[i]->node - 1].reply != NULL;
-        for (size_t i = 0; i < group->n_replicas; i++) {
-            const uint32_t node = group->replicas[i]->node;
+        for (size_t i = 0; i < group->replica_count; i++)
+            running += site.status.nodes[group->replicas[i].node - 1].reply != NULL;
+        for (size_t i = 0; i < group->replica_count; i++) {
+            const uint32_t node = group->replicas[i].node;
             Torc__Wire__ReplicaStatus *replica = site_replica(node, g);
-            replica->serving = !is_led && 2 * running > group->n_replicas &&
+            replica->serving = !is_led && 2 * running > group->replica_count &&
                                site.status.nodes[node - 1].reply != NULL;
             replica->role = replica->serving ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
             is_led |= replica->serving;
@@ -57,19 +58,16 @@ Torc__Wire__KnownRouter *site_add_router(const char *address, const char *host,
 
 static void node_make(uint32_t at)
 {
-    static Torc__Wire__Node *pointers[SITE_MAX];
+
     static Torc__Wire__ReplicaStatus *replicas[SITE_MAX][SITE_SHARDS];
-    static char addresses[SITE_MAX][TEXT_SIZE], hosts[SITE_MAX][TEXT_SIZE], zones[SITE_MAX][2];
+    static char addresses[SITE_MAX][TEXT_SIZE];
     const uint32_t machine = at % machine_count + 1;
-    (void)snprintf(hosts[at], TEXT_SIZE, "db%u", machine);
+
     (void)snprintf(addresses[at], TEXT_SIZE, "tcp://db%u:%u", machine, 7401 + at / machine_count);
-    zones[at][0] = "abc"[(machine - 1) % 3];
-    torc__wire__node__init(pointers[at] = &site.nodes[at]);
-    site.nodes[at].id = at + 1;
-    site.nodes[at].address = addresses[at];
-    site.nodes[at].host = hosts[at];
-    site.nodes[at].zone = zones[at];
-    site.map.nodes = pointers;
+    struct cluster_map_node *node = &site.nodes[at];
+    *node = (struct cluster_map_node){.id = at + 1, .zone = {"abc"[(machine - 1) % 3]}};
+    ADMIN_STORE(node->address, "%s", addresses[at]);
+    ADMIN_STORE(node->host, "db%u", machine);
     Torc__Wire__StatusReply *reply = &site.replies[at];
     torc__wire__status_reply__init(reply);
     reply->node = at + 1;
@@ -84,21 +82,12 @@ static void node_make(uint32_t at)
 
 static void group_make(uint32_t g, uint32_t count)
 {
-    static Torc__Wire__Group *groups[SITE_SHARDS];
-    static Torc__Wire__Replica members[SITE_SHARDS][REPLICAS_MAX],
-        *pointers[SITE_SHARDS][REPLICAS_MAX];
-    torc__wire__group__init(groups[g] = &site.groups[g]);
-    site.groups[g].id = g;
-    site.groups[g].replicas = pointers[g];
-    site.groups[g].n_replicas = count;
-    site.map.groups = groups;
+    site.groups[g] = (struct cluster_map_group){.id = g, .replica_count = count};
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t node = (g + i) % (uint32_t)site.status.count + 1;
         Torc__Wire__StatusReply *reply = &site.replies[node - 1];
-        torc__wire__replica__init(pointers[g][i] = &members[g][i]);
-        members[g][i].id = 10 * (g + 1) + i;
-        members[g][i].node = node;
-        members[g][i].voter = true;
+        site.groups[g].replicas[i] =
+            (struct cluster_map_replica){.id = 10 * (g + 1) + i, .node = node, .voter = true};
         torc__wire__replica_status__init(reply->replicas[reply->n_replicas++] =
                                              site_replica(node, g));
         site_replica(node, g)->group = g;
@@ -107,18 +96,21 @@ static void group_make(uint32_t g, uint32_t count)
 
 void site_make(uint32_t machines, uint32_t nodes_each, uint32_t replicas)
 {
-    static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
+
     static uint32_t owners[] = {1, 2, 3, 3};
     char address[TEXT_SIZE];
     TORC_ASSERT(machines * nodes_each <= SITE_MAX && replicas <= REPLICAS_MAX);
     machine_count = machines;
-    torc__wire__map__init(site.status.map = &site.map);
-    site.map.feature_level = TORC_LEVEL_MAX;
-    ring.owners = owners;
-    ring.n_owners = sizeof(owners) / sizeof(owners[0]);
-    site.map.ring = &ring;
-    site.status.count = site.map.n_nodes = (size_t)machines * nodes_each;
-    site.map.n_groups = SITE_SHARDS;
+    site.map = (struct cluster_map){.feature_level = TORC_LEVEL_MAX,
+                                    .node_count = machines * nodes_each,
+                                    .nodes = site.nodes,
+                                    .group_count = SITE_SHARDS,
+                                    .groups = site.groups,
+                                    .vnode_bits = 2,
+                                    .owners = owners,
+                                    .targets = owners};
+    site.status.map = &site.map;
+    site.status.count = site.map.node_count;
     for (uint32_t at = 0; at < site.status.count; at++)
         node_make(at);
     for (uint32_t g = 0; g < SITE_SHARDS; g++)

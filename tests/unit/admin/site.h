@@ -14,9 +14,9 @@ enum { SITE_MAX = 24, SITE_SHARDS = 4 /* With shard 0. */ };
 
 struct site {
     struct admin_status status;
-    Torc__Wire__Map map;
-    Torc__Wire__Node nodes[SITE_MAX];
-    Torc__Wire__Group groups[SITE_SHARDS];
+    struct cluster_map map;
+    struct cluster_map_node nodes[SITE_MAX];
+    struct cluster_map_group groups[SITE_SHARDS];
     Torc__Wire__StatusReply replies[SITE_MAX];
     Torc__Wire__KnownRouter routers[SITE_MAX];
 };

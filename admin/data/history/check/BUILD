@@ -23,6 +23,7 @@ cc_library(
     deps = [
         ":finding",
         "//admin/cli",
+        "//admin/cli:text",
         "//admin/data/history/read",
         "//admin/data/objects",
         "//admin/data/points",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/cli/progress.h"
+#include "admin/cli/text.h"
 #include "admin/data/history/check/compare.h"
 
 struct seen { /* The last image that was found for a vnode. */
@@ -224,7 +225,6 @@ static enum torc_status damage_pass(struct walk *walk, enum torc_status damage, 
                                               .objects = base_builder_bytes(&walk->objects)};
     struct admin_history_object object;
     enum torc_status status = TORC_OK;
-    char text[96];
     uint64_t next = culprit.point + 1;
     damage_report(walk);
     if (culprit.point != walk->number)
@@ -236,9 +236,10 @@ static enum torc_status damage_pass(struct walk *walk, enum torc_status damage, 
         status = admin_history_read_next(check->reader, culprit.point, &next);
     next = next == 0 || next > check->span.newest ? check->span.newest + 1 : next;
     if (next > culprit.point + 1) {
-        snprintf(text, sizeof(text), "the points after it, up to %" PRIu64 ", are missing too",
-                 next - 1);
-        check->problem(check->context, &(struct admin_history_object){.point = next - 1}, text);
+        struct admin_text text =
+            admin_text("the points after it, up to %" PRIu64 ", are missing too", next - 1);
+        check->problem(check->context, &(struct admin_history_object){.point = next - 1},
+                       text.text);
     }
     admin_ranges_add(&walk->bad_points, (struct admin_range){culprit.point, next - 1});
     point_lose(check, next - 1);
@@ -274,19 +275,18 @@ static void comparison_take(void *context, uint32_t vnode, const struct admin_co
 {
     struct walk *walk = context;
     struct admin_history_check *check = walk->check;
-    char text[256];
     admin_progress_show(&walk->progress, vnode);
     if (admin_ranges_meet(&walk->bad_points, (struct admin_range){image->previous, image->point}))
         return;
     check->compared_images++;
     if (image->differing_rows == 0)
         return;
-    snprintf(text, sizeof(text),
-             "vnode %" PRIu32 ": its image of point %" PRIu64 " and the changes since do not give "
-             "its image of point %" PRIu64 ". Rows that differ: %" PRIu64,
-             vnode, image->previous, image->point, image->differing_rows);
+    struct admin_text text = admin_text(
+        "vnode %" PRIu32 ": its image of point %" PRIu64 " and the changes since do not give "
+        "its image of point %" PRIu64 ". Rows that differ: %" PRIu64,
+        vnode, image->previous, image->point, image->differing_rows);
     admin_progress_break(&walk->progress);
-    check->problem(check->context, NULL, text);
+    check->problem(check->context, NULL, text.text);
     admin_ranges_remove(&check->restorable,
                         (struct admin_range){image->previous, image->listed - 1});
 }

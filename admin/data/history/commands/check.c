@@ -54,8 +54,7 @@ static void problem_take(void *context, const struct admin_history_object *culpr
             ? json_null()
             : json_string(culprit->size == 0 ? admin_history_point_name(culprit->point).text
                                              : admin_history_object_name(culprit).text);
-    json_array_append_new(run->problems,
-                          json_pack("{s:o, s:o?}", "object", object, "text", json_string(text)));
+    ADMIN_JSON_APPEND(run->problems, "object", object, "text", text);
 }
 
 static int ranges_report(struct run *run)
@@ -71,11 +70,9 @@ static int ranges_report(struct run *run)
         if (status == TORC_OK)
             status = admin_history_read_head(run->source.reader, ranges->at[i].last, &last);
         if (status == TORC_OK && run->json)
-            json_array_append_new(run->restorable,
-                                  json_pack("{s:o, s:o}", "from",
-                                            admin_history_point_json(first.number, first.time_ms),
-                                            "to",
-                                            admin_history_point_json(last.number, last.time_ms)));
+            ADMIN_JSON_APPEND(run->restorable, "from",
+                              admin_history_point_json(first.number, first.time_ms), "to",
+                              admin_history_point_json(last.number, last.time_ms));
         else if (status == TORC_OK)
             printf("  from %s to %s\n", admin_history_point_text(first.number, first.time_ms).text,
                    admin_history_point_text(last.number, last.time_ms).text);
@@ -85,31 +82,28 @@ static int ranges_report(struct run *run)
 
 static int report(struct run *run)
 {
-    char points[ADMIN_NUMBER_SIZE], images[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     const struct admin_history_check *check = &run->check;
     if (!run->json) {
-        printf("Read %s points and %s images, with %s of rows.\n",
-               admin_count(check->points, points), admin_count(check->images, images),
-               admin_bytes(check->bytes, bytes));
+        printf("Read %s points and %s images, with %s of rows.\n", admin_count(check->points).text,
+               admin_count(check->images).text, admin_bytes(check->bytes).text);
         if (check->space != NULL)
             printf("Images that were compared with the one before and its changes: %s.\n",
-                   admin_count(check->compared_images, images));
+                   admin_count(check->compared_images).text);
         if (run->problem_count == 0)
             printf("%s is sound.\n", run->source.location);
         else
             printf("%s is DAMAGED. Problems: %s.\n", run->source.location,
-                   admin_count(run->problem_count, points));
+                   admin_count(run->problem_count).text);
     }
     int code = ranges_report(run);
     if (code != 0)
         return code;
     if (run->json)
-        admin_json_print(
-            json_pack("{s:b, s:I, s:I, s:I, s:I, s:I, s:O, s:O}", "sound", run->problem_count == 0,
-                      "points", (json_int_t)check->points, "images", (json_int_t)check->images,
-                      "compared_images", (json_int_t)check->compared_images, "bytes",
-                      (json_int_t)check->bytes, "problem_count", (json_int_t)run->problem_count,
-                      "problems", run->problems, "restorable", run->restorable));
+        admin_json_print(ADMIN_JSON("sound", json_boolean(run->problem_count == 0), "points",
+                                    check->points, "images", check->images, "compared_images",
+                                    check->compared_images, "bytes", check->bytes, "problem_count",
+                                    run->problem_count, "problems", json_incref(run->problems),
+                                    "restorable", json_incref(run->restorable)));
     return run->problem_count == 0 ? 0 : EXIT_DAMAGED;
 }
 
@@ -139,11 +133,10 @@ static void loss_take(void *context, const char *text)
 {
     struct run *run = context;
     const struct admin_ranges *ranges = &run->check.restorable;
-    char problem[ADMIN_SAID_SIZE];
-    snprintf(problem, sizeof(problem),
-             "at point %" PRIu64 ", %s. A restore brings back all other keys",
-             ranges->at[ranges->count - 1].last, text);
-    problem_take(run, NULL, problem);
+    struct admin_text problem =
+        admin_text("at point %" PRIu64 ", %s. A restore brings back all other keys",
+                   ranges->at[ranges->count - 1].last, text);
+    problem_take(run, NULL, problem.text);
 }
 
 static bool has_room(const char *dir, const struct admin_history_head *head)
@@ -237,18 +230,14 @@ int admin_history_check_main(int argc, char **argv)
     const char *since_text = NULL, *cluster;
     bool is_quick = false;
     const struct admin_option options[] = {
-        {"--since", ADMIN_OPTION_TEXT, "TIME", "only what the times from then on need", &since_text,
-         0, 0},
-        {"--quick", ADMIN_OPTION_FLAG, NULL, "only read every object", &is_quick, 0, 0},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for sorting ($TMPDIR, or /var/tmp)", &space.dir,
-         0, 0},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &run.json, 0, 0},
+        ADMIN_TEXT_OPTION("--since", "TIME", "only what the times from then on need", &since_text),
+        ADMIN_FLAG_OPTION("--quick", "only read every object", &is_quick),
+        ADMIN_TEXT_OPTION("--temp-dir", "DIR", "for sorting ($TMPDIR, or /var/tmp)", &space.dir),
+        ADMIN_FLAG_OPTION("--json", "for programs", &run.json),
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
     struct admin_history_moment since;
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (since_text != NULL && admin_history_option_read("--since", since_text, &since) != 0)

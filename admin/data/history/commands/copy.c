@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/data/history/extract/backup.h"
 
@@ -29,7 +30,6 @@ static bool size_add(void *context, uint64_t number, const struct admin_history_
 static int room_check(struct admin_history_source *source, const struct admin_history_head *head,
                       const char *dir)
 {
-    char free_text[ADMIN_NUMBER_SIZE], need_text[ADMIN_NUMBER_SIZE];
     uint64_t size = head->images_size;
     struct statvfs disk;
     if (statvfs(dir, &disk) != 0)
@@ -41,17 +41,17 @@ static int room_check(struct admin_history_source *source, const struct admin_hi
     if (status != TORC_OK)
         return admin_history_source_fail(source, status);
     uint64_t free_size = (uint64_t)disk.f_bavail * disk.f_frsize;
-    admin_bytes(free_size, free_text);
-    admin_bytes(2 * size, need_text);
+    struct admin_text free_text = admin_bytes(free_size);
+    struct admin_text need_text = admin_bytes(2 * size);
     if (free_size < head->images_size)
         return admin_refuse("the point needs up to %s of temporary files, and %s has only %s free. "
                             "--temp-dir names another directory",
-                            need_text, dir, free_text);
+                            need_text.text, dir, free_text.text);
     if (free_size < 2 * size)
         fprintf(stderr,
                 "warning: the point may need up to %s of temporary files, and %s has %s free. "
                 "--temp-dir names another directory.\n",
-                need_text, dir, free_text);
+                need_text.text, dir, free_text.text);
     return 0;
 }
 
@@ -97,22 +97,20 @@ static json_t *losses_report(const struct admin_history_source *source,
                              const struct admin_history_losses *losses,
                              const struct admin_manifest *manifest)
 {
-    char copied[ADMIN_NUMBER_SIZE], all[ADMIN_NUMBER_SIZE];
     if (json_array_size(losses->context) == LOSSES_SHOWN_MAX)
         fprintf(stderr, "Only the first %d losses are shown.\n", LOSSES_SHOWN_MAX);
     fprintf(stderr,
             "warning: the copy is PARTIAL. It has %s of the %s keys of point %" PRIu64
             ", each with its value of that time.\n",
-            admin_count(manifest->keys + manifest->code_rows, copied), admin_count(head->keys, all),
+            admin_count(manifest->keys + manifest->code_rows).text, admin_count(head->keys).text,
             head->number);
     if (losses->vnodes > 0)
         fprintf(stderr,
                 "`restore --missing` can add the others from another point; `torc-admin history "
                 "check %s` lists the sound ones.\n",
                 source->word);
-    return json_pack("{s:I, s:I, s:I, s:O}", "objects", (json_int_t)losses->objects, "vnodes",
-                     (json_int_t)losses->vnodes, "keys", (json_int_t)losses->keys, "texts",
-                     losses->context);
+    return ADMIN_JSON("objects", losses->objects, "vnodes", losses->vnodes, "keys", losses->keys,
+                      "texts", json_incref(losses->context));
 }
 
 int admin_history_copy(struct admin_history_source *source, const struct admin_history_head *head,
@@ -127,8 +125,7 @@ int admin_history_copy(struct admin_history_source *source, const struct admin_h
     *ret_manifest = backup.manifest;
     admin_archive_close(&backup);
     if (code == 0 && (losses.vnodes + losses.keys > 0 || losses.has_old_users)) {
-        json_object_set_new(how->fields, "lost",
-                            losses_report(source, head, &losses, ret_manifest));
+        ADMIN_JSON_SET(how->fields, "lost", losses_report(source, head, &losses, ret_manifest));
         code = ADMIN_EXIT_PARTIAL;
     } else if (code == 0 && losses.objects > 0) {
         fputs("The other objects have all keys of the point, so the copy is whole.\n", stderr);

@@ -5,7 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
-#include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/data/history/commands/commands.h"
 #include "admin/data/history/commands/copy.h"
 #include "admin/data/objects/open.h"
@@ -34,7 +34,6 @@ static const struct admin_usage usage = {
 static void report(const char *dir, const struct admin_history_head *head,
                    const struct admin_manifest *manifest, json_t *fields, bool json)
 {
-    char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     if (json) {
         json_t *result = admin_history_point_json(head->number, head->time_ms);
         json_t *backup = admin_manifest_json(manifest);
@@ -45,8 +44,8 @@ static void report(const char *dir, const struct admin_history_head *head,
         return;
     }
     printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", dir,
-           admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
-           manifest->cluster, admin_history_point_text(head->number, head->time_ms).text);
+           admin_count(manifest->keys).text, admin_bytes(manifest->bytes).text, manifest->cluster,
+           admin_history_point_text(head->number, head->time_ms).text);
     if (manifest->code_rows > 0)
         puts("It has the cluster's scripts and functions too.");
     if (manifest->users > 0)
@@ -59,22 +58,20 @@ int admin_history_extract_main(int argc, char **argv)
     uint64_t point = 0;
     bool json = false, is_partial = false;
     const struct admin_option options[] = {
-        {"--at", ADMIN_OPTION_TEXT, "TIME", "the time to go back to", &at, 0, 0},
+        ADMIN_TEXT_OPTION("--at", "TIME", "the time to go back to", &at),
         {"--point", ADMIN_OPTION_NUMBER, "N", "exactly this point", &point, 1,
          ADMIN_HISTORY_NUMBER_MAX},
-        {"--temp-dir", ADMIN_OPTION_TEXT, "DIR", "for sorting (DIRECTORY, or else /var/tmp)",
-         &temp_dir, 0, 0},
+        ADMIN_TEXT_OPTION("--temp-dir", "DIR", "for sorting (DIRECTORY, or else /var/tmp)",
+                          &temp_dir),
         ADMIN_PARTIAL_OPTION(is_partial),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+        ADMIN_FLAG_OPTION("--json", "for programs", &json),
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
     struct admin_history_moment moment;
     struct admin_history_source source;
     struct admin_history_head head;
     struct admin_manifest manifest;
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if (admin_history_at_read(at, point, &moment) != 0)

@@ -355,19 +355,16 @@ int admin_history_feed_main(int argc, char **argv)
     const char *after_text = "0", *cluster;
     bool json;
     const struct admin_option options[] = {
-        {"--after", ADMIN_OPTION_TEXT, "N", "begin behind this cursor, point or TIME, or at latest",
-         &after_text, 0, 0},
-        {"--follow", ADMIN_OPTION_FLAG, NULL, "wait for new points", &feed.follows, 0, 0},
-        {"--match", ADMIN_OPTION_TEXTS, "PATTERN",
-         "only keys that match, as in KEYS; may be repeated", &feed.patterns, 0, 0},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "also print a failure as a last line of JSON", &json, 0,
-         0},
+        ADMIN_TEXT_OPTION("--after", "N", "begin behind this cursor, point or TIME, or at latest",
+                          &after_text),
+        ADMIN_FLAG_OPTION("--follow", "wait for new points", &feed.follows),
+        ADMIN_TEXTS_OPTION("--match", "PATTERN",
+                           "only keys that match, as in KEYS; may be repeated", &feed.patterns),
+        ADMIN_FLAG_OPTION("--json", "also print a failure as a last line of JSON", &json),
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
     struct admin_history_moment after = {.kind = ADMIN_MOMENT_POINT};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     feed.has_cut = admin_event_cursor_read(after_text, &after.point, &feed.cut);

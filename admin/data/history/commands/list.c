@@ -8,6 +8,7 @@
 #include "admin/cli/options.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
+#include "admin/cli/table.h"
 #include "admin/data/history/commands/commands.h"
 #include "admin/data/history/commands/incidents.h"
 #include "admin/data/history/commands/periods.h"
@@ -166,25 +167,24 @@ static struct admin_history_point_text text_of(const struct admin_history_summar
 
 static void end_print(const char *label, uint64_t number, uint64_t time_ms)
 {
-    char age[ADMIN_NUMBER_SIZE];
+    struct admin_text age;
     uint64_t now_ms = admin_unix_ms(),
              age_ms = now_ms > time_ms ? now_ms - time_ms : time_ms - now_ms;
     if (age_ms < 2 * (uint64_t)DAY_MS)
-        admin_duration(age_ms, age);
+        age = admin_duration(age_ms);
     else
-        snprintf(age, sizeof(age), "%.1f days", (double)age_ms / DAY_MS);
-    printf("  %s %s, %s %s\n", label, admin_history_point_text(number, time_ms).text, age,
+        age = admin_text("%.1f days", (double)age_ms / DAY_MS);
+    printf("  %s %s, %s %s\n", label, admin_history_point_text(number, time_ms).text, age.text,
            now_ms >= time_ms ? "ago" : "ahead of this machine's clock");
 }
 
 static void reach_print(const struct listing *list)
 {
-    char cluster[33], interval[ADMIN_NUMBER_SIZE], vnodes[ADMIN_NUMBER_SIZE];
     const struct admin_history_head *newest = &list->newest;
     uint64_t now_ms = admin_unix_ms();
     printf("%s has the history of cluster %s, with a point every %s.\n", list->source.location,
-           admin_id_text(newest->cluster, sizeof(newest->cluster), cluster),
-           admin_duration(newest->interval_ms, interval));
+           admin_id_text(newest->cluster, sizeof(newest->cluster)).text,
+           admin_duration(newest->interval_ms).text);
     if (list->oldest.number != 0 && newest->last_complete != 0) {
         puts("The cluster can be restored");
         end_print("from", list->oldest.number, list->oldest.time_ms);
@@ -192,7 +192,7 @@ static void reach_print(const struct listing *list)
     }
     if (newest->vnodes_missing > 0)
         printf("The newest point is not complete: the recorder has still to copy %s vnodes.\n",
-               admin_count(newest->vnodes_missing, vnodes));
+               admin_count(newest->vnodes_missing).text);
     if (now_ms > newest->time_ms &&
         admin_history_is_pause(now_ms - newest->time_ms, newest->interval_ms))
         puts("No points come at present. If the cluster runs, its `status` says why.");
@@ -210,23 +210,22 @@ static bool has_deletion(const struct listing *list, const struct admin_history_
     return false;
 }
 
-static void period_print(const struct listing *list, const struct admin_history_period *period)
+static void period_row(const struct listing *list, const struct admin_history_period *period,
+                       struct admin_table *table)
 {
-    char points[2 * ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE], changed[ADMIN_NUMBER_SIZE],
-        deleted[ADMIN_NUMBER_SIZE];
     const struct admin_history_summary *last = &period->last;
     struct admin_history_time_text start =
         admin_history_utc_text(admin_history_period_start(&list->periods, period));
     *strchr(start.text, 'T') = ' ';
     *strchr(start.text, list->periods.length_ms == 0 ? 'Z' : '.') = '\0';
-    snprintf(points, sizeof(points), "%" PRIu64, period->first);
+    struct admin_text points = admin_text("%" PRIu64, period->first);
     if (last->number != period->first)
-        admin_text_add(points, sizeof(points), "-%" PRIu64, last->number);
-    printf("%-23s %15s %13s %12s %12s%s%s\n", start.text, points, admin_count(last->keys, keys),
-           admin_count(last->changed_keys - last->deleted_keys, changed),
-           admin_count(last->deleted_keys, deleted),
-           period->incomplete_points > 0 ? "  incomplete" : "",
-           has_deletion(list, period) ? "  <- mass deletion" : "");
+        admin_text_add(&points, "-%" PRIu64, last->number);
+    admin_table_row(
+        table, "%s\t%s\t%s\t%s\t%s\t%s%s", start.text, points.text, admin_count(last->keys).text,
+        admin_count(last->changed_keys - last->deleted_keys).text,
+        admin_count(last->deleted_keys).text, period->incomplete_points > 0 ? "incomplete  " : "",
+        has_deletion(list, period) ? "<- mass deletion" : "");
 }
 
 static void periods_print(const struct listing *list)
@@ -236,10 +235,13 @@ static void periods_print(const struct listing *list)
         puts("\nNo point lies between --since and --until.");
         return;
     }
-    printf("\n%-23s %15s %13s %12s %12s\n", periods->length_ms > 0 ? "FROM" : "TIME",
-           periods->length_ms > 0 ? "POINTS" : "POINT", "KEYS", "WRITTEN", "DELETED");
+    struct admin_table table =
+        admin_table(periods->length_ms > 0 ? "FROM\t>POINTS" : "TIME\t>POINT");
+    admin_table_add(&table, "\t>KEYS\t>WRITTEN\t>DELETED\t");
     for (size_t i = 0; i < periods->count; i++)
-        period_print(list, &periods->at[i]);
+        period_row(list, &periods->at[i], &table);
+    putchar('\n');
+    admin_table_print(&table, stdout);
     if (periods->length_ms > 0 || list->first > list->source.span.kept.oldest)
         puts("--since and --until show other times, and --all shows every point.");
 }
@@ -285,7 +287,6 @@ static const char *reason_of(const struct listing *list, const struct admin_hist
 
 static void gaps_print(const struct listing *list)
 {
-    char length[ADMIN_NUMBER_SIZE];
     struct cause cause = {.point = 0};
     size_t count;
     const struct admin_history_gap *gaps = gaps_of(list, &count);
@@ -297,7 +298,7 @@ static void gaps_print(const struct listing *list)
         printf("  %s after %s: %s\n",
                gap->after.number == 0
                    ? "all"
-                   : admin_duration(gap->after.time_ms - gap->before.time_ms, length),
+                   : admin_duration(gap->after.time_ms - gap->before.time_ms).text,
                text_of(&gap->before).text, reason_of(list, gap, &cause));
     }
     if (list->damaged_points > 0)
@@ -308,11 +309,10 @@ static void gaps_print(const struct listing *list)
 static void deletion_print(const struct listing *list,
                            const struct admin_history_deletion *deletion)
 {
-    char size[ADMIN_NUMBER_SIZE], keys[ADMIN_NUMBER_SIZE];
     const struct admin_history_summary *before = &deletion->before;
     printf("\nMass deletion: %s of %s keys were deleted or expired, from %s on.\n",
-           admin_count(admin_history_deletion_size(deletion), size),
-           admin_count(deletion->keys_before, keys), text_of(&deletion->first).text);
+           admin_count(admin_history_deletion_size(deletion)).text,
+           admin_count(deletion->keys_before).text, text_of(&deletion->first).text);
     if (before->number == 0) {
         puts("No complete point lies shortly before it.");
         return;
@@ -324,7 +324,7 @@ static void deletion_print(const struct listing *list,
     if (before->deleted_keys > 0 && deletion->earlier.number != 0)
         printf("That point has %s deletions too. If they belong to this one, then also restore "
                "--point %" PRIu64 ".\n",
-               admin_count(before->deleted_keys, keys), deletion->earlier.number);
+               admin_count(before->deleted_keys).text, deletion->earlier.number);
 }
 
 static int larger_first(const void *a, const void *b)
@@ -363,16 +363,14 @@ static json_t *json_of(const struct admin_history_summary *summary)
 static json_t *period_json(const struct listing *list, const struct admin_history_period *period)
 {
     const struct admin_history_summary *last = &period->last;
-    json_t *json = list->shows_all
-                       ? json_of(last)
-                       : json_pack("{s:o, s:o}", "from",
-                                   admin_history_point_json(period->first, period->first_ms), "to",
-                                   json_of(last));
-    json_t *counts =
-        json_pack("{s:b, s:I, s:I, s:I, s:I}", "complete", period->incomplete_points == 0, "keys",
-                  (json_int_t)last->keys, "written_keys",
-                  (json_int_t)(last->changed_keys - last->deleted_keys), "deleted_keys",
-                  (json_int_t)last->deleted_keys, "bytes", (json_int_t)last->changes_size);
+    json_t *json =
+        list->shows_all
+            ? json_of(last)
+            : ADMIN_JSON("from", admin_history_point_json(period->first, period->first_ms), "to",
+                         json_of(last));
+    json_t *counts = ADMIN_JSON("complete", json_boolean(period->incomplete_points == 0), "keys",
+                                last->keys, "written_keys", last->changed_keys - last->deleted_keys,
+                                "deleted_keys", last->deleted_keys, "bytes", last->changes_size);
     json_object_update(json, counts);
     json_decref(counts);
     return json;
@@ -380,7 +378,6 @@ static json_t *period_json(const struct listing *list, const struct admin_histor
 
 static json_t *overview_json(const struct listing *list)
 {
-    char cluster[33];
     struct cause cause = {.point = 0};
     const struct admin_history_head *newest = &list->newest;
     json_t *gaps = json_array(), *deletions = json_array();
@@ -388,24 +385,20 @@ static json_t *overview_json(const struct listing *list)
     const struct admin_history_gap *gap = gaps_of(list, &gap_count);
     const struct admin_history_deletion *deletion = deletions_of(list, &deletion_count);
     for (size_t i = 0; i < gap_count; i++)
-        json_array_append_new(
-            gaps, json_pack("{s:o, s:o, s:s, s:s}", "before", json_of(&gap[i].before), "after",
-                            json_of(&gap[i].after), "cause", causes[gap[i].cause][0], "reason",
-                            reason_of(list, &gap[i], &cause)));
+        ADMIN_JSON_APPEND(gaps, "before", json_of(&gap[i].before), "after", json_of(&gap[i].after),
+                          "cause", causes[gap[i].cause][0], "reason",
+                          reason_of(list, &gap[i], &cause));
     for (size_t i = 0; i < deletion_count; i++)
-        json_array_append_new(
-            deletions,
-            json_pack("{s:o, s:o, s:o, s:I, s:I}", "before", json_of(&deletion[i].before), "from",
-                      json_of(&deletion[i].first), "to", json_of(&deletion[i].last), "keys_before",
-                      (json_int_t)deletion[i].keys_before, "keys_after",
-                      (json_int_t)deletion[i].last.keys));
-    return json_pack("{s:s, s:I, s:o, s:o, s:I, s:I, s:o, s:o}", "cluster",
-                     admin_id_text(newest->cluster, sizeof(newest->cluster), cluster),
-                     "interval_ms", (json_int_t)newest->interval_ms, "oldest",
-                     json_of(&list->oldest), "newest",
-                     admin_history_point_json(newest->last_complete, newest->last_complete_ms),
-                     "vnodes_missing", (json_int_t)newest->vnodes_missing, "damaged_points",
-                     (json_int_t)list->damaged_points, "gaps", gaps, "mass_deletions", deletions);
+        ADMIN_JSON_APPEND(deletions, "before", json_of(&deletion[i].before), "from",
+                          json_of(&deletion[i].first), "to", json_of(&deletion[i].last),
+                          "keys_before", deletion[i].keys_before, "keys_after",
+                          deletion[i].last.keys);
+    return ADMIN_JSON("cluster", admin_id_text(newest->cluster, sizeof(newest->cluster)).text,
+                      "interval_ms", newest->interval_ms, "oldest", json_of(&list->oldest),
+                      "newest",
+                      admin_history_point_json(newest->last_complete, newest->last_complete_ms),
+                      "vnodes_missing", newest->vnodes_missing, "damaged_points",
+                      list->damaged_points, "gaps", gaps, "mass_deletions", deletions);
 }
 
 /* A week has 600,000 points, so the array is never in memory as JSON. */
@@ -474,18 +467,15 @@ int admin_history_list_main(int argc, char **argv)
     struct listing list = {.json = false};
     const char *since_text = NULL, *until_text = "latest", *cluster;
     const struct admin_option options[] = {
-        {"--since", ADMIN_OPTION_TEXT, "TIME", "begin here (a day before the end)", &since_text, 0,
-         0},
-        {"--until", ADMIN_OPTION_TEXT, "TIME", "end here (latest)", &until_text, 0, 0},
-        {"--all", ADMIN_OPTION_FLAG, NULL,
-         "every point, from the oldest on unless --since is given", &list.shows_all, 0, 0},
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &list.json, 0, 0},
+        ADMIN_TEXT_OPTION("--since", "TIME", "begin here (a day before the end)", &since_text),
+        ADMIN_TEXT_OPTION("--until", "TIME", "end here (latest)", &until_text),
+        ADMIN_FLAG_OPTION("--all", "every point, from the oldest on unless --since is given",
+                          &list.shows_all),
+        ADMIN_FLAG_OPTION("--json", "for programs", &list.json),
         ADMIN_HISTORY_CLUSTER_OPTIONS(cluster),
     };
     struct admin_history_moment since, until;
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
     if ((since_text != NULL && admin_history_option_read("--since", since_text, &since) != 0) ||

@@ -3,28 +3,27 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "admin/cli/json.h"
 #include "admin/data/backup/archive.h"
 #include "admin/cli/report.h"
-#include "admin/data/history/commands/incidents.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/assert.h"
 
-enum { CLOCK_SLACK_MS = 5000, TEXT_SIZE = 512 };
+enum { CLOCK_SLACK_MS = 5000 };
 
 struct admin_history_point_text admin_history_point_text(uint64_t number, uint64_t time_ms)
 {
     struct admin_history_point_text point;
-    snprintf(point.text, sizeof(point.text), "point %" PRIu64 " (%s)", number,
-             admin_history_time_text(time_ms).text);
+    ADMIN_STORE(point.text, "point %" PRIu64 " (%s)", number,
+                admin_history_time_text(time_ms).text);
     return point;
 }
 
 json_t *admin_history_point_json(uint64_t number, uint64_t time_ms)
 {
-    return number == 0
-               ? json_null()
-               : json_pack("{s:I, s:s, s:I}", "point", (json_int_t)number, "time",
-                           admin_history_utc_text(time_ms).text, "time_ms", (json_int_t)time_ms);
+    return number == 0 ? json_null()
+                       : ADMIN_JSON("point", number, "time", admin_history_utc_text(time_ms).text,
+                                    "time_ms", time_ms);
 }
 
 /* ---- Opening ---- */
@@ -83,41 +82,41 @@ bool admin_history_source_exists(const char *location)
 /* ---- Failures ---- */
 
 /* No point needs an object of a later one, nor one from before its oldest image and its last whole point. */
-static void unharmed_describe(struct admin_history_source *source, uint64_t harmed,
-                              char text[TEXT_SIZE])
+static struct admin_text unharmed_describe(struct admin_history_source *source, uint64_t harmed)
 {
+    struct admin_text text = {""};
     struct admin_history_reader *reader = source->reader;
     uint64_t oldest = source->span.kept.oldest;
     struct admin_history_head head;
     if (harmed > oldest && admin_history_read_head(reader, harmed - 1, &head) == TORC_OK &&
         head.last_complete >= oldest)
-        admin_text_add(text, TEXT_SIZE, "The points up to %s do not need that object. ",
+        admin_text_add(&text, "The points up to %s do not need that object. ",
                        admin_history_point_text(head.last_complete, head.last_complete_ms).text);
     if (admin_history_read_head(reader, source->span.newest, &head) == TORC_OK &&
         head.oldest_image > harmed && head.last_whole > harmed)
-        admin_text_add(text, TEXT_SIZE, "The newest one, %s, does not need it. ",
+        admin_text_add(&text, "The newest one, %s, does not need it. ",
                        admin_history_point_text(head.number, head.time_ms).text);
+    return text;
 }
 
 int admin_history_source_fail(struct admin_history_source *source, enum torc_status status)
 {
-    char failure[ADMIN_SAID_SIZE], unharmed[TEXT_SIZE] = "";
     const struct admin_history_object culprit = admin_history_reader_culprit(source->reader);
-    snprintf(failure, sizeof(failure), "%s", admin_history_reader_failure(source->reader));
+    struct admin_text failure = admin_text("%s", admin_history_reader_failure(source->reader));
     if (status == TORC_CLOSED)
         return 1;
     if (!admin_history_is_damage(status))
-        return admin_fail("%s", failure);
+        return admin_fail("%s", failure.text);
     if (admin_history_read_span(source->reader, &source->span) == TORC_OK &&
         admin_history_is_pruned(source->span.kept, &culprit))
         return admin_fail("%s: the recorder has deleted it meanwhile, since it is older than its "
                           "--keep. Choose a later time, or raise --keep",
-                          failure);
-    unharmed_describe(source, culprit.point, unharmed);
+                          failure.text);
+    struct admin_text unharmed = unharmed_describe(source, culprit.point);
     if (source->offers_partial)
-        admin_text_add(unharmed, TEXT_SIZE, "--partial brings back the keys that are sound. ");
+        admin_text_add(&unharmed, "--partial brings back the keys that are sound. ");
     return admin_refuse("%s. %s`torc-admin history check %s` lists all times that can be restored",
-                        failure, unharmed, source->word);
+                        failure.text, unharmed.text, source->word);
 }
 
 /* ---- Choosing a point ---- */
@@ -182,7 +181,7 @@ static struct admin_history_point_text moment_text(const struct admin_history_mo
 {
     struct admin_history_point_text text = {"the newest point"};
     if (moment->kind == ADMIN_MOMENT_TIME)
-        snprintf(text.text, sizeof(text.text), "%s", admin_history_time_text(moment->time_ms).text);
+        ADMIN_STORE(text.text, "%s", admin_history_time_text(moment->time_ms).text);
     if (moment->kind == ADMIN_MOMENT_POINT)
         snprintf(text.text, sizeof(text.text), "point %" PRIu64, moment->point);
     return text;
@@ -208,7 +207,7 @@ static int distance_judge(struct admin_history_source *source,
                           const struct admin_history_moment *moment,
                           const struct admin_history_head *found)
 {
-    char age[ADMIN_NUMBER_SIZE], later[TEXT_SIZE] = "There is no later one";
+    struct admin_text later = {"There is no later one"};
     struct admin_history_summary next;
     uint64_t wanted_ms = moment->kind == ADMIN_MOMENT_TIME ? moment->time_ms : admin_unix_ms();
     uint64_t age_ms = wanted_ms > found->last_complete_ms ? wanted_ms - found->last_complete_ms : 0;
@@ -220,20 +219,20 @@ static int distance_judge(struct admin_history_source *source,
     if (status != TORC_OK)
         return admin_history_source_fail(source, status);
     if (next.number != 0)
-        snprintf(later, sizeof(later), "The next one is %s",
-                 admin_history_point_text(next.number, next.time_ms).text);
+        later = admin_text("The next one is %s",
+                           admin_history_point_text(next.number, next.time_ms).text);
     const struct admin_history_point_text last =
         admin_history_point_text(found->last_complete, found->last_complete_ms);
     if (moment->kind == ADMIN_MOMENT_POINT)
         return admin_refuse("%s lies in a gap of the history, and cannot be restored. The last "
                             "complete point before it is %s. %s",
-                            moment_text(moment).text, last.text, later);
+                            moment_text(moment).text, last.text, later.text);
     fprintf(stderr, "warning: %s %s. The last complete point, %s, lacks the writes of %s. %s.\n",
             is_gap                              ? moment_text(moment).text
             : moment->kind == ADMIN_MOMENT_TIME ? "no points were recorded just before that time;"
                                                 : "no points were recorded lately;",
             is_gap ? "lies in a gap of the history" : "the recorder's log says why", last.text,
-            admin_duration(age_ms, age), later);
+            admin_duration(age_ms).text, later.text);
     return 0;
 }
 

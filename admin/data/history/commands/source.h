@@ -15,14 +15,9 @@
 
 /* These commands need no cluster. But the commands that they suggest do, and `dev admin` always adds --dir. */
 #define ADMIN_HISTORY_CLUSTER_OPTIONS(unused)                                                      \
-    {"--nodes",                                                                                    \
-     ADMIN_OPTION_CLUSTER,                                                                         \
-     "ADDRESSES",                                                                                  \
-     "only to complete suggested commands",                                                        \
-     &(unused),                                                                                    \
-     0,                                                                                            \
-     0},                                                                                           \
-        {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "the same, for a dev cluster", &(unused), 0, 0},    \
+    ADMIN_CLUSTER_OPTION("--nodes", "ADDRESSES", "only to complete suggested commands",            \
+                         &(unused)),                                                               \
+        ADMIN_CLUSTER_OPTION("--dir", "DIR", "the same, for a dev cluster", &(unused)),            \
         ADMIN_KEY_OPTIONS
 
 struct admin_history_source {

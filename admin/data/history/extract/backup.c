@@ -90,10 +90,8 @@ static bool users_write(const struct admin_history_state *state, struct admin_ar
 void admin_history_manifest_begin(const struct admin_history_head *head,
                                   struct admin_manifest *manifest)
 {
-    char date[ADMIN_NUMBER_SIZE];
-    admin_id_text(head->cluster, sizeof(head->cluster), manifest->cluster);
-    snprintf(manifest->taken, sizeof(manifest->taken), "%s",
-             admin_date(head->time_ms, "1970-01-01T00:00:00Z", date));
+    ADMIN_STORE(manifest->cluster, "%s", admin_id_text(head->cluster, sizeof(head->cluster)).text);
+    ADMIN_STORE(manifest->taken, "%s", admin_date(head->time_ms, "1970-01-01T00:00:00Z").text);
 }
 
 enum torc_status admin_history_backup_write(struct admin_history_reader *reader,

@@ -10,6 +10,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//admin/cli:text",
         "//admin/data/objects",
         "//admin/data/points",
         "//lib/base",

@@ -1,9 +1,9 @@
 #include "admin/data/history/read/reader.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/history/read/reader_int.h"
 
 struct admin_history_reader *admin_history_reader_new(struct admin_objects *objects,
@@ -44,12 +44,9 @@ enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum to
     const struct admin_history_name name = culprit.size == 0
                                                ? admin_history_point_name(culprit.point)
                                                : admin_history_object_name(&culprit);
-    va_list arguments;
     size_t size = (size_t)snprintf(reader->failure, sizeof(reader->failure), "%s/%s ",
                                    reader->objects->location, name.text);
-    va_start(arguments, format);
-    vsnprintf(reader->failure + size, sizeof(reader->failure) - size, format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT_SIZED(reader->failure + size, sizeof(reader->failure) - size, format);
     reader->culprit = culprit;
     reader->met_foreign = status == TORC_FOREIGN;
     return reader->met_foreign ? TORC_DAMAGED : status;

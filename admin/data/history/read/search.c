@@ -1,7 +1,6 @@
 /*
  * Finds points by their names and their fronts.
  */
-#include <stdio.h>
 
 #include "admin/data/history/read/reader_int.h"
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "tests/lib/mock_cluster.h"
 
 enum { NODES = 3, PATIENCE_MS = 20000 };
@@ -23,10 +24,10 @@ struct script {
 
 static struct script script;
 static struct mock_cluster *cluster;
-static Torc__Wire__Map map;
-static Torc__Wire__Node nodes[NODES], *node_list[NODES];
-static Torc__Wire__Replica replicas[NODES], *replica_list[NODES];
-static Torc__Wire__Group group, *group_list[] = {&group};
+static struct cluster_map map;
+static struct cluster_map_node nodes[NODES];
+
+static struct cluster_map_group group;
 static char text[ADMIN_PLACE_TEXT_SIZE];
 
 static void answer(void *context, const struct mock_request *request)
@@ -58,24 +59,22 @@ static void begin(void)
 {
     static struct wire_id id = {{0xcc}};
     cluster = mock_cluster_start(NODES, &id, answer, &script);
-    torc__wire__map__init(&map);
-    torc__wire__group__init(&group);
+    map = (struct cluster_map){0};
+    group = (struct cluster_map_group){0};
     for (uint32_t i = 0; i < NODES; i++) {
-        torc__wire__node__init(&nodes[i]);
-        torc__wire__replica__init(&replicas[i]);
+        nodes[i] = (struct cluster_map_node){0};
+
         nodes[i].id = i + 1;
-        nodes[i].address = (char *)(uintptr_t)mock_cluster_address(cluster, i + 1);
-        replicas[i].node = i + 1;
-        node_list[i] = &nodes[i];
-        replica_list[i] = &replicas[i];
+        ADMIN_STORE(nodes[i].address, "%s", mock_cluster_address(cluster, i + 1));
+        group.replicas[i].node = i + 1;
     }
-    map.cluster = (ProtobufCBinaryData){WIRE_ID_SIZE, id.bytes};
-    map.nodes = node_list;
-    map.n_nodes = NODES;
-    group.replicas = replica_list;
-    group.n_replicas = NODES;
-    map.groups = group_list;
-    map.n_groups = 1;
+    map.cluster = id;
+    map.nodes = nodes;
+    map.node_count = NODES;
+
+    group.replica_count = NODES;
+    map.groups = &group;
+    map.group_count = 1;
 }
 
 static enum torc_status place(unsigned timeout_ms)

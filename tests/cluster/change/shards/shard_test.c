@@ -67,12 +67,12 @@ static void change_map(Torc__Wire__Place *place)
     static struct admin_target target;
     char text[ADMIN_PLACE_TEXT_SIZE];
     const struct admin_target_options where = {.dir = cluster.dir};
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     CLUSTER_CHECK(admin_target_find(&where, &target) == 0);
     CLUSTER_CHECK(admin_target_map(&target, &map) == 0);
     if (admin_place(map, place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
         cluster_fail("%s", text);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
 }
 
 /* ---- Keys that no client changes ---- */

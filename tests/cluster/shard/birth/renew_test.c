@@ -115,7 +115,10 @@ static bool node_1_takes_the_map(void *context)
     const struct admin_map_spec *spec = context;
     struct wire_envelope envelope;
     Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    CLUSTER_CHECK(admin_map_make(spec, &init.map) == NULL);
+    struct cluster_map *map;
+    CLUSTER_CHECK(admin_map_make(spec, &map) == NULL);
+    init.map = admin_map_message(map);
+    admin_map_free(map);
     const struct admin_question question = {.address = spec->nodes[0].address,
                                             .type = WIRE_TYPE_INIT,
                                             .body = &init.base,
@@ -128,7 +131,7 @@ static bool node_1_takes_the_map(void *context)
     const bool is_taken = result != NULL && result->status == TORC_OK;
     torc__wire__result__free_unpacked(result, NULL);
     admin_caller_free(caller);
-    admin_map_free(init.map);
+    torc__wire__map__free_unpacked(init.map, NULL);
     return is_taken;
 }
 

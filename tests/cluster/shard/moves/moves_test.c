@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/client/map.h"
 #include "admin/client/target.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
@@ -161,9 +162,9 @@ static void *walk(void *context)
 
 /* ---- Moves ---- */
 
-static Torc__Wire__Map *map_now(struct test *test)
+static struct cluster_map *map_now(struct test *test)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     CLUSTER_CHECK(admin_target_map(&test->target, &map) == 0);
     return map;
 }
@@ -171,11 +172,11 @@ static Torc__Wire__Map *map_now(struct test *test)
 /* Returns true if every vnode is where it should be. */
 static bool is_settled(void *context)
 {
-    Torc__Wire__Map *map = map_now(context);
+    struct cluster_map *map = map_now(context);
     bool settled = true;
-    for (size_t i = 0; i < map->ring->n_owners; i++)
-        settled &= map->ring->owners[i] == map->ring->targets[i];
-    torc__wire__map__free_unpacked(map, NULL);
+    for (size_t i = 0; i < admin_map_vnode_count(map); i++)
+        settled &= map->owners[i] == map->targets[i];
+    admin_map_free(map);
     return settled;
 }
 
@@ -184,13 +185,13 @@ static void order(struct test *test, unsigned round)
 {
     uint32_t vnodes[MOVED], targets[MOVED];
     char text[ADMIN_PLACE_TEXT_SIZE];
-    Torc__Wire__Map *map = map_now(test);
+    struct cluster_map *map = map_now(test);
     Torc__Wire__SetTargets set = TORC__WIRE__SET_TARGETS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    CLUSTER_CHECK(map->ring->n_targets == map->ring->n_owners);
+
     for (size_t i = 0; i < MOVED; i++) {
-        vnodes[i] = (uint32_t)(i * (map->ring->n_owners / MOVED) + round);
-        targets[i] = map->ring->owners[vnodes[i]] % SHARDS + 1;
+        vnodes[i] = (uint32_t)(i * (admin_map_vnode_count(map) / MOVED) + round);
+        targets[i] = map->owners[vnodes[i]] % SHARDS + 1;
     }
     set.map_version = map->version;
     set.n_vnodes = set.n_targets = MOVED;
@@ -201,7 +202,7 @@ static void order(struct test *test, unsigned round)
     enum torc_status status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
     if (status != TORC_OK)
         cluster_fail("the map did not accept the targets: %s", text);
-    torc__wire__map__free_unpacked(map, NULL);
+    admin_map_free(map);
 }
 
 static void throttle_end(struct test *test)

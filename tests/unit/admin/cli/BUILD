@@ -14,6 +14,8 @@ load("//tests:defs.bzl", "torc_unit_test")
         "protocols_test",
         "report_test",
         "speed_test",
+        "table_test",
+        "text_test",
         "wait_test",
     ]
 ]

@@ -21,8 +21,7 @@ static const struct cluster_decision grown = {.number = 70,
 
 Test(decision, text_and_json_have_the_same_sentence)
 {
-    char text[ADMIN_DECISION_TEXT_SIZE];
-    cr_assert_str_eq(admin_decision_text(&grown, text),
+    cr_assert_str_eq(admin_decision_text(&grown).text,
                      "decision 70 at 1970-01-02T00:00:00Z: " SENTENCE);
     json_t *json = admin_decision_json(&grown);
     char *dump = json_dumps(json, JSON_COMPACT);
@@ -35,21 +34,4 @@ Test(decision, text_and_json_have_the_same_sentence)
     json = admin_recommendation_json(&grown);
     cr_assert(json_is_null(json_object_get(json, "number")));
     json_decref(json);
-}
-
-Test(decision, a_vnode_names_its_decision_by_its_position_in_the_map)
-{
-    Torc__Wire__Decision message = cluster_decision_message(&grown), *list = &message;
-    Torc__Wire__Balancing balancing = TORC__WIRE__BALANCING__INIT;
-    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    struct cluster_decision found;
-    cr_assert_not(admin_decision_of(&map, 1, &found));
-    map.balancing = &balancing;
-    balancing.decisions = &list;
-    balancing.n_decisions = 1;
-    balancing.decided_by = (uint32_t[]){0, 1, 2};
-    balancing.n_decided_by = 3;
-    for (uint32_t vnode = 0; vnode < 4; vnode++)
-        cr_assert_eq(admin_decision_of(&map, vnode, &found), vnode == 1);
-    cr_assert_eq(found.number, 70);
 }

@@ -22,6 +22,20 @@ enum { TEXT_SIZE = 65536 };
 static struct mock mock;
 static char text[TEXT_SIZE], help[TEXT_SIZE];
 
+Test(json, the_type_of_a_value_decides_its_form)
+{
+    const bool truth = true;
+    const uint64_t large = UINT64_C(1) << 40;
+    const char *none = NULL;
+    json_t *json = ADMIN_JSON("truth", truth, "large", large, "signed", -1L, "real", 0.5, "none",
+                              none, "absent", (json_t *)NULL, "inner", ADMIN_JSON("text", "a\xff"));
+    char *dumped = json_dumps(json, JSON_COMPACT);
+    cr_assert_str_eq(dumped, "{\"truth\":true,\"large\":1099511627776,\"signed\":-1,\"real\":0.5,"
+                             "\"none\":null,\"inner\":{\"text\":\"a?\"}}");
+    free(dumped);
+    json_decref(json);
+}
+
 /* ---- Every field is described ---- */
 
 /* Returns true if the help has the field's name as a word of its own. */

@@ -67,34 +67,32 @@ Test(report, suggested_commands_are_as_typed)
 /* Numbers are formatted for people. */
 Test(report, numbers_are_readable)
 {
-    char buffer[ADMIN_NUMBER_SIZE];
-    cr_assert_str_eq(admin_count(0, buffer), "0");
-    cr_assert_str_eq(admin_count(999, buffer), "999");
-    cr_assert_str_eq(admin_count(1000, buffer), "1,000");
-    cr_assert_str_eq(admin_count(UINT64_MAX, buffer), "18,446,744,073,709,551,615");
-    cr_assert_str_eq(admin_bytes(1023, buffer), "1023 B");
-    cr_assert_str_eq(admin_bytes(1536, buffer), "1.5 KiB");
-    cr_assert_str_eq(admin_bytes(1048575, buffer), "1.0 MiB");
-    cr_assert_str_eq(admin_bytes(UINT64_MAX, buffer), "16.0 EiB");
-    cr_assert_str_eq(admin_duration(1500, buffer), "1.5 s");
-    cr_assert_str_eq(admin_duration(95000, buffer), "1 min 35 s");
-    cr_assert_str_eq(admin_duration(7260000, buffer), "2 h 1 min");
+    cr_assert_str_eq(admin_count(0).text, "0");
+    cr_assert_str_eq(admin_count(999).text, "999");
+    cr_assert_str_eq(admin_count(1000).text, "1,000");
+    cr_assert_str_eq(admin_count(UINT64_MAX).text, "18,446,744,073,709,551,615");
+    cr_assert_str_eq(admin_bytes(1023).text, "1023 B");
+    cr_assert_str_eq(admin_bytes(1536).text, "1.5 KiB");
+    cr_assert_str_eq(admin_bytes(1048575).text, "1.0 MiB");
+    cr_assert_str_eq(admin_bytes(UINT64_MAX).text, "16.0 EiB");
+    cr_assert_str_eq(admin_duration(1500).text, "1.5 s");
+    cr_assert_str_eq(admin_duration(95000).text, "1 min 35 s");
+    cr_assert_str_eq(admin_duration(7260000).text, "2 h 1 min");
 }
 
 Test(report, dates_are_in_utc)
 {
-    char buffer[ADMIN_NUMBER_SIZE];
-    cr_assert_str_eq(admin_date(UINT64_C(1700000000999), "never", buffer), "2023-11-14T22:13:20Z");
-    cr_assert_str_eq(admin_date(0, "never", buffer), "never");
+    cr_assert_str_eq(admin_date(UINT64_C(1700000000999), "never").text, "2023-11-14T22:13:20Z");
+    cr_assert_str_eq(admin_date(0, "never").text, "never");
 }
 
 Test(report, added_text_is_cut_at_the_end_of_its_buffer)
 {
     char text[8] = "ab";
-    admin_text_add(text, sizeof(text), "%d", 12);
+    admin_append(text, sizeof(text), "%d", 12);
     cr_assert_str_eq(text, "ab12");
-    admin_text_add(text, sizeof(text), "cdefg");
-    admin_text_add(text, sizeof(text), "h");
+    admin_append(text, sizeof(text), "cdefg");
+    admin_append(text, sizeof(text), "h");
     cr_assert_str_eq(text, "ab12cde");
 }
 

@@ -118,8 +118,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "lookup_test",
-    deps = ["//admin/client"],
+    name = "map_test",
+    deps = [
+        "//admin/client",
+        "//tests/unit/admin:sent",
+    ],
 )
 
 torc_unit_test(
@@ -127,6 +130,7 @@ torc_unit_test(
     deps = [
         "//admin/client",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:sent",
         "//tests/unit/admin:three_nodes",
     ],
 )
@@ -137,6 +141,7 @@ torc_unit_test(
         "//admin/client",
         "//lib/monitor",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:sent",
         "//tests/unit/admin:three_nodes",
     ],
 )

@@ -5,7 +5,6 @@
 static struct admin_status status;
 static Torc__Wire__StatusReply replies[3];
 static struct monitor_clients_message messages[3];
-static char text[ADMIN_CLIENTS_TEXT_SIZE];
 
 static void set_up(void)
 {
@@ -32,12 +31,12 @@ static Torc__Wire__ClientReport *report_of(size_t at, uint64_t span_ms, uint64_t
 Test(admin_clients, each_node_has_its_own_span_and_all_share_one_histogram)
 {
     const struct admin_routers none = {0};
-    cr_assert_null(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC, text));
+    cr_assert_str_empty(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC).text);
     replies[0].libtorc = report_of(0, 10000, 680, 20, 0);
     replies[2].libtorc = report_of(1, 15000, 300, 0, 4);
-    cr_assert_str_eq(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC, text),
+    cr_assert_str_eq(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC).text,
                      "90 calls/s; mean 3.0 ms, p99 63 ms; errors: 4 TIMEOUT in the last 15 s");
-    cr_assert_null(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_ROUTERS, text));
+    cr_assert_str_empty(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_ROUTERS).text);
 }
 
 Test(admin_clients, only_a_router_that_serves_and_reports_counts)
@@ -49,7 +48,7 @@ Test(admin_clients, only_a_router_that_serves_and_reports_counts)
                                   {.state = WIRE_ROUTER_UNREACHABLE, .report = &reports[1]},
                                   {.report = &reports[2]}};
     const struct admin_routers routers = {.list = list, .count = 3};
-    cr_assert_str_eq(admin_clients_text(&status, &routers, ADMIN_CLIENTS_OF_ROUTERS, text),
+    cr_assert_str_eq(admin_clients_text(&status, &routers, ADMIN_CLIENTS_OF_ROUTERS).text,
                      "mean 2.0 ms, p99 2.5 ms; no errors in the last 10 s");
     json_t *json = admin_clients_json(&status, &routers);
     char *shown = json_dumps(json, JSON_COMPACT);

@@ -50,25 +50,23 @@ TEST_BODY(dev_file, stored_is_loaded, set_up, tear_down)
 /* The index of a process determines its name, address and paths. */
 TEST_BODY(dev_file, processes_have_names_ports_and_paths, set_up, tear_down)
 {
-    char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], path[PATH_MAX];
     cr_assert_eq(admin_dev_process_count(&dev), 3);
-    cr_assert_str_eq(admin_dev_name(&dev, 1, name), "s2");
-    cr_assert_str_eq(admin_dev_name(&dev, 2, name), "r1");
+    cr_assert_str_eq(admin_dev_name(&dev, 1).text, "s2");
+    cr_assert_str_eq(admin_dev_name(&dev, 2).text, "r1");
     cr_assert_eq(admin_dev_find(&dev, "s2"), 1);
     cr_assert_eq(admin_dev_find(&dev, "r1"), 2);
     cr_assert_eq(admin_dev_find(&dev, "s3"), SIZE_MAX);
-    cr_assert_str_eq(admin_dev_address(&dev, 1, address), "tcp://127.0.0.1:7002");
-    admin_dev_path(&dev, 0, ".log", path);
-    cr_assert_str_eq(path + strlen(dev.dir), "/s1.log");
+    cr_assert_str_eq(admin_dev_address(&dev, 1).text, "tcp://127.0.0.1:7002");
+    cr_assert_str_eq(admin_dev_path(&dev, 0, ".log").text + strlen(dev.dir), "/s1.log");
 }
 
 /* A path that is cut short names no file, so the node would seem to have lost its data. */
 TEST_BODY(dev_file, the_longest_name_keeps_a_long_suffix, set_up, tear_down)
 {
-    char path[PATH_MAX];
     dev.node_count = ADMIN_DEV_NODES_MAX;
-    admin_dev_path(&dev, ADMIN_DEV_NODES_MAX - 1, "/superblock.0", path);
-    cr_assert_str_eq(path + strlen(dev.dir), "/s16/superblock.0");
+    cr_assert_str_eq(admin_dev_path(&dev, ADMIN_DEV_NODES_MAX - 1, "/superblock.0").text +
+                         strlen(dev.dir),
+                     "/s16/superblock.0");
 }
 
 /* A directory with other content never counts as empty. */

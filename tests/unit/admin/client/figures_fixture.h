@@ -6,11 +6,11 @@
 
 #include "admin/client/figures.h"
 
-static Torc__Wire__Group groups[] = {{.id = 0}, {.id = 1}, {.id = 2}, {.id = 5}};
-static Torc__Wire__Group *group_list[] = {&groups[0], &groups[1], &groups[2], &groups[3]};
+static struct cluster_map_group groups[] = {{.id = 0}, {.id = 1}, {.id = 2}, {.id = 5}};
 static uint32_t owners[] = {1, 2, 1, 2};
-static Torc__Wire__Ring ring = {.n_owners = 4, .owners = owners};
-static Torc__Wire__Map map = {.n_groups = 4, .groups = group_list, .ring = &ring};
+
+static struct cluster_map map = {
+    .group_count = 4, .groups = groups, .vnode_bits = 2, .owners = owners};
 
 #define TOLD(shard, ...)                                                                           \
     {                                                                                              \

@@ -32,10 +32,10 @@ Test(figures_show, a_table_has_rates_per_second_and_dashes_for_unknown_ones)
     fclose(out);
     /* clang-format off */
     cr_assert_str_eq(text, "\n"
-"largest                        data   share     load/s   share    reads/s   writes/s      read/s   written/s\n"
-"vnode 2 of shard 1          5.0 KiB   62.5%          -       -          -          -           -           -\n"
-"vnode 1 of shard 2          2.0 KiB   25.0%        0.5    0.5%        0.5          0         0 B         0 B\n"
-"vnode 0 of shard 1          1.0 KiB   12.5%        100   99.5%        100          0         0 B         0 B\n"
+"largest                data  share  load/s  share  reads/s  writes/s  read/s  written/s\n"
+"vnode 2 of shard 1  5.0 KiB  62.5%       -      -        -         -       -          -\n"
+"vnode 1 of shard 2  2.0 KiB  25.0%     0.5   0.5%      0.5         0     0 B        0 B\n"
+"vnode 0 of shard 1  1.0 KiB  12.5%     100  99.5%      100         0     0 B        0 B\n"
 "\nsome sizes or loads are not known: vnode 2 has just moved\n", "%s", text);
     /* clang-format on */
     free(text);

@@ -24,9 +24,8 @@ Test(figures, a_shard_has_the_sum_of_its_vnodes_and_a_share_by_its_weight)
     cr_assert_null(admin_figures_shard(&figures, 3));
     admin_figures_free(&figures);
 
-    Torc__Wire__BalanceChoice choice = {
-        .n_groups = 2, .groups = (uint32_t[]){1, 5}, .n_weights = 2, .weights = (uint32_t[]){3, 0}};
-    map.balancing = &(Torc__Wire__Balancing){.choice = &choice};
+    groups[1].has_weight = groups[3].has_weight = true;
+    groups[1].weight = 3;
     admin_figures_make(&usage, &map, &figures);
     cr_assert_float_eq(figures.shards[0].size_ratio, 1, 1e-9);
     cr_assert_float_eq(figures.shards[1].size_ratio, 1, 1e-9);

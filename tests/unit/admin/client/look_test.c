@@ -21,7 +21,7 @@ Test(look, map_and_statuses_are_gathered, .timeout = 60)
     mock_start(&mock, &options);
     where.nodes = mock.address;
     cr_assert_eq(admin_look(&where, &target, &status), 0);
-    cr_assert_eq(status.map->n_groups, 4);
+    cr_assert_eq(status.map->group_count, 4);
     cr_assert_eq(status.count, 1);
     cr_assert_not_null(status.nodes[0].reply);
     admin_status_free(&status);

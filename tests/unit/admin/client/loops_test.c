@@ -3,11 +3,10 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/version.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
 static Torc__Wire__Pacing pacing = TORC__WIRE__PACING__INIT;
-static char text[ADMIN_LOOP_REMEDY_SIZE];
 
 /* Node 1 is from torc-setup, leads shard 1, and is saturated. */
 static void start(uint32_t nodes, uint32_t shards)
@@ -17,7 +16,7 @@ static void start(uint32_t nodes, uint32_t shards)
     simple_map_init(&map, nodes, shards, 8 /* vnode_bits */);
     snprintf(map.nodes[0].host, sizeof(map.nodes[0].host), "a");
     map.feature_level = TORC_LEVEL_MAX;
-    status.map = simple_map_message(&map);
+    status.map = sent_map(&map);
     cluster_map_fini(&map);
     lead(0 /* node */, 1 /* group */, 2 /* round */);
     replies[0].pacing = &pacing;
@@ -33,7 +32,7 @@ static void expect(const char *remedy, const char *part)
 
 static void expect_of_node(const char *part)
 {
-    expect(admin_loop_node_remedy(&status, &status.nodes[0], text), part);
+    expect(admin_loop_node_remedy(&status, &status.nodes[0]).text, part);
 }
 
 Test(admin_loops, a_node_gets_company_as_far_as_cpus_are_idle)
@@ -63,17 +62,17 @@ Test(admin_loops, the_present_nodes_get_work_first)
 
 Test(admin_loops, the_advice_stays_within_256_nodes)
 {
-    Torc__Wire__Node *nodes[CLUSTER_MAP_NODES_MAX];
+    static struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
     start(3 /* nodes */, 256 /* shards */);
     for (size_t i = 0; i < CLUSTER_MAP_NODES_MAX; i++)
         nodes[i] = status.map->nodes[i > 0];
-    Torc__Wire__Map large = *status.map;
+    struct cluster_map large = *status.map;
     large.nodes = nodes;
-    large.n_nodes = CLUSTER_MAP_NODES_MAX - 1;
-    Torc__Wire__Map *small = status.map;
+    large.node_count = CLUSTER_MAP_NODES_MAX - 1;
+    struct cluster_map *small = status.map;
     status.map = &large;
     expect_of_node("--nodes 2 ");
-    large.n_nodes++;
+    large.node_count++;
     expect_of_node("rebalance --by load");
     status.map = small;
 }
@@ -89,11 +88,11 @@ Test(admin_loops, a_router_gets_company_unless_its_port_has_an_idle_one)
     busy.paced_ms = 9000;
     busy.commands_per_s = 1000;
     busy.shares_port = true;
-    expect(admin_loop_router_remedy(&routers, list, text), "has little to do");
+    expect(admin_loop_router_remedy(&routers, list).text, "has little to do");
     other.commands_per_s = 700;
-    expect(admin_loop_router_remedy(&routers, list, text), "`torc-setup --routers 5 <INVITE`");
+    expect(admin_loop_router_remedy(&routers, list).text, "`torc-setup --routers 5 <INVITE`");
     busy.shares_port = false;
-    expect(admin_loop_router_remedy(&routers, list, text), "start another `torc-router`");
+    expect(admin_loop_router_remedy(&routers, list).text, "start another `torc-router`");
     busy.at_cpu_quota = true;
-    expect(admin_loop_router_remedy(&routers, list, text), "raise the CPU quota");
+    expect(admin_loop_router_remedy(&routers, list).text, "raise the CPU quota");
 }

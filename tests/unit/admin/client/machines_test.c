@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/call.h"
 #include "admin/client/names.h"
 #include "tests/unit/admin/site.h"
@@ -40,7 +41,7 @@ Test(machines, a_machine_is_down_when_nothing_there_answers)
 Test(machines, a_router_is_found_by_its_address_its_host_or_its_peer)
 {
     site_make(3, 1, 3);
-    site.nodes[2].address = "tcp://[fd00::3]:7401";
+    ADMIN_STORE(site.nodes[2].address, "%s", "tcp://[fd00::3]:7401");
     site.status.nodes[2].address = site.nodes[2].address;
     site_add_router("balancer:7379", "db2", 0);
     site_add_router("balancer:7380", "pod", 0)->peer = "fd00::3";
@@ -72,8 +73,9 @@ Test(machines, advice_names_a_machine_only_if_that_means_no_other_node)
     cr_assert(!admin_names_dead_machine(&site.status, 3, name) && strcmp(name, "3") == 0);
     site_stop_node(6);
     cr_assert(admin_names_dead_machine(&site.status, 3, name) && strcmp(name, "db3") == 0);
-    site.nodes[0].address = "tcp://db3:7409";
+    ADMIN_STORE(site.nodes[0].address, "%s", "tcp://db3:7409");
     cr_assert_not(admin_names_dead_machine(&site.status, 3, name));
-    site.nodes[2].host = site.nodes[5].host = "2";
+    ADMIN_STORE(site.nodes[2].host, "2");
+    ADMIN_STORE(site.nodes[5].host, "2");
     cr_assert_not(admin_names_dead_machine(&site.status, 3, name));
 }

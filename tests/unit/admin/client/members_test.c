@@ -11,24 +11,22 @@ enum { NODES = 4 };
 static struct admin_status status = {.count = NODES};
 static Torc__Wire__StatusReply replies[NODES];
 static Torc__Wire__ReplicaStatus reported[NODES], *pointers[NODES];
-static Torc__Wire__Replica mapped[NODES], *mapped_list[NODES], logged[NODES], *logged_list[NODES];
-static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
-static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+static Torc__Wire__Replica logged[NODES], *logged_list[NODES];
+static struct cluster_map_group group;
+static struct cluster_map map;
 
 static void start(void)
 {
     group.order = 1;
-    group.replicas = mapped_list;
-    group.n_replicas = NODES;
-    map.groups = groups;
-    map.n_groups = 1;
+
+    group.replica_count = NODES;
+    map.groups = &group;
+    map.group_count = 1;
     status.map = &map;
     for (uint32_t i = 0; i < NODES; i++) {
-        torc__wire__replica__init(mapped_list[i] = &mapped[i]);
-        mapped[i].id = mapped[i].node = i + 1;
-        mapped[i].voter = i < 3;
-        logged[i] = mapped[i];
-        logged[i].voter = true;
+        group.replicas[i] =
+            (struct cluster_map_replica){.id = i + 1, .node = i + 1, .voter = i < 3};
+        logged[i] = (Torc__Wire__Replica){.id = i + 1, .node = i + 1, .voter = true};
         logged_list[i] = &logged[i];
         torc__wire__replica_status__init(pointers[i] = &reported[i]);
         torc__wire__status_reply__init(&replies[i]);
@@ -60,7 +58,10 @@ static void expect(uint32_t present, uint32_t voters)
 Test(admin_members, the_newest_log_says_who_votes)
 {
     expect(3, 3);
-    report(1, mapped_list, 5);
+    report(1,
+           (Torc__Wire__Replica *[NODES]){logged_list[0], logged_list[1], logged_list[2],
+                                          &(Torc__Wire__Replica){.id = 4, .node = 4}},
+           5);
     report(2, logged_list, 6);
     expect(4, 4);
     reported[0].role = CONSENSUS_LEADER;

@@ -24,7 +24,7 @@ static const char *named(const char *names)
     cluster_map_fini(&map);
     text[0] = '\0';
     for (unsigned i = 0; i < 4; i++)
-        admin_text_add(text, sizeof(text), lost[i] ? "%u" : "", i + 1);
+        admin_append(text, sizeof(text), lost[i] ? "%u" : "", i + 1);
     return code == 0 ? text : admin_said();
 }
 

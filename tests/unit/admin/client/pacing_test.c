@@ -4,7 +4,7 @@
 
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
 static Torc__Wire__Pacing pacing = TORC__WIRE__PACING__INIT;
@@ -15,7 +15,7 @@ static void start(void)
     static struct cluster_map map;
     set_up();
     simple_map_init(&map, 3 /* nodes */, 2 /* shards */, 6 /* vnode_bits */);
-    status.map = simple_map_message(&map);
+    status.map = sent_map(&map);
     cluster_map_fini(&map);
     lead(0 /* node */, 1 /* group */, 2 /* round */);
     replies[0].pacing = &pacing;

@@ -12,14 +12,14 @@ Test(read, leaders_are_found, .timeout = 60)
     static struct mock mock;
     static struct admin_status status;
     static struct admin_target target = {.count = 1};
-    uint32_t node = 9;
+
     mock_start(&mock, &options);
     snprintf(target.addresses[0], sizeof(target.addresses[0]), "%s", mock.address);
     admin_status_discover(&target, &status);
-    cr_assert_str_eq(admin_read_leader(&status, status.map, 2, &node), mock.address);
-    cr_assert_eq(node, 1);
-    cr_assert_null(admin_read_leader(&status, status.map, 3, &node));
-    cr_assert_eq(node, 0);
+    cr_assert_str_eq(admin_status_leader(&status, 2).address, mock.address);
+    cr_assert_eq(admin_status_leader(&status, 2).node, 1);
+    cr_assert_null(admin_status_leader(&status, 3).address);
+    cr_assert_eq(admin_status_leader(&status, 3).node, 0);
     admin_status_free(&status);
     mock_stop(&mock);
 }

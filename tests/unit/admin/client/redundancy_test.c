@@ -7,8 +7,9 @@
 
 static const char *said(void)
 {
-    static char text[ADMIN_REDUNDANCY_TEXT_SIZE];
-    return admin_redundancy_text(&site.status, text) == NULL ? "" : text;
+    static struct admin_text text;
+    text = admin_redundancy_text(&site.status);
+    return text.text;
 }
 
 Test(redundancy, only_the_shards_of_a_dead_node_are_at_risk)
@@ -55,8 +56,8 @@ Test(redundancy, a_learner_counts_for_nothing_and_a_move_costs_nothing)
 {
     site_make(4, 1, 4);
     site.groups[0].order = 1;
-    site.groups[0].replicas[3]->voter = false;
+    site.groups[0].replicas[3].voter = false;
     cr_assert_str_eq(said(), "shard 0 lacks a replica, but could lose another");
-    site.groups[0].replicas[2]->fate = CLUSTER_LEAVES;
+    site.groups[0].replicas[2].fate = CLUSTER_LEAVES;
     cr_assert_str_empty(said());
 }

@@ -8,18 +8,15 @@
 Test(size, keys_are_extrapolated)
 {
     static uint32_t owners[8] = {1, 2, 1, 2, 1, 2, 1, 2};
-    Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
-    ring.vnode_bits = 3;
-    ring.n_owners = 8;
-    ring.owners = owners;
+    const struct cluster_map map = {.vnode_bits = 3, .owners = owners};
     const uint64_t vnode = UINT64_C(1) << 61;
-    cr_assert_eq(admin_size_keys(&ring, 1, 1000, 0), 1000); /* The leader has listed all keys. */
-    cr_assert_eq(admin_size_keys(&ring, 1, 1000, 2 * vnode), 4000);
-    cr_assert_eq(admin_size_keys(&ring, 1, 1000, vnode / 2), 8000);
-    cr_assert_eq(admin_size_keys(&ring, 1, 1000, 2 * vnode + vnode / 2), 2667);
-    cr_assert_eq(admin_size_keys(&ring, 2, 1000, 2 * vnode), 4000);
-    cr_assert_eq(admin_size_keys(&ring, 2, 0, 2 * vnode), 0);
-    cr_assert_eq(admin_size_keys(&ring, 2, 5, 1), 5); /* All keys have the same tag. */
+    cr_assert_eq(admin_size_keys(&map, 1, 1000, 0), 1000); /* The leader has listed all keys. */
+    cr_assert_eq(admin_size_keys(&map, 1, 1000, 2 * vnode), 4000);
+    cr_assert_eq(admin_size_keys(&map, 1, 1000, vnode / 2), 8000);
+    cr_assert_eq(admin_size_keys(&map, 1, 1000, 2 * vnode + vnode / 2), 2667);
+    cr_assert_eq(admin_size_keys(&map, 2, 1000, 2 * vnode), 4000);
+    cr_assert_eq(admin_size_keys(&map, 2, 0, 2 * vnode), 0);
+    cr_assert_eq(admin_size_keys(&map, 2, 5, 1), 5); /* All keys have the same tag. */
 }
 
 /* A leader reports keys and sizes. Without a leader, the size is unknown. */

@@ -12,59 +12,49 @@
 /* If every group has a leader that serves, there is no flaw. */
 Test(status, served_when_every_group_has_a_leader, .init = set_up)
 {
-    char flaw[1024];
-    size_t node;
     lead(0, 0, 2);
     lead(2, 1, 2);
-    cr_assert_null(admin_status_flaw(&status, 1, flaw, sizeof(flaw)));
-    cr_assert_eq(admin_status_leader(&status, 1, &node), &replicas[2][1]);
-    cr_assert_eq(node, 2);
+    cr_assert_str_empty(admin_status_flaw(&status, 1).text);
+    cr_assert_eq(admin_status_leader(&status, 1).replica, &replicas[2][1]);
+    cr_assert_eq(admin_status_leader(&status, 1).reply, status.nodes[2].reply);
     cr_assert_eq(admin_status_group_max(&status), 1);
 }
 
 /* A group is not served if its leader does not serve yet, or if no node reports the group. */
 Test(status, a_leader_that_does_not_serve_is_none, .init = set_up)
 {
-    char flaw[1024];
     lead(0, 0, 2);
     lead(2, 1, 2);
     replicas[2][1].serving = 0;
-    cr_assert_str_eq(admin_status_flaw(&status, 1, flaw, sizeof(flaw)),
-                     "group 1 has no leader that serves");
+    cr_assert_str_eq(admin_status_flaw(&status, 1).text, "group 1 has no leader that serves");
     replicas[2][1].serving = 1;
-    cr_assert_str_eq(admin_status_flaw(&status, 2, flaw, sizeof(flaw)),
-                     "group 2 has no leader that serves");
+    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "group 2 has no leader that serves");
 }
 
 /* If two replicas claim to lead, the one with the higher generation does. */
 Test(status, a_deposed_leader_does_not_count, .init = set_up)
 {
-    size_t node;
     lead(0, 1, 2);
     lead(1, 1, 5);
     lead(2, 1, 3);
-    cr_assert_eq(admin_status_leader(&status, 1, &node), &replicas[1][1]);
-    cr_assert_eq(node, 1);
+    cr_assert_eq(admin_status_leader(&status, 1).replica, &replicas[1][1]);
+    cr_assert_eq(admin_status_leader(&status, 1).reply, status.nodes[1].reply);
 }
 
 /* The flaw has the troubles that nodes report. */
 Test(status, a_flaw_names_the_troubles, .init = set_up)
 {
     static char trouble[] = "needs rebuild";
-    char flaw[1024];
     lead(0, 0, 2);
     status.nodes[1].reply = NULL;
     status.nodes[1].reason = "does not answer";
     replies[0].initialised = 0;
     replicas[2][1].trouble = trouble;
     cr_assert_str_eq(
-        admin_status_flaw(&status, 1, flaw, sizeof(flaw)),
+        admin_status_flaw(&status, 1).text,
         "group 1 has no leader that serves; the node at tcp://127.0.0.1:7380 has no map "
         "yet; the node at tcp://127.0.0.1:7380 does not answer; node 3, group 1: needs "
         "rebuild");
-    char small[20];
-    admin_status_flaw(&status, 1, small, sizeof(small));
-    cr_assert_eq(strlen(small), sizeof(small) - 1);
 }
 
 /* If the cluster is unknown, the first node that answers decides which one is meant. */
@@ -81,23 +71,21 @@ Test(status, nodes_are_of_one_cluster)
 /* A removed group is not shown, and not reported as missing. */
 Test(status, removed_groups_are_left_out, .init = set_up)
 {
-    static Torc__Wire__Group members[2], *groups[] = {&members[0], &members[1]};
-    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    char flaw[1024];
+    static struct cluster_map_group members[2];
+    static struct cluster_map map;
     for (uint32_t i = 0; i < 2; i++) {
-        torc__wire__group__init(&members[i]);
+        members[i] = (struct cluster_map_group){0};
         members[i].id = 2 * i;
     }
-    map.groups = groups;
-    map.n_groups = 2;
+    map.groups = members;
+    map.group_count = 2;
     status.map = &map;
     lead(0, 0, 2);
     cr_assert_eq(admin_status_group_after(&status, 0), 2);
     cr_assert_eq(admin_status_group_after(&status, 2), UINT32_MAX);
-    cr_assert_str_eq(admin_status_flaw(&status, 2, flaw, sizeof(flaw)),
-                     "group 2 has no leader that serves");
-    map.n_groups = 1;
-    cr_assert_null(admin_status_flaw(&status, 2, flaw, sizeof(flaw)));
+    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "group 2 has no leader that serves");
+    map.group_count = 1;
+    cr_assert_str_empty(admin_status_flaw(&status, 2).text);
 }
 
 /* A node that has moved is listed at its old address too, where it does not answer. */
@@ -126,11 +114,11 @@ Test(status, an_election_during_the_wait_for_a_node_is_seen, .timeout = 60)
     bool is_served = false;
     for (int i = 0; i < 5 && !is_served;
          i++) { /* On a busy machine the mock may answer too late. */
-        char flaw[1024];
         mock_start(&mock, &(struct mock_options){.shards = 2, .leaderless_statuses = 1});
         snprintf(target.addresses[0], sizeof(target.addresses[0]), "%.40s", mock.address);
         admin_status_discover(&target, &status);
-        is_served = admin_status_flaw(&status, 2, flaw, sizeof(flaw)) == NULL;
+        struct admin_text flaw = admin_status_flaw(&status, 2);
+        is_served = flaw.text[0] == '\0';
         cr_assert_null(status.nodes[1].reply);
         admin_status_free(&status);
         mock_stop(&mock);

@@ -8,11 +8,10 @@ Test(target, ids_are_read_and_printed)
 {
     static const char text[] = "00112233445566778899aabbccddeeff";
     struct wire_id id;
-    char buffer[33];
     cr_assert(admin_id_read(text, 32, &id));
     cr_assert_eq(id.bytes[1], 0x11);
     cr_assert_eq(id.bytes[15], 0xff);
-    cr_assert_str_eq(admin_id_text(id.bytes, sizeof(id.bytes), buffer), text);
+    cr_assert_str_eq(admin_id_text(id.bytes, sizeof(id.bytes)).text, text);
     cr_assert(!admin_id_read(text, 31, &id));
     cr_assert(!admin_id_read("00112233445566778899AABBCCDDEEFF", 32, &id));
     cr_assert(!admin_id_read("0011223344556677 899aabbccddeeff", 32, &id));

@@ -8,8 +8,7 @@ enum { NODES = 3, VNODES = 4 };
 
 /* Shard 1 has the vnodes 0 and 1, and shard 2 the others. Node n leads shard n, and node 3 none. */
 static uint32_t owners[VNODES] = {1, 1, 2, 2};
-static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
-static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+static struct cluster_map map;
 static struct admin_status status;
 static struct admin_ring_usage usage;
 
@@ -46,9 +45,8 @@ static Torc__Wire__GroupUsage *tell(uint32_t id, uint32_t group, uint32_t first,
 
 static void start(void)
 {
-    ring.n_owners = VNODES;
-    ring.owners = owners;
-    map.ring = &ring;
+    map.vnode_bits = 2;
+    map.owners = owners;
     status.map = &map;
     status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
@@ -79,11 +77,11 @@ Test(admin_usage, the_newest_leaders_make_the_table)
     tell(3, 2, 2, 2)->round = 4;
     make_table();
     cr_assert(usage.knows_bytes && usage.knows_load && usage.load_span_ms == 30000);
-    cr_assert_eq(admin_usage_of_shard(&usage, &ring, 1).bytes, 200);
-    cr_assert_eq(admin_usage_of_shard(&usage, &ring, 2).bytes, 400);
+    cr_assert_eq(admin_usage_of_shard(&usage, &map, 1).bytes, 200);
+    cr_assert_eq(admin_usage_of_shard(&usage, &map, 2).bytes, 400);
     nodes[2].message.round = 6;
     make_table();
-    cr_assert_eq(admin_usage_of_shard(&usage, &ring, 2).bytes, 600);
+    cr_assert_eq(admin_usage_of_shard(&usage, &map, 2).bytes, 600);
 }
 
 /* At the end of its move, two shards may tell a vnode, or none, or one that the map does not name yet. */

@@ -11,10 +11,8 @@
 
 static ino_t inode_of(const struct admin_dev *dev, const char *name)
 {
-    char path[PATH_MAX];
     struct stat status;
-    admin_dev_file_path(dev, name, path);
-    cr_assert_eq(stat(path, &status), 0, "%s", name);
+    cr_assert_eq(stat(admin_dev_file_path(dev, name).text, &status), 0, "%s", name);
     return status.st_ino;
 }
 

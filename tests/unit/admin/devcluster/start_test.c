@@ -70,11 +70,11 @@ TEST_BODY(dev_start, formats_once_and_notes_it, set_up, tear_down)
     cr_assert_str_eq(again.storage[1], "00000000000000000000000000000002");
     cr_assert_eq(strlen(again.cluster), ADMIN_ID_TEXT_SIZE - 1);
     cr_assert_eq(admin_dev_check_dirs(&again), 0);
-    admin_dev_path(&again, 1, "/superblock.0", path);
+    ADMIN_STORE(path, "%s", admin_dev_path(&again, 1, "/superblock.0").text);
     cr_assert_eq(unlink(path), 0);
     cr_assert(admin_dev_has_data(&again, 0) && !admin_dev_has_data(&again, 1));
     cr_assert_eq(admin_dev_check_dirs(&again), 0); /* Node 2 may have left the cluster. */
-    admin_dev_path(&again, 0, "/superblock.0", path);
+    ADMIN_STORE(path, "%s", admin_dev_path(&again, 0, "/superblock.0").text);
     cr_assert_eq(unlink(path), 0);
     cr_assert_eq(admin_dev_check_dirs(&again), 1);
 }
@@ -85,7 +85,7 @@ TEST_BODY(dev_start, format_takes_a_segment_size, set_up, tear_down)
     char text[64] = "";
     dev.segment_size = 33554432;
     cr_assert_eq(admin_dev_format(&dev, &binaries), 0);
-    admin_dev_path(&dev, 1, "/superblock.0", path);
+    ADMIN_STORE(path, "%s", admin_dev_path(&dev, 1, "/superblock.0").text);
     FILE *in = fopen(path, "re");
     cr_assert_not_null(in);
     cr_assert_not_null(fgets(text, sizeof(text), in));
@@ -97,7 +97,7 @@ TEST_BODY(dev_start, format_takes_a_segment_size, set_up, tear_down)
 TEST_BODY(dev_start, a_failed_format_is_noted, set_up, tear_down)
 {
     struct admin_dev again;
-    admin_dev_path(&dev, 1, "", path);
+    ADMIN_STORE(path, "%s", admin_dev_path(&dev, 1, "").text);
     cr_assert_eq(mkdir(path, 0755), 0); /* Makes the stand-in's mkdir fail. */
     cr_assert_eq(admin_dev_format(&dev, &binaries), 1);
     cr_assert_eq(admin_dev_load(dev.dir, &again), ADMIN_DEV_FOUND);

@@ -90,9 +90,9 @@ static pid_t pid_of(size_t index)
 /* Returns true if a file in the directory contains the text. */
 static bool file_says(const char *name, const char *text)
 {
-    char path[PATH_MAX], content[8192] = "";
-    admin_dev_file_path(&dev, name, path);
-    FILE *in = fopen(path, "r");
+    char content[8192] = "";
+    struct admin_text path = admin_dev_file_path(&dev, name);
+    FILE *in = fopen(path.text, "r");
     if (in == NULL)
         return false;
     content[fread(content, 1, sizeof(content) - 1, in)] = '\0';

@@ -31,18 +31,17 @@ Test(move_list, waiting_vnodes_are_counted)
     FILE *out = open_memstream(&text, &size);
     admin_move_list_print(&moves, 4500, out);
     fclose(out);
-    cr_assert_str_eq(
-        text,
-        "5 vnodes are to move\n"
-        "\n"
-        "vnode  from    to   keys sent  bytes sent       since\n"
-        "    1     1     3           9     2.0 KiB       3.5 s  is copied\n"
-        "    4     2     3           -           -           -  waits for its turn: its "
-        "disk is full\n"
-        "\n"
-        "2 from shard 1 to 3 wait for their turn\n"
-        "1 from shard 2 to 3 waits for its turn\n",
-        "%s", text);
+    cr_assert_str_eq(text,
+                     "5 vnodes are to move\n"
+                     "\n"
+                     "vnode  from  to  keys sent  bytes sent  since\n"
+                     "    1     1   3          9     2.0 KiB  3.5 s  is copied\n"
+                     "    4     2   3          -           -      -  waits for its turn: its "
+                     "disk is full\n"
+                     "\n"
+                     "2 from shard 1 to 3 wait for their turn\n"
+                     "1 from shard 2 to 3 waits for its turn\n",
+                     "%s", text);
     free(text);
     json_t *json = admin_move_list_json(&moves);
     cr_assert_eq(json_array_size(json_object_get(json, "moves")), 5);
@@ -78,7 +77,7 @@ Test(move_list, past_moves, .timeout = 60)
     mock_start(&mock, &options);
     mock.arrived = 1300;
     cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), NULL), 0);
-    cr_assert_not_null(strstr(text, "    1    1300        7 ms        7 ms\n"), "%s", text);
+    cr_assert_not_null(strstr(text, "    1    1300    7 ms   7 ms\n"), "%s", text);
     cr_assert_not_null(strstr(text, "\n2 old copies were deleted without a comparison\n"));
     cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), "--json", NULL), 0);
     cr_assert_not_null(strstr(text, "\"unavailable\":[{\"vnodes\":1300,\"median_ms\":7,"), "%s",

@@ -6,10 +6,9 @@
 enum { VNODES = 8 };
 
 static struct admin_status status;
-static Torc__Wire__Map map;
-static Torc__Wire__MoveSettings settings;
-static Torc__Wire__Ring ring;
-static Torc__Wire__Group groups[3], *group_pointers[3];
+static struct cluster_map map;
+
+static struct cluster_map_group groups[3];
 static uint32_t owners[VNODES], targets[VNODES];
 static Torc__Wire__StatusReply reply;
 static Torc__Wire__ReplicaStatus replicas[3], *replica_pointers[3];
@@ -20,17 +19,15 @@ static struct admin_reasons reasons;
 /* One node leads groups 0 to 2. Vnodes 0 to 3 should move from group 1 to group 2. */
 static void set_up(void)
 {
-    torc__wire__map__init(&map);
-    torc__wire__ring__init(&ring);
-    torc__wire__move_settings__init(&settings);
+    map = (struct cluster_map){0};
+
     torc__wire__status_reply__init(&reply);
     for (uint32_t i = 0; i < 3; i++) {
-        torc__wire__group__init(&groups[i]);
+        groups[i] = (struct cluster_map_group){0};
         torc__wire__replica_status__init(&replicas[i]);
         groups[i].id = replicas[i].group = i;
         replicas[i].role = 3;
         replicas[i].serving = 1;
-        group_pointers[i] = &groups[i];
         replica_pointers[i] = &replicas[i];
     }
     for (uint32_t i = 0; i < 2; i++) {
@@ -44,13 +41,13 @@ static void set_up(void)
         owners[v] = 1;
         targets[v] = v < 4 ? 2 : 1;
     }
-    map.n_groups = 3;
-    map.groups = group_pointers;
-    map.moves = &settings;
-    map.ring = &ring;
-    ring.n_owners = ring.n_targets = VNODES;
-    ring.owners = owners;
-    ring.targets = targets;
+    map.group_count = 3;
+    map.groups = groups;
+    static uint32_t decided_by[VNODES];
+    map.decided_by = decided_by;
+    map.vnode_bits = 3;
+    map.owners = owners;
+    map.targets = targets;
     reply.node = 1;
     reply.n_replicas = 3;
     reply.replicas = replica_pointers;
@@ -77,7 +74,7 @@ Test(moves, map_and_leaders_are_read_together, .init = set_up)
     rows[1].vnode = 1;
     rows[1].state = 1; /* The destination receives the vnode. */
     replicas[1].n_moves = replicas[2].n_moves = 1;
-    settings.bytes_max = 9;
+    map.moves.bytes_max = 9;
     admin_moves_read(&status, &moves);
     cr_assert_eq(moves.left, 4);
     cr_assert_eq(moves.copied, 1);
@@ -126,7 +123,7 @@ Test(moves, reasons_are_named, .init = set_up)
 {
     static char full[] = "the disk of a replica is full";
     expect_reason("name no reason");
-    settings.paused = 1;
+    map.moves.paused = 1;
     expect_reason("moves are paused; `torc-admin rebalance --resume`");
     /* The reason must not advise to resume: that would delete the old copy. */
     rows[0].obstacle = full;
@@ -135,7 +132,7 @@ Test(moves, reasons_are_named, .init = set_up)
     expect_reason("vnode 0 from shard 1 to 2: the disk");
     rows[0].differs = 0;
     replicas[1].n_moves = 0;
-    settings.paused = 0;
+    map.moves.paused = 0;
     replicas[2].serving = 0;
     expect_reason("shard 2 has no leader that serves");
     replicas[1].serving = 0;

@@ -7,13 +7,16 @@
 #include "tests/unit/admin/mock.h"
 
 static struct mock mock;
+static struct cluster_map *map; /* As it was at the last plan. */
 static struct admin_plan plan;
 static char text[ADMIN_PLACE_TEXT_SIZE];
 
 static void plan_make(void)
 {
     static const struct admin_plan_wish wish;
-    cr_assert_null(admin_plan_make(mock.map, &wish, (struct admin_plan_facts){0}, &plan, text));
+    admin_map_free(map);
+    map = admin_map_read(mock.map);
+    cr_assert_null(admin_plan_make(map, &wish, (struct admin_plan_facts){0}, &plan, text));
 }
 
 static void start(void)
@@ -36,8 +39,8 @@ Test(order, insisting_replaces_later_orders, .timeout = 60)
     for (uint32_t v = 0; v < MOCK_VNODES; v++)
         mock.map->ring->targets[v] = 2;
     mock.map->version++;
-    cr_assert_eq(admin_order_send(mock.map, &plan, CLUSTER_CAUSE_GROW, text), TORC_STALE);
-    cr_assert_eq(admin_order_insist(mock.map, &plan, CLUSTER_CAUSE_GROW, text), TORC_OK);
+    cr_assert_eq(admin_order_send(map, &plan, CLUSTER_CAUSE_GROW, text), TORC_STALE);
+    cr_assert_eq(admin_order_insist(map, &plan, CLUSTER_CAUSE_GROW, text), TORC_OK);
     cr_assert_eq(mock.cause, CLUSTER_CAUSE_GROW);
     expect_planned_targets_and_stop();
 }
@@ -46,17 +49,15 @@ Test(order, insisting_replaces_later_orders, .timeout = 60)
  * another command has ordered since this one looked. */
 Test(order, taking_over_keeps_the_targets, .timeout = 60)
 {
-    uint32_t seen[MOCK_VNODES], stays = 0;
+    uint32_t stays = 0;
     start();
-    cr_assert_eq(admin_order_send(mock.map, &plan, CLUSTER_CAUSE_AUTOMATIC, text), TORC_OK);
-    Torc__Wire__Map map = *mock.map;
-    Torc__Wire__Ring ring = *map.ring;
-    ring.targets = memcpy(seen, ring.targets, sizeof(seen));
-    map.ring = &ring;
-    while (seen[stays] != ring.owners[stays])
+    cr_assert_eq(admin_order_send(map, &plan, CLUSTER_CAUSE_AUTOMATIC, text), TORC_OK);
+    admin_map_free(map);
+    map = admin_map_read(mock.map);
+    while (map->targets[stays] != map->owners[stays])
         stays++;
     plan.targets[stays] = mock.map->ring->targets[stays] = 3;
-    cr_assert_eq(admin_order_take_over(&map, &(struct admin_ring_usage){0}), 0);
+    cr_assert_eq(admin_order_take_over(map, &(struct admin_ring_usage){0}), 0);
     cr_assert(mock.orders == 2 && mock.cause == CLUSTER_CAUSE_OPERATOR);
     expect_planned_targets_and_stop();
 }

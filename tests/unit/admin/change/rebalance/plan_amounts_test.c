@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "admin/cli/text.h"
+
 #define GIB (UINT64_C(1) << 30)
 
 enum { VNODES = 64 };
@@ -22,11 +24,9 @@ Test(plan_amounts, load_gets_less_room_than_size)
 
 /* Shard 1 on node 10 has all vnodes, each with a GiB and some load. Shard 2 is on node 20. */
 static struct two_nodes {
-    Torc__Wire__Map map;
-    Torc__Wire__Ring ring;
-    Torc__Wire__Node nodes[2], *node_list[2];
-    Torc__Wire__Replica replicas[3], *replica_list[3];
-    Torc__Wire__Group groups[3], *group_list[3];
+    struct cluster_map map;
+    struct cluster_map_node nodes[2];
+    struct cluster_map_group groups[3];
     uint32_t owners[VNODES];
     struct cluster_vnode_usage used[VNODES];
 } c;
@@ -34,26 +34,25 @@ static struct two_nodes {
 static void cluster_make(void)
 {
     for (uint32_t i = 0; i < 3; i++) {
-        c.replicas[i].node = i == 2 ? 20 : 10;
-        c.replica_list[i] = &c.replicas[i];
-        c.groups[i] = (Torc__Wire__Group){.id = i, .n_replicas = 1, .replicas = &c.replica_list[i]};
-        c.group_list[i] = &c.groups[i];
+
+        c.groups[i] = (struct cluster_map_group){
+            .id = i, .replica_count = 1, .replicas = {{.node = i == 2 ? 20 : 10}}};
     }
     for (uint32_t i = 0; i < 2; i++) {
         c.nodes[i].id = 10 * (i + 1);
-        c.node_list[i] = &c.nodes[i];
     }
     for (uint32_t v = 0; v < VNODES; v++) {
         c.owners[v] = 1;
         c.used[v].usage = (struct ring_usage){.bytes = GIB, .traffic.reads = 60000};
     }
-    c.ring = (Torc__Wire__Ring){.vnode_bits = 6,
-                                .n_owners = VNODES,
-                                .owners = c.owners,
-                                .n_targets = VNODES,
-                                .targets = c.owners};
-    c.map = (Torc__Wire__Map){
-        .n_nodes = 2, .nodes = c.node_list, .n_groups = 3, .groups = c.group_list, .ring = &c.ring};
+
+    c.map = (struct cluster_map){.node_count = 2,
+                                 .nodes = c.nodes,
+                                 .group_count = 3,
+                                 .groups = c.groups,
+                                 .vnode_bits = 6,
+                                 .owners = c.owners,
+                                 .targets = c.owners};
 }
 
 /* A shard gets only what the disk of its node has room for, and one that cannot be emptied is no plan. */
@@ -96,7 +95,7 @@ Test(plan_amounts, the_nodes_of_one_disk_divide_its_room)
         replies[i] = (Torc__Wire__StatusReply){
             .node = c.nodes[i].id, .disk_size_bytes = 100 * GIB, .disk_free_bytes = 21 * GIB};
         status.nodes[i].reply = &replies[i];
-        c.nodes[i].host = host;
+        ADMIN_STORE(c.nodes[i].host, "%s", host);
     }
     for (uint32_t disks = 1; disks <= 2; disks++) {
         replies[1].disk_id = disks - 1;

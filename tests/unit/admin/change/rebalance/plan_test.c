@@ -8,9 +8,8 @@
 
 enum { VNODES = 64, SHARDS_MAX = 5 };
 
-static Torc__Wire__Map map;
-static Torc__Wire__Ring ring;
-static Torc__Wire__Group groups[SHARDS_MAX + 1], *group_pointers[SHARDS_MAX + 1];
+static struct cluster_map map;
+static struct cluster_map_group groups[SHARDS_MAX + 1];
 static uint32_t owners[VNODES], targets[VNODES];
 static char text[ADMIN_PLAN_TEXT_SIZE];
 static struct admin_plan plan;
@@ -22,23 +21,20 @@ static struct admin_plan_facts facts;
  * them. */
 static void map_make(uint32_t shards, uint32_t owning)
 {
-    torc__wire__map__init(&map);
-    torc__wire__ring__init(&ring);
+    map = (struct cluster_map){0};
     for (uint32_t i = 0; i <= shards; i++) {
-        torc__wire__group__init(&groups[i]);
+        groups[i] = (struct cluster_map_group){0};
         groups[i].id = i;
-        group_pointers[i] = &groups[i];
     }
     for (uint32_t v = 0; v < VNODES; v++)
         owners[v] = targets[v] = 1 + v % owning;
     map.version = 7;
-    map.n_groups = shards + 1;
-    map.groups = group_pointers;
-    map.ring = &ring;
-    ring.vnode_bits = 6;
-    ring.n_owners = ring.n_targets = VNODES;
-    ring.owners = owners;
-    ring.targets = targets;
+    map.group_count = shards + 1;
+    map.groups = groups;
+    map.vnode_bits = 6;
+
+    map.owners = owners;
+    map.targets = targets;
 }
 
 static void make(const struct admin_plan_wish *wished)
@@ -58,17 +54,6 @@ Test(plan, a_new_shard_gets_its_share)
     cr_assert_eq(plan.shards[3].gets, 16);
     cr_assert_eq(plan.shards[0].owns, 22);
     cr_assert_eq(plan.shards[0].gives, 6);
-    admin_plan_free(&plan);
-}
-
-/* Maps of the first release have no targets, so no vnode moves. */
-Test(plan, a_map_without_targets_is_at_rest)
-{
-    map_make(2, 2);
-    ring.n_targets = 0;
-    make(&no_wish);
-    cr_assert_eq(plan.moves, 0);
-    cr_assert_eq(plan.changes, 0);
     admin_plan_free(&plan);
 }
 
@@ -155,15 +140,12 @@ static void sizes_set(uint64_t keys, uint64_t bytes)
 
 static void choose(enum cluster_measure by, uint32_t shard, uint32_t weight)
 {
-    static Torc__Wire__Balancing balancing;
-    static Torc__Wire__BalanceChoice choice;
-    static uint32_t numbers[2];
-    numbers[0] = shard;
-    numbers[1] = weight;
-    choice = (Torc__Wire__BalanceChoice){
-        .by = by, .n_groups = 1, .groups = &numbers[0], .n_weights = 1, .weights = &numbers[1]};
-    balancing.choice = &choice;
-    map.balancing = &balancing;
+    map.balancing.is_chosen = true;
+    map.balancing.by = by;
+    for (uint32_t g = 0; g < map.group_count; g++) {
+        groups[g].has_weight = g == shard;
+        groups[g].weight = weight;
+    }
 }
 
 /* A plain plan has the measure and the weights that the map keeps. A wish changes only what it names. */
@@ -272,26 +254,25 @@ Test(plan, text_shows_the_moves_of_each_shard)
     FILE *out = open_memstream(&printed, &size);
     admin_plan_print(&plan, &forecast, out);
     fclose(out);
-    cr_assert_str_eq(
-        printed,
-        "shard  vnodes    then                data now\n"
-        "    1      32      22  gives 10      about 6,400 keys, 1.0 MiB, then 704.0 KiB\n"
-        "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB, then 672.0 KiB\n"
-        "    3       0      21  gets  21      about 0 keys, 0 B, then 672.0 KiB\n"
-        "\n"
-        "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
-        "With --throttle auto: 0.2 s; gentle: 0.4 s; off: 0.2 s.\n",
-        "%s", printed);
+    cr_assert_str_eq(printed,
+                     "shard  vnodes  then            data now\n"
+                     "    1      32    22  gives 10  about 6,400 keys, 1.0 MiB, then 704.0 KiB\n"
+                     "    2      32    21  gives 11  about 6,400 keys, 1.0 MiB, then 672.0 KiB\n"
+                     "    3       0    21  gets  21  about 0 keys, 0 B, then 672.0 KiB\n"
+                     "\n"
+                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
+                     "With --throttle auto: 0.2 s; gentle: 0.4 s; off: 0.2 s.\n",
+                     "%s", printed);
     free(printed);
     out = open_memstream(&printed, &size);
     admin_plan_print_outcome(&forecast,
                              &(struct admin_plan_forecast){.time_known = true, .ms = 900}, out);
     fclose(out);
     cr_assert_str_eq(printed,
-                     "about      expected      measured\n"
-                     "keys          4,200             ?\n"
-                     "data      672.0 KiB             ?\n"
-                     "time          0.8 s         0.9 s\n",
+                     "about   expected  measured\n"
+                     "keys       4,200         ?\n"
+                     "data   672.0 KiB         ?\n"
+                     "time       0.8 s     0.9 s\n",
                      "%s", printed);
     free(printed);
     json_t *json = admin_plan_json(&plan, &forecast);

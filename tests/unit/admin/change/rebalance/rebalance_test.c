@@ -264,7 +264,7 @@ Test(rebalance, a_plan_by_size_is_shown_and_chosen, .timeout = 60)
     cr_assert_eq(RUN("--by=size", "--dry-run"), 0, "%s", text);
     cr_assert_eq(mock.orders, 0);
     cr_assert_eq(RUN("--by=size", "--yes"), 0, "%s", text);
-    EXPECT_TEXT("    1       1      32      32    96.0 MiB    64.0 MiB    1.50    1.00\n");
+    EXPECT_TEXT("    1       1      32    32  96.0 MiB  64.0 MiB    1.50  1.00\n");
     EXPECT_TEXT("32 of 64 vnodes move: about 0 keys, 64.0 MiB");
     EXPECT_TEXT("the cluster keeps the measure (size)");
     cr_assert_eq(mock.chosen_by, CLUSTER_BY_SIZE);

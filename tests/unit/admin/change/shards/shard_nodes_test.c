@@ -4,14 +4,16 @@
 #include <string.h>
 
 static struct admin_shard_nodes nodes;
+static struct cluster_map_node places[CLUSTER_MAP_NODES_MAX];
 static uint32_t ids[ADMIN_SHARD_REPLICAS_MAX];
 
 static void fill(const struct admin_shard_node *items, size_t count)
 {
     memcpy(nodes.items, items, count * sizeof(*items));
     nodes.count = count;
-    nodes.map = (struct cluster_map){.nodes = nodes.places, .node_count = (uint32_t)count};
-    cluster_spread_init(&nodes.rule, &nodes.map);
+    static struct cluster_map map;
+    map = (struct cluster_map){.nodes = places, .node_count = (uint32_t)count};
+    cluster_spread_init(&nodes.rule, &map);
 }
 
 /* The nodes with the fewest replicas are chosen, and the lower id on a tie. Each choice counts for
@@ -59,7 +61,7 @@ Test(shard_nodes, a_disk_without_room_is_chosen_last)
 Test(shard_nodes, a_host_gets_one_replica)
 {
     const struct admin_shard_node items[] = {{1, 0, NULL}, {2, 0, NULL}, {3, 9, NULL}};
-    nodes.places[0].host[0] = nodes.places[1].host[0] = 'a';
+    places[0].host[0] = places[1].host[0] = 'a';
     fill(items, 3);
     cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
     cr_assert(ids[0] == 1 && ids[1] == 3);
@@ -70,19 +72,15 @@ Test(shard_nodes, a_host_gets_one_replica)
 /* Replicas of all groups count. A node's own status decides whether it can take another one. */
 Test(shard_nodes, they_are_read_from_the_status)
 {
-    static char address[] = "tcp://127.0.0.1:7380", trouble[] = "damaged";
+    static char trouble[] = "damaged";
     static struct admin_status status;
-    Torc__Wire__Node items[4], *list[4];
+    struct cluster_map_node items[4];
     Torc__Wire__StatusReply replies[3];
-    Torc__Wire__Replica replica = TORC__WIRE__REPLICA__INIT, *replicas[] = {&replica};
-    Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group, &group};
-    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    for (uint32_t i = 0; i < 4; i++) {
-        torc__wire__node__init(&items[i]);
-        items[i].id = i + 1;
-        items[i].address = address;
-        list[i] = &items[i];
-    }
+    const struct cluster_map_group group = {.replica_count = 1, .replicas = {{.node = 1}}};
+    struct cluster_map_group groups[] = {group, group};
+    struct cluster_map map = {0};
+    for (uint32_t i = 0; i < 4; i++)
+        items[i] = (struct cluster_map_node){.id = i + 1};
     for (uint32_t i = 0; i < 3; i++) {
         torc__wire__status_reply__init(&replies[i]);
         replies[i].node = i + 1;
@@ -92,13 +90,11 @@ Test(shard_nodes, they_are_read_from_the_status)
     status.count = 4;
     replies[1].trouble = trouble;
     replies[2].disk_full = 1;
-    replica.node = 1;
-    group.replicas = replicas;
-    group.n_replicas = 1;
-    map.nodes = list;
-    map.n_nodes = 4;
+
+    map.nodes = items;
+    map.node_count = 4;
     map.groups = groups;
-    map.n_groups = 2;
+    map.group_count = 2;
     status.map = &map;
     admin_shard_nodes_read(&status, &nodes);
     cr_assert_eq(nodes.count, 4);

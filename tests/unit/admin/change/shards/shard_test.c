@@ -28,13 +28,13 @@ static Torc__Wire__StatusReply replies[NODES];
 static Torc__Wire__ReplicaStatus reported[NODES][GROUPS + 1], *reported_list[NODES][GROUPS + 1];
 static Torc__Wire__Generation generation;
 static struct admin_status status;
-static char text[ADMIN_SHARD_TEXT_SIZE];
 
 /* Adds shard `id` to the map, with replicas that run. The first one leads. */
 static void shard_fill(uint32_t id)
 {
     torc__wire__group__init(&groups[id]);
     groups[id].id = id;
+    groups[id].consensus = CLUSTER_CONSENSUS_PAXOS;
     groups[id].replicas = replica_list[id];
     groups[id].n_replicas = NODES;
     group_list[id] = &groups[id];
@@ -71,6 +71,7 @@ static void set_up(void)
         torc__wire__status_reply__init(&replies[i]);
         node_list[i] = &nodes[i];
         nodes[i].id = replies[i].node = i + 1;
+        (void)snprintf(addresses[i], sizeof(addresses[i]), "tcp://127.0.0.1:%u", i + 1);
         nodes[i].address = addresses[i];
         nodes[i].storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage_ids[i].bytes};
         replies[i].map_version = 5;
@@ -97,6 +98,7 @@ static void set_up(void)
                               .n_orders = VNODES};
     map.cluster = (ProtobufCBinaryData){WIRE_ID_SIZE, cluster_id.bytes};
     map.version = 5;
+    map.read_mode = CONSENSUS_READ_QUORUM;
     map.feature_level = TORC_LEVEL_MAX;
     map.nodes = node_list;
     map.n_nodes = NODES;
@@ -106,17 +108,24 @@ static void set_up(void)
     map.limits = &limits;
     map.next_group = GROUPS;
     map.next_replica = (GROUPS + 1) * NODES + 1;
-    status.map = &map;
     status.count = NODES;
 }
 
 /* ---- Reading the status ---- */
 
+/* Returns the status, with the map as it is now. */
+static const struct admin_status *looked(void)
+{
+    admin_map_free(status.map);
+    status.map = admin_map_read(&map);
+    return &status;
+}
+
 /* Counts the vnodes that a shard owns, and those that it should own. */
 Test(shard, vnodes_are_counted, .init = set_up)
 {
     owners[0] = targets[0] = targets[1] = 2;
-    struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(&map, 2);
+    struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(looked()->map, 2);
     cr_assert_eq(vnodes.owned, 1);
     cr_assert_eq(vnodes.wanted, 2);
 }
@@ -125,25 +134,22 @@ Test(shard, vnodes_are_counted, .init = set_up)
 Test(shard, readiness_needs_all_replicas, .init = set_up)
 {
     static char built[] = "it is being built";
-    cr_assert_null(admin_shard_lack(&status, 2, text, sizeof(text)));
+    cr_assert_str_empty(admin_shard_lack(looked(), 2).text);
     reported[2][2].trouble = built;
-    cr_assert_str_eq(admin_shard_lack(&status, 2, text, sizeof(text)),
-                     "2 of 3 replicas run, one leads");
+    cr_assert_str_eq(admin_shard_lack(looked(), 2).text, "2 of 3 replicas run, one leads");
     reported[0][2].role = 0;
-    cr_assert_str_eq(admin_shard_lack(&status, 2, text, sizeof(text)),
-                     "1 of 3 replicas run, none leads yet");
-    cr_assert_not_null(admin_shard_lack(&status, 3, text, sizeof(text)));
+    cr_assert_str_eq(admin_shard_lack(looked(), 2).text, "1 of 3 replicas run, none leads yet");
+    cr_assert_str_not_empty(admin_shard_lack(looked(), 3).text);
 }
 
 /* A shard that owns a vnode, or may still get one, is not removed. */
 Test(shard, a_needed_shard_is_kept, .init = set_up)
 {
-    cr_assert_null(admin_shard_needed(&status, 2, text, sizeof(text)));
+    cr_assert_str_empty(admin_shard_needed(looked(), 2).text);
     owners[3] = 2;
-    cr_assert_not_null(strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "move list"));
+    cr_assert_not_null(strstr(admin_shard_needed(looked(), 2).text, "move list"));
     targets[3] = 2;
-    cr_assert_not_null(
-        strstr(admin_shard_needed(&status, 2, text, sizeof(text)), "rebalance --weight 2=0"));
+    cr_assert_not_null(strstr(admin_shard_needed(looked(), 2).text, "rebalance --weight 2=0"));
 }
 
 /* ---- The commands ---- */

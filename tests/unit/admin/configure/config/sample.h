@@ -10,9 +10,9 @@ enum { SAMPLE_NODES = 5 };
 
 struct sample {
     struct admin_status status;
-    Torc__Wire__Map map;
-    Torc__Wire__Config config; /* Version 1, without settings. */
-    Torc__Wire__Node nodes[SAMPLE_NODES], *list[SAMPLE_NODES];
+    struct cluster_map map;
+
+    struct cluster_map_node nodes[SAMPLE_NODES];
     Torc__Wire__StatusReply replies[SAMPLE_NODES];
     uint8_t reports[SAMPLE_NODES][256];
 };
@@ -42,15 +42,13 @@ static inline Torc__Wire__SettingReport sample_row(const char *value, const char
 
 static inline void sample_init(struct sample *sample)
 {
-    torc__wire__map__init(&sample->map);
-    torc__wire__config__init(&sample->config);
-    sample->config.version = 1;
-    sample->map.config = &sample->config;
-    sample->map.nodes = sample->list;
-    sample->map.n_nodes = sample->status.count = SAMPLE_NODES;
+    sample->map = (struct cluster_map){0};
+    sample->map.config.version = 1; /* Without settings. */
+    sample->map.nodes = sample->nodes;
+    sample->status.count = sample->map.node_count = SAMPLE_NODES;
     sample->status.map = &sample->map;
     for (uint32_t i = 0; i < SAMPLE_NODES; i++) {
-        torc__wire__node__init(sample->list[i] = &sample->nodes[i]);
+        sample->nodes[i] = (struct cluster_map_node){0};
         torc__wire__status_reply__init(sample->status.nodes[i].reply = &sample->replies[i]);
         sample->nodes[i].id = sample->replies[i].node = i + 1;
         sample->replies[i].initialised = true;

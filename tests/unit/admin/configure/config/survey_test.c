@@ -28,7 +28,7 @@ Test(survey, a_process_with_older_settings_gets_no_note)
     Torc__Wire__SettingReport row = sample_row("info", "default");
     row.pending = pending;
     sample_init(&sample);
-    sample.config.version = 2;
+    sample.map.config.version = 2;
     sample_report(&sample, 1, 1, &row);
     sample_report(&sample, 2, 2, &row);
     admin_config_notes_find(&sample.status, &notes);

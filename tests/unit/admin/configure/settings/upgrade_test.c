@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/version.h"
 #include "lib/wire/routers.h"
 
@@ -12,8 +13,8 @@ enum { NODES = 3, LOW = TORC_LEVEL_SERVED, HIGH = TORC_LEVEL_SERVED + 1 };
 static struct admin_status status;
 static struct admin_upgrade_options options;
 static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__Map map;
-static Torc__Wire__Node nodes[NODES], *named[NODES];
+static struct cluster_map map;
+static struct cluster_map_node nodes[NODES];
 static char addresses[NODES][32], text[4096];
 
 /* Three nodes that support HIGH, in a cluster of the level LOW. */
@@ -22,18 +23,17 @@ static void set_up(void)
     static char no_text[] = "", version[] = "0.1.0";
     memset(&status, 0, sizeof(status));
     memset(&options, 0, sizeof(options));
-    torc__wire__map__init(&map);
+    map = (struct cluster_map){0};
     map.feature_level = LOW;
-    map.n_nodes = NODES;
-    map.nodes = named;
+    map.node_count = NODES;
+    map.nodes = nodes;
     status.map = &map;
     status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
         snprintf(addresses[i], sizeof(addresses[i]), "tcp://127.0.0.1:%u", 7001 + i);
-        torc__wire__node__init(&nodes[i]);
+        nodes[i] = (struct cluster_map_node){0};
         nodes[i].id = i + 1;
-        nodes[i].address = addresses[i];
-        named[i] = &nodes[i];
+        ADMIN_STORE(nodes[i].address, "%s", addresses[i]);
         torc__wire__status_reply__init(&replies[i]);
         replies[i].node = i + 1;
         replies[i].trouble = no_text;

@@ -61,11 +61,9 @@ Test(admin_settings, unknown_settings_are_no_reason_to_unset_any)
 
 Test(admin_settings, no_command_has_more_arguments_than_config_set_takes)
 {
-    char name[ADMIN_NUMBER_SIZE];
     admin_saved_settings_of_map(&map, &source);
     for (uint64_t i = 1; i <= 33; i++)
-        cr_assert(
-            admin_saved_list_add(&source.lists[CLUSTER_FOR_NODES], admin_count(i, name), "x"));
+        cr_assert(admin_saved_list_add(&source.lists[CLUSTER_FOR_NODES], admin_count(i).text, "x"));
     cr_assert_not_null(strstr(printed(), " 32=x\n  torc-admin config set --for nodes 33=x\n"));
 }
 

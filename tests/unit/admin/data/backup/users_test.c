@@ -14,8 +14,7 @@ Test(admin_backup_users, the_description_needs_the_users_of_both_sides)
     struct access_user user = {base_bytes_text("default"), base_bytes_text("off")};
     const struct access_record record = {.version = 1, .user_count = 1, .users = &user};
     struct admin_archive archive;
-    Torc__Wire__Map map =
-        TORC__WIRE__MAP__INIT; /* It names no access record, so no node is asked. */
+    struct cluster_map map = {0}; /* It names no access record, so no node is asked. */
     map.feature_level = CLUSTER_LEVEL_ACCESS;
     cr_assert(admin_archive_create(&archive, scratch_make(dir)) &&
               admin_archive_set_users(&archive, &record) && admin_archive_finish(&archive));

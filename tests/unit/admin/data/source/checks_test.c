@@ -46,10 +46,10 @@ static void expect(int code, const char *expected)
     codes[0] = '\0';
     const json_t *findings = json_object_get(json, "findings");
     for (size_t i = 0; i < json_array_size(findings); i++)
-        admin_text_add(codes, sizeof(codes), "%s%s ",
-                       json_string_value(json_object_get(json_array_get(findings, i), "code")),
-                       json_is_true(json_object_get(json_array_get(findings, i), "stops")) ? "!"
-                                                                                           : "");
+        admin_append(codes, sizeof(codes), "%s%s ",
+                     json_string_value(json_object_get(json_array_get(findings, i), "code")),
+                     json_is_true(json_object_get(json_array_get(findings, i), "stops")) ? "!"
+                                                                                         : "");
     cr_assert_str_eq(codes, expected);
     json_decref(json);
 }

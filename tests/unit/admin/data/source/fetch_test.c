@@ -34,8 +34,8 @@ static void cluster_start(struct mock *ret_mocks[2])
                        : "+FULLRESYNC " ID_A " 0\r\n$2\r\nbb");
     }
     for (size_t i = 0; i < 3; i++)
-        admin_text_add(slots, sizeof(slots), "*3\r\n:%zu\r\n:%zu\r\n*2\r\n%s\r\n:%u\r\n", i, i,
-                       i == 1 ? "$9\r\n127.0.0.1" : "$-1", mock_source(ret_mocks[i % 2])->port);
+        admin_append(slots, sizeof(slots), "*3\r\n:%zu\r\n:%zu\r\n*2\r\n%s\r\n:%u\r\n", i, i,
+                     i == 1 ? "$9\r\n127.0.0.1" : "$-1", mock_source(ret_mocks[i % 2])->port);
     mock_on(ret_mocks[0], "CLUSTER SLOTS", MOCK_WHOLE, slots);
 }
 

@@ -44,10 +44,10 @@ static void answer(struct mock *mock, int fd, const struct admin_source_command 
 {
     char line[TEXT_SIZE] = "";
     for (size_t i = 0; i < command->count; i++)
-        admin_text_add(line, sizeof(line), "%.*s%c", (int)command->words[i].size,
-                       command->words[i].data, i + 1 < command->count ? ' ' : '\n');
+        admin_append(line, sizeof(line), "%.*s%c", (int)command->words[i].size,
+                     command->words[i].data, i + 1 < command->count ? ' ' : '\n');
     pthread_mutex_lock(&mock->mutex);
-    admin_text_add(mock->log, sizeof(mock->log), "%s", line);
+    admin_append(mock->log, sizeof(mock->log), "%s", line);
     if (strncmp(line, "PSYNC", 5) == 0)
         mock->replica_fd = fd;
     const struct rule *rule = &mock->rules[mock->rule_count - 1];

@@ -12,8 +12,8 @@ static char heard[128];
 static void take(void *context, struct admin_set_key key, struct base_bytes event)
 {
     (void)context;
-    admin_text_add(heard, sizeof(heard), "%u %.*s %.*s,", key.database, (int)key.name.size,
-                   key.name.data, (int)event.size, event.data);
+    admin_append(heard, sizeof(heard), "%u %.*s %.*s,", key.database, (int)key.name.size,
+                 key.name.data, (int)event.size, event.data);
 }
 
 Test(notifications, both_forms_come_before_the_pong_and_a_break_shows)

@@ -16,7 +16,7 @@ static bool take(void *context, struct base_bytes piece, uint64_t size)
 {
     (void)context;
     (void)size;
-    admin_text_add(file, sizeof(file), "%.*s", (int)piece.size, piece.data);
+    admin_append(file, sizeof(file), "%.*s", (int)piece.size, piece.data);
     return true;
 }
 

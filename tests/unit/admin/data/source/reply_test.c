@@ -44,7 +44,6 @@ Test(reply, bad_bytes_are_malformed)
 /* Names match as wholes, and messages get no control characters. */
 Test(reply, info_has_lines_and_parts)
 {
-    char shown[ADMIN_SOURCE_SHOWN_SIZE];
     struct base_bytes info =
         base_bytes_text("# A\r\nid2:5\r\nid:6\r\n\r\nlow:-1\r\ndb0:subkeys=1,keys=3");
     cr_assert_eq(admin_source_info_number(info, "id", 0), 6);
@@ -52,5 +51,5 @@ Test(reply, info_has_lines_and_parts)
     cr_assert_eq(admin_source_info_number(info, "i", 9), 9);
     cr_assert(
         base_slice_is(admin_source_info_part(admin_source_info_text(info, "db0"), "keys"), "3"));
-    cr_assert_str_eq(admin_source_show(base_bytes_text("a\033[2J\n"), shown), "a?[2J?");
+    cr_assert_str_eq(admin_source_show(base_bytes_text("a\033[2J\n")).text, "a?[2J?");
 }

@@ -22,7 +22,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         name = name,
         deps = [
             "//admin/inspect/status",
-            "//tests/lib:simple_map",
+            "//tests/unit/admin:sent",
         ],
     )
     for name in [
@@ -70,7 +70,7 @@ torc_unit_test(
     name = "order_test",
     deps = [
         "//admin/inspect/status",
-        "//tests/lib:simple_map",
+        "//tests/unit/admin:sent",
         "//tests/unit/admin:three_nodes",
     ],
 )

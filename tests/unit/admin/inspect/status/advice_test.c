@@ -9,15 +9,15 @@
 #include "lib/base/troubles.h"
 #include "tests/unit/admin/site.h"
 
-static char text[ADMIN_ADVICE_SIZE];
+static struct admin_text text;
 
 static const char *renewal(void)
 {
     struct admin_machines machines;
     admin_machines_find(&site.status, &machines);
-    const char *advice = admin_advice_renew(&machines, text);
+    text = admin_advice_renew(&machines);
     admin_machines_free(&machines);
-    return advice;
+    return text.text;
 }
 
 Test(advice, a_machine_without_nodes_never_gets_the_cluster_key)
@@ -36,12 +36,12 @@ Test(advice, a_name_that_a_shell_would_interpret_is_not_printed)
 {
     site_make(3, 1, 3);
     admin_key_options.profile = "prod";
-    cr_assert_str_eq(admin_advice_start("tcp://[fd00::1]:7401", text),
+    cr_assert_str_eq(admin_advice_start("tcp://[fd00::1]:7401").text,
                      "run `ssh fd00::1 sudo torc-setup start`");
-    cr_assert_str_eq(admin_advice_start("a;b:7379", text), "start it again");
-    cr_assert_str_eq(admin_advice_start("-v:7379", text), "start it again");
+    cr_assert_str_eq(admin_advice_start("a;b:7379").text, "start it again");
+    cr_assert_str_eq(admin_advice_start("-v:7379").text, "start it again");
     const struct admin_router router = {.instance = 7, .address = "[fd00::1]:7379"};
-    cr_assert_str_eq(admin_advice_forget(&router, text), "run `torc-admin router forget 00000007`");
+    cr_assert_str_eq(admin_advice_forget(&router).text, "run `torc-admin router forget 00000007`");
     site_add_router("-v:7379", "app", 0);
     cr_assert_null(strstr(renewal(), "ssh"));
 }
@@ -55,13 +55,13 @@ Test(advice, a_cluster_in_pods_gets_the_commands_of_kubectl)
     site_add_router("10.1.0.7:7379", "app", 0);
     admin_key_options.profile = "/profile";
     admin_advice_set_target(&target);
-    cr_assert_str_eq(admin_advice_start("tcp://torc-node-2.torc-nodes.shop.svc:7401", text),
+    cr_assert_str_eq(admin_advice_start("tcp://torc-node-2.torc-nodes.shop.svc:7401").text,
                      "run `kubectl describe pod torc-node-2 --namespace shop`");
-    cr_assert_str_eq(admin_advice_start("10.1.0.7:7379", text),
+    cr_assert_str_eq(admin_advice_start("10.1.0.7:7379").text,
                      "find its pod with `kubectl get pods --output wide --namespace shop`");
-    cr_assert_null(strstr(admin_advice_start("tcp://a;b.torc-nodes.shop.svc:7401", text), "a;b"));
+    cr_assert_null(strstr(admin_advice_start("tcp://a;b.torc-nodes.shop.svc:7401").text, "a;b"));
     admin_machines_find(&site.status, &machines);
-    cr_assert_not_null(strstr(admin_advice_start_router(&machines, text), "kubectl get pods"));
+    cr_assert_not_null(strstr(admin_advice_start_router(&machines).text, "kubectl get pods"));
     admin_machines_free(&machines);
     cr_assert_not_null(strstr(renewal(), "the routers' Secret"));
 }

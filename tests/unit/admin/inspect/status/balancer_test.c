@@ -5,9 +5,7 @@
 
 #include "tests/unit/admin/three_nodes.h"
 
-static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-static Torc__Wire__Balancing balancing = TORC__WIRE__BALANCING__INIT;
-static Torc__Wire__AutoBalance automatic = TORC__WIRE__AUTO_BALANCE__INIT;
+static struct cluster_map map;
 static char said[2048];
 
 /* Returns the line for people, followed by the JSON. */
@@ -27,9 +25,7 @@ static const char *shown(void)
 static void set_mode(enum cluster_auto_mode mode)
 {
     status.map = &map;
-    map.balancing = &balancing;
-    balancing.automatic = &automatic;
-    automatic.mode = mode;
+    map.balancing.automatic.mode = mode;
 }
 
 /* A cluster that has never heard of automatic balancing gets no line, and the defaults. */
@@ -53,8 +49,8 @@ Test(status_balancer, only_the_leader_of_shard_0_tells_the_state, .init = set_up
     told.most_per_mille = 1500;
     replies[0].balancer = &told;
     set_mode(CLUSTER_AUTO_ON);
-    automatic.window_from_minute = 22 * 60;
-    automatic.window_to_minute = 5;
+    map.balancing.automatic.window_from_minute = 22 * 60;
+    map.balancing.automatic.window_to_minute = 5;
     SAYS("automatic balancing is on: it waits until shard 0 has a leader that answers\n");
     lead(0, 0, 1);
     SAYS("automatic balancing is on: it waits for the moon\n");

@@ -6,7 +6,7 @@
 
 #include "admin/inspect/status/health.h"
 #include "lib/base/version.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 
 enum { NODES = 4, REPLACE_AFTER_MS = 60000 };
 
@@ -47,7 +47,7 @@ static void start(void)
 
 static void finish(void)
 {
-    torc__wire__map__free_unpacked(status.map, NULL);
+    admin_map_free(status.map);
     cluster_map_fini(&map);
 }
 
@@ -68,8 +68,8 @@ static Torc__Wire__SilentPeer *silence(uint32_t node, uint64_t ms)
 /* Also judges the health. */
 static size_t find(void)
 {
-    torc__wire__map__free_unpacked(status.map, NULL);
-    status.map = simple_map_message(&map);
+    admin_map_free(status.map);
+    status.map = sent_map(&map);
     admin_health_judge(&status, &health);
     return admin_blocked_find(&status, blocked);
 }

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/order_codec.h"
@@ -13,29 +14,34 @@ static struct admin_status status;
 static struct admin_health health;
 static Torc__Wire__StatusReply replies[NODES];
 static Torc__Wire__ReplicaStatus reported[NODES], *pointers[NODES];
-static Torc__Wire__Map map;
-static Torc__Wire__Group group, *groups[1] = {&group};
-static Torc__Wire__Replica replicas[NODES], *members[NODES];
+static struct cluster_map map;
+static struct cluster_map_group
+    groups[2]; /* The map has only the first, unless a test adds the second. */
+static struct cluster_map_replica *const replicas = groups[0].replicas;
+static uint32_t owners[4], targets[4];
 
 /* Three nodes with one group, which node 1 leads. */
 static void set_up(void)
 {
     static char no_text[] = "";
     memset(&status, 0, sizeof(status));
-    torc__wire__map__init(&map);
-    torc__wire__group__init(&group);
+    map = (struct cluster_map){0};
+    groups[0] = (struct cluster_map_group){0};
     map.feature_level = TORC_LEVEL_MAX;
-    map.n_groups = 1;
+    map.group_count = 1;
     map.groups = groups;
-    group.n_replicas = NODES;
-    group.replicas = members;
+    map.vnode_bits = 2;
+    map.owners = owners;
+    map.targets = targets;
+    groups[0].replica_count = NODES;
+
     status.map = &map;
     status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
-        torc__wire__replica__init(&replicas[i]);
+
         replicas[i].id = 10 + i;
         replicas[i].node = i + 1;
-        members[i] = &replicas[i];
+
         torc__wire__replica_status__init(&reported[i]);
         reported[i].role = i == 0 ? 3 : 1;
         reported[i].serving = i == 0;
@@ -79,18 +85,18 @@ static void expect_code(const char *code, uint32_t node, uint32_t in_group,
 }
 
 /* Gives the map this many nodes. Only the first three have replicas, and all answer. */
-static Torc__Wire__Node *map_nodes(size_t count)
+static struct cluster_map_node *map_nodes(size_t count)
 {
-    static Torc__Wire__Node nodes[NODES + 1], *node_pointers[NODES + 1];
+    static struct cluster_map_node nodes[NODES + 1];
     static Torc__Wire__StatusReply fourth = TORC__WIRE__STATUS_REPLY__INIT;
     static char address[] = "tcp://127.0.0.1:7384";
     for (uint32_t i = 0; i < count; i++) {
-        torc__wire__node__init(node_pointers[i] = &nodes[i]);
+        nodes[i] = (struct cluster_map_node){0};
         nodes[i].id = i + 1;
-        nodes[i].address = address;
+        ADMIN_STORE(nodes[i].address, "%s", address);
     }
-    map.nodes = node_pointers;
-    status.count = map.n_nodes = count;
+    map.nodes = nodes;
+    status.count = map.node_count = (uint32_t)count;
     fourth.node = NODES + 1;
     fourth.initialised = 1;
     status.nodes[NODES] = (struct admin_status_node){.address = address, .reply = &fourth};
@@ -167,24 +173,18 @@ Test(health, advice_names_the_tool_of_a_profile, .init = set_up)
 /* After `shard add` the map has the shard before its nodes report it. No key is in it. */
 Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
 {
-    static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
-    Torc__Wire__Group added = group, *both[] = {&group, &added};
     static char building[] = "it is being built";
-    uint32_t owner = 7, target = 7;
-    added.id = 1;
-    map.groups = both;
-    map.n_groups = 2;
-    ring.n_owners = ring.n_targets = 1;
-    ring.owners = &owner;
-    ring.targets = &target;
-    map.ring = &ring;
+    groups[1] = groups[0];
+    groups[1].id = 1;
+    map.group_count = 2;
+    targets[0] = 7;
     reported[1].group = 1;
     reported[1].trouble = building;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    target = 1;
+    targets[0] = 1;
     expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
-    target = 7;
+    targets[0] = 7;
     silence(2);
     silence(3);
     expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
@@ -193,20 +193,13 @@ Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
 /* A `grow` plans moves to its new shard at once. No key depends on the shard before it has had a leader. */
 Test(health, the_new_shard_of_a_grow_is_no_outage, .init = set_up)
 {
-    static Torc__Wire__Ring ring = TORC__WIRE__RING__INIT;
-    static Torc__Wire__Order order = TORC__WIRE__ORDER__INIT;
+
     static Torc__Wire__ReplicaStatus second[NODES], *two[NODES][2];
-    Torc__Wire__Group added = group, *both[] = {&group, &added};
-    uint32_t owner = 7, target = 1;
-    added.id = 1;
-    map.groups = both;
-    map.n_groups = 2;
-    ring.n_owners = ring.n_targets = 1;
-    ring.owners = &owner;
-    ring.targets = &target;
-    map.ring = &ring;
-    order.state = CLUSTER_ORDER_RUNNING;
-    map.order = &order;
+    groups[1] = groups[0];
+    groups[1].id = 1;
+    map.group_count = 2;
+    targets[0] = 1;
+    map.order.state = CLUSTER_ORDER_RUNNING;
     for (uint32_t i = 0; i < NODES; i++) {
         second[i] = reported[1];
         second[i].group = 1;
@@ -223,9 +216,9 @@ Test(health, the_new_shard_of_a_grow_is_no_outage, .init = set_up)
     second[0].decided = second[1].decided = 2;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    owner = 1;
+    owners[0] = 1;
     expect_code("group_degraded", 3, 1, ADMIN_DEGRADED);
-    owner = 7;
+    owners[0] = 0;
     second[0].serving = false;
     expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
 }
@@ -271,7 +264,7 @@ Test(health, replica_in_trouble_degrades, .init = set_up)
  * would stop the next node, and the shard with it. */
 Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
 {
-    group.order = 1;
+    groups[0].order = 1;
     replicas[0].voter = replicas[1].voter = true;
     replies[2].n_replicas = 0;
     admin_health_judge(&status, &health);
@@ -292,7 +285,7 @@ Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
 /* While a replica moves, the one that leaves votes until its successor does. */
 Test(health, a_replica_that_moves_takes_no_vote_away, .init = set_up)
 {
-    group.order = 1;
+    groups[0].order = 1;
     replicas[0].voter = replicas[1].voter = true;
     replicas[1].fate = CLUSTER_LEAVES;
     admin_health_judge(&status, &health);
@@ -337,12 +330,12 @@ Test(health, leader_in_trouble_is_unavailable, .init = set_up)
 Test(health, mapless_nodes_are_told_apart, .init = set_up)
 {
     static uint8_t storages[2][WIRE_ID_SIZE] = {{1}, {2}};
-    static Torc__Wire__Node node, *nodes[1] = {&node};
-    torc__wire__node__init(&node);
+    static struct cluster_map_node node;
+    node = (struct cluster_map_node){0};
     node.id = 3;
-    node.storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
-    map.n_nodes = 1;
-    map.nodes = nodes;
+    memcpy(node.storage.bytes, storages[0], WIRE_ID_SIZE);
+    map.node_count = 1;
+    map.nodes = &node;
     replies[2].initialised = 0;
     replies[2].storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
     admin_health_judge(&status, &health);
@@ -403,19 +396,10 @@ Test(health, an_unreachable_node_may_run, .init = set_up)
 /* Paused moves are not a fault, but a note reminds the operator of them. */
 Test(health, paused_moves_are_noted, .init = set_up)
 {
-    static Torc__Wire__MoveSettings moves;
-    static Torc__Wire__Ring ring;
-    uint32_t owners[3] = {1, 1, 2}, targets[3] = {1, 2, 3};
-    torc__wire__move_settings__init(&moves);
-    torc__wire__ring__init(&ring);
-    ring.n_owners = ring.n_targets = 3;
-    ring.owners = owners;
-    ring.targets = targets;
-    map.ring = &ring;
-    map.moves = &moves;
+    targets[1] = targets[2] = 2;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0);
-    moves.paused = 1;
+    map.moves.paused = true;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     cr_assert_eq(health.count, 0);
@@ -426,12 +410,11 @@ Test(health, paused_moves_are_noted, .init = set_up)
 /* A copy that differs is a problem, and then no note advises to resume the moves. */
 Test(health, a_copy_that_differs_is_named, .init = set_up)
 {
-    static Torc__Wire__MoveSettings settings;
+
     static Torc__Wire__MoveStatus move, *moves[] = {&move};
-    torc__wire__move_settings__init(&settings);
+
     torc__wire__move_status__init(&move);
-    settings.paused = 1;
-    map.moves = &settings;
+    map.moves.paused = true;
     move.vnode = 17;
     move.from = 1;
     move.to = 4;
@@ -555,9 +538,12 @@ Test(health, measures_of_a_leader_have_codes, .init = set_up)
 Test(health, a_voter_that_is_behind_is_a_problem, .init = set_up)
 {
     uint64_t catch_up_ms[NODES] = {0, 4999, 29000};
+    Torc__Wire__Replica logged[NODES], *members[NODES];
     for (uint32_t i = 0; i < NODES; i++) {
         reported[i].replica = replicas[i].id;
         replicas[i].voter = true;
+        logged[i] = (Torc__Wire__Replica){.id = replicas[i].id, .node = i + 1, .voter = true};
+        members[i] = &logged[i];
     }
     reported[0].members = members;
     reported[0].n_members = NODES;
@@ -568,19 +554,17 @@ Test(health, a_voter_that_is_behind_is_a_problem, .init = set_up)
     expect_code("replica_behind", 3, 0, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
     cr_assert_not_null(strstr(health.problems[0].text, "node 3 needs about 29"));
-    replicas[2].voter = false;
+    logged[2].voter = replicas[2].voter = false;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
 }
 
 Test(health, facts_of_the_map_have_codes, .init = set_up)
 {
-    static Torc__Wire__MapSettings settings = TORC__WIRE__MAP_SETTINGS__INIT;
-    static char source[] = "a backup";
+
     map_nodes(NODES)[1].state = CLUSTER_NODE_DRAINING;
     expect_code("group_misplaced", 2, NONE, ADMIN_DEGRADED);
-    settings.loading = source;
-    map.settings = &settings;
+    ADMIN_STORE(map.settings.loading, "a backup");
     expect_code("restore_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     status.nodes[status.count++] = status.nodes[2];
     silence(3);
@@ -590,14 +574,13 @@ Test(health, facts_of_the_map_have_codes, .init = set_up)
 /* A node that still holds for a recovery which the newest map has ended is only behind. */
 Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_up)
 {
-    static Torc__Wire__MapRecovery recovery = TORC__WIRE__MAP_RECOVERY__INIT;
+
     replies[1].hold = 1;
     expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
-    map.recovery = &recovery;
-    recovery.begun = recovery.ended = 1;
+    map.recovery.begun = map.recovery.ended = 1;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    recovery.begun = 2;
+    map.recovery.begun = 2;
     expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
 }
 
@@ -631,14 +614,14 @@ Test(health, an_old_cluster_has_one_problem_that_names_the_command, .init = set_
 
 Test(health, a_level_that_all_nodes_could_leave_is_a_note, .init = set_up)
 {
-    Torc__Wire__Node nodes[NODES], *list[NODES];
+    struct cluster_map_node nodes[NODES];
     for (uint32_t i = 0; i < NODES; i++) {
-        torc__wire__node__init(list[i] = &nodes[i]);
+        nodes[i] = (struct cluster_map_node){0};
         nodes[i].id = i + 1;
         replies[i].level_max = i == 0 ? TORC_LEVEL_SERVED : TORC_LEVEL_MAX;
     }
-    map.nodes = list;
-    map.n_nodes = NODES;
+    map.nodes = nodes;
+    map.node_count = NODES;
     map.feature_level = TORC_LEVEL_SERVED;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0);
@@ -654,11 +637,11 @@ Test(health, a_level_that_all_nodes_could_leave_is_a_note, .init = set_up)
 /* A lost node has no replicas that could be drained. */
 Test(health, a_place_on_a_lost_node_is_a_missing_voter, .init = set_up)
 {
-    Torc__Wire__Node *lost = &map_nodes(NODES)[2];
+    struct cluster_map_node *lost = &map_nodes(NODES)[2];
     lost->state = CLUSTER_NODE_REMOVED;
     lost->lost = true;
     silence(3);
-    group.order = 1;
+    groups[0].order = 1;
     replicas[0].voter = replicas[1].voter = true;
     expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
@@ -684,24 +667,23 @@ Test(health, a_node_that_an_order_empties_gets_no_hint, .init = set_up)
                                         .node_count = 1,
                                         .nodes = {NODES + 1},
                                         .roles = {CLUSTER_ROLE_LEAVES}};
-    Torc__Wire__Order message = cluster_order_message(&order);
+
     map_nodes(NODES + 1);
-    map.order = &message;
+    map.order = order;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0, "%s", health.notes[0]);
-    message.state = CLUSTER_ORDER_STOPPED;
+    map.order.state = CLUSTER_ORDER_STOPPED;
     expect_hint("node 4 has no replicas");
-    map.order = NULL;
 }
 
 /* The hint names a command that has an effect in this cluster, and it leaves the cluster healthy. */
 Test(health, a_node_without_replicas_gets_a_hint, .init = set_up)
 {
-    Torc__Wire__Group *two_groups[] = {&group, &group};
-    Torc__Wire__Node *idle = &map_nodes(NODES + 1)[NODES];
+
+    struct cluster_map_node *idle = &map_nodes(NODES + 1)[NODES];
     expect_hint("`torc-admin shard add`");
-    map.groups = two_groups;
-    map.n_groups = 2;
+    groups[1] = groups[0];
+    map.group_count = 2;
     expect_hint("node 4 has no replicas; `torc-admin node add tcp://127.0.0.1:7384`");
     idle->state = CLUSTER_NODE_DRAINING;
     expect_hint("`torc-admin node drain 4 --cancel`");

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/inspect/status/health.h"
 #include "lib/base/version.h"
 #include "lib/wire/op.h"
@@ -16,8 +17,8 @@ enum { NODES = 2, INTERVAL_MS = 10000 };
 
 static struct admin_status status;
 static struct admin_health health;
-static Torc__Wire__Map map;
-static Torc__Wire__MapSettings settings;
+static struct cluster_map map;
+
 static Torc__Wire__StatusReply replies[NODES];
 static Torc__Wire__ToolReport reports[NODES], *pointers[NODES];
 
@@ -28,12 +29,13 @@ static char *text(const char *constant)
 
 static void set_up(void)
 {
-    torc__wire__map__init(status.map = &map);
+    static uint32_t owner;
+    map = (struct cluster_map){.owners = &owner, .targets = &owner};
+    status.map = &map;
     map.feature_level = TORC_LEVEL_MAX;
-    torc__wire__map_settings__init(map.settings = &settings);
-    settings.history = 7;
-    settings.journal_size_max = 100000;
-    settings.archive = text("s3://a/b");
+    map.settings.history.id = 7;
+    map.settings.history.journal_size_max = 100000;
+    ADMIN_STORE(map.settings.archive, "s3://a/b");
     status.count = NODES;
     for (size_t i = 0; i < NODES; i++) {
         torc__wire__status_reply__init(status.nodes[i].reply = &replies[i]);
@@ -54,9 +56,9 @@ TestSuite(admin_status_history, .init = set_up);
 
 static void make_standby(enum wire_mark mark)
 {
-    settings.history = 0;
-    settings.mark = mark;
-    settings.loading = text("standby");
+    map.settings.history.id = 0;
+    map.settings.mark = mark;
+    ADMIN_STORE(map.settings.loading, "standby");
     reports[0].kind = reports[1].kind = TORC__WIRE__TOOL_REPORT__KIND__STANDBY;
 }
 
@@ -86,7 +88,7 @@ Test(admin_status_history, the_newest_report_counts)
     cr_assert_eq(admin_history_point_ms(&status), NOW_MS - 1500);
     cr_assert_str_eq(shown(), "history:  restorable from 2026-01-01T03:04:05Z until 1.5 s ago; not "
                               "verified yet; archive s3://a/b\n");
-    settings.history = 0;
+    map.settings.history.id = 0;
     reports[0].age_ms = 100000;
     cr_assert_str_eq(judge(), "");
     cr_assert_str_eq(shown(), "");
@@ -154,7 +156,7 @@ Test(admin_status_history, a_standby_is_judged_by_its_lag)
 Test(admin_status_history, an_interrupted_switch_is_named)
 {
     make_standby(WIRE_MARK_STANDBY);
-    settings.history = 7;
+    map.settings.history.id = 7;
     reports[0].kind = TORC__WIRE__TOOL_REPORT__KIND__RECORDER;
     cr_assert_str_eq(judge(), "standby_stuck");
     cr_assert_not_null(strstr(shown(), "standby:  closed; a switch has not ended\n"));
@@ -172,9 +174,9 @@ Test(admin_status_history, a_standby_says_whether_it_can_be_promoted)
     reports[0].age_ms = 30000;
     cr_assert_null(strstr(shown(), "promoted"));
     reports[0].age_ms = 0;
-    Torc__Wire__Group leaderless = TORC__WIRE__GROUP__INIT, *groups = &leaderless;
-    map.groups = &groups;
-    map.n_groups = 1;
+    struct cluster_map_group leaderless = {0};
+    map.groups = &leaderless;
+    map.group_count = 1;
     cr_assert_str_eq(judge(), "standby_not_promotable");
 }
 
@@ -191,11 +193,11 @@ Test(admin_status_history, a_promoted_standby_and_a_point_in_the_future_are_prob
 Test(admin_status_history, a_superseded_cluster_says_why_it_is_closed)
 {
     char source[] = WIRE_SUPERSEDED_SOURCE;
-    settings.loading = source;
-    settings.mark = WIRE_MARK_STANDBY;
+    ADMIN_STORE(map.settings.loading, "%s", source);
+    map.settings.mark = WIRE_MARK_STANDBY;
     reports[0].is_superseded = true;
     cr_assert_str_eq(judge(), "standby_promoted");
-    settings.history = 0;
+    map.settings.history.id = 0;
     cr_assert_str_eq(judge(), "standby_promoted");
     cr_assert_str_eq(shown(), "standby:  closed; its own standby was promoted\n");
 }
@@ -203,9 +205,9 @@ Test(admin_status_history, a_superseded_cluster_says_why_it_is_closed)
 /* An old report of a follower says nothing about the source's later writes. */
 Test(admin_status_history, a_follower_of_a_redis_is_judged_by_its_reports)
 {
-    settings.history = 0;
-    settings.mark = WIRE_MARK_FOLLOWS;
-    settings.loading = text("redis://old:6379");
+    map.settings.history.id = 0;
+    map.settings.mark = WIRE_MARK_FOLLOWS;
+    ADMIN_STORE(map.settings.loading, "redis://old:6379");
     reports[0].kind = reports[1].kind = TORC__WIRE__TOOL_REPORT__KIND__IMPORT;
     reports[0].phase = text("applying");
     reports[0].lag_bytes = 2048;

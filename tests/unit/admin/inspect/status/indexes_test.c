@@ -19,10 +19,9 @@ Test(admin_status_indexes, an_index_is_ready_when_all_shards_say_so_of_the_same_
     static struct admin_status status = {.count = 1};
     uint8_t definitions[] = "\0\0\1a\0\0\1b";
     uint32_t per_mille[SHARDS][2] = {{1000, 1000}, {1000, 999}};
-    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    struct cluster_map map = {0};
     Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
-    Torc__Wire__Group groups[] = {{.id = 0}, {.id = 1}, {.id = 2}};
-    Torc__Wire__Group *group_list[] = {&groups[0], &groups[1], &groups[2]};
+    struct cluster_map_group groups[] = {{.id = 0}, {.id = 1}, {.id = 2}};
     Torc__Wire__ReplicaStatus replicas[SHARDS], *replica_list[SHARDS];
     for (uint32_t i = 0; i < SHARDS; i++) {
         replicas[i] = (Torc__Wire__ReplicaStatus){.group = i + 1,
@@ -33,20 +32,20 @@ Test(admin_status_indexes, an_index_is_ready_when_all_shards_say_so_of_the_same_
                                                   .index_per_mille = per_mille[i]};
         replica_list[i] = &replicas[i];
     }
-    map.groups = group_list;
-    map.n_groups = 1 + SHARDS;
+    map.groups = groups;
+    map.group_count = 1 + SHARDS;
     reply.replicas = replica_list;
     reply.n_replicas = SHARDS;
     status.map = &map;
     status.nodes[0].reply = &reply;
     cr_assert_str_eq(shown(&status), "");
 
-    map.indexes = (ProtobufCBinaryData){sizeof(definitions) - 1, definitions};
+    cr_assert(wire_indexes_read(base_bytes_of(definitions, sizeof(definitions) - 1), &map.indexes));
     map.indexes_version = 7;
     cr_assert_str_eq(shown(&status), "indexes:  1 ready, 1 filling (99%); 1,200 rows\n");
     replicas[1].indexes_version = 6;
     cr_assert_str_eq(shown(&status), "indexes:  0 ready, 2 filling (50%); 1,200 rows\n");
-    map.indexes.len = 0;
+    map.indexes.count = 0;
     replicas[0].removes_index = true;
     cr_assert_str_eq(shown(&status),
                      "indexes:  0 ready; 1,200 rows, some of which are being deleted\n");

@@ -4,11 +4,11 @@
 #include <criterion/criterion.h>
 
 #include "ring/cluster/order_codec.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
 static Torc__Wire__OrderStatus told = TORC__WIRE__ORDER_STATUS__INIT;
-static Torc__Wire__Order message;
+
 static struct admin_health health;
 static char said[4096];
 
@@ -28,10 +28,9 @@ static void start(void)
     simple_map_init(&map, 5, 1, 1);
     for (uint32_t i = 0; i < 5; i++)
         map.nodes[i].host[0] = "abbdd"[i];
-    status.map = simple_map_message(&map);
+    status.map = sent_map(&map);
     cluster_map_fini(&map);
-    message = cluster_order_message(&order);
-    status.map->order = &message;
+    status.map->order = order;
     replies[0].order = &told;
     told.number = 2;
     told.step = "early_replicas";
@@ -72,11 +71,11 @@ Test(status_order, the_leader_of_shard_0_tells_the_progress)
 Test(status_order, an_order_that_has_ended_is_only_in_the_json)
 {
     cr_assert_eq(admin_status_order_refuse(status.map), 1);
-    message.state = CLUSTER_ORDER_STOPPED;
+    status.map->order.state = CLUSTER_ORDER_STOPPED;
     cr_assert_eq(admin_status_order_refuse(status.map), 0);
     cr_assert_eq(shown()[0], '{');
     SAYS("\"step\":null");
-    status.map->order = NULL;
+    status.map->order = (struct cluster_order){0};
     cr_assert_str_eq(shown(), "null");
 }
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/base/version.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 
 static struct cluster_map map;
 static char *said;
@@ -34,7 +34,7 @@ static size_t judge(const char *hosts, const char *zones)
         map.nodes[i].host[0] = (char)(hosts[i] == ' ' ? '\0' : hosts[i]);
         map.nodes[i].zone[0] = (char)(zones[i] == ' ' ? '\0' : zones[i]);
     }
-    Torc__Wire__Map *message = simple_map_message(&map);
+    struct cluster_map *message = sent_map(&map);
     json_t *warnings = json_array(), *places = admin_places_judge(message, warnings);
     size_t size, count = json_array_size(warnings);
     free(said);
@@ -45,7 +45,7 @@ static size_t judge(const char *hosts, const char *zones)
     cr_assert_eq(fclose(out), 0);
     json_decref(places);
     json_decref(warnings);
-    torc__wire__map__free_unpacked(message, NULL);
+    admin_map_free(message);
     return count;
 }
 

@@ -7,7 +7,6 @@
 
 Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
 {
-    char text[ADMIN_PROGRESS_BAR_SIZE];
     const struct cluster_order order = {.kind = CLUSTER_ORDER_GROW,
                                         .number = 2,
                                         .revision = 2,
@@ -15,15 +14,16 @@ Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
                                         .node_count = 1,
                                         .nodes = {3},
                                         .roles = {CLUSTER_ROLE_JOINS}};
-    Torc__Wire__Order message = cluster_order_message(&order);
+
     Torc__Wire__OrderStatus told = TORC__WIRE__ORDER_STATUS__INIT;
     site_make(3, 1, 3);
-    site.map.order = &message;
+    site.map.order = order;
     site.replies[0].order = &told;
     told.number = 2;
-    cr_assert_null(admin_status_progress_bar(&site.status, text), "the leader tells no progress");
+    cr_assert_str_empty(admin_status_progress_bar(&site.status).text,
+                        "the leader tells no progress");
     told.left_percent = 69;
-    cr_assert_str_eq(admin_status_progress_bar(&site.status, text), "[######--------------] 31 %");
+    cr_assert_str_eq(admin_status_progress_bar(&site.status).text, "[######--------------] 31 %");
     struct admin_order_progress progress = {.wait = ORDER_WAIT_NEW_SHARD, .bytes_left = 3 << 19};
     char line[ADMIN_ORDER_LINE_SIZE] = "a wait";
     admin_status_progress_redraw(&site.status, &progress, line);
@@ -34,7 +34,7 @@ Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
     json_t *json = json_object();
     admin_status_progress_json_add(json, &site.status);
     cr_assert_eq(json_integer_value(json_object_get(json, "percent")), 31);
-    message.state = CLUSTER_ORDER_DONE;
+    site.map.order.state = CLUSTER_ORDER_DONE;
     admin_status_progress_json_add(json, &site.status);
     cr_assert(json_is_null(json_object_get(json, "percent")));
     json_decref(json);

@@ -5,7 +5,6 @@
 /* A quarter of one shard took 10 s, and another shard waits. */
 Test(admin_rebuilds, the_estimate_includes_replicas_that_wait)
 {
-    char text[ADMIN_REBUILDS_TEXT_SIZE];
     Torc__Wire__Rebuild running = {.bytes = 20 << 20, .per_mille = 250, .running_ms = 10000},
                         waiting = {.bytes = 0};
     Torc__Wire__ReplicaStatus first = {.group = 1, .rebuild = &waiting},
@@ -13,34 +12,34 @@ Test(admin_rebuilds, the_estimate_includes_replicas_that_wait)
                               *list[] = {&first, &second};
     struct admin_rebuilds one = {0}, both = {0};
     admin_rebuilds_add(&one, NULL);
-    cr_assert_str_empty(admin_rebuilds_text(&one, text));
+    cr_assert_str_empty(admin_rebuilds_text(&one).text);
     admin_rebuilds_add(&one, &(Torc__Wire__StatusReply){.replicas = list, .n_replicas = 1});
-    cr_assert_str_eq(admin_rebuilds_text(&one, text), "about to copy 1 replica");
+    cr_assert_str_eq(admin_rebuilds_text(&one).text, "about to copy 1 replica");
     admin_rebuilds_add(&both, &(Torc__Wire__StatusReply){.replicas = list, .n_replicas = 2});
-    cr_assert_str_eq(admin_rebuilds_text(&both, text),
+    cr_assert_str_eq(admin_rebuilds_text(&both).text,
                      "copying 2 replicas at 2.0 MiB/s, about 1 min 10 s left");
 }
 
 Test(admin_rebuilds, a_snapshot_that_stands_still_has_no_estimate)
 {
-    char text[ADMIN_REBUILDS_TEXT_SIZE];
     Torc__Wire__Rebuild stuck = {
         .bytes = 20 << 20, .per_mille = 500, .running_ms = 20000, .stalled_ms = 15000};
     Torc__Wire__ReplicaStatus replica = {.group = 1, .rebuild = &stuck}, *list[] = {&replica};
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, &(Torc__Wire__StatusReply){.replicas = list, .n_replicas = 1});
     cr_assert_eq(rebuilds.left_ms, 0);
-    cr_assert_str_eq(admin_rebuilds_text(&rebuilds, text),
+    cr_assert_str_eq(admin_rebuilds_text(&rebuilds).text,
                      "copying 1 replica, but a snapshot has not advanced for 15 s");
 }
 
 static const char *text_of(Torc__Wire__Rebuild rebuild)
 {
-    static char text[ADMIN_REBUILDS_TEXT_SIZE];
+    static struct admin_text text;
     Torc__Wire__ReplicaStatus replica = {.group = 7, .rebuild = &rebuild}, *list[] = {&replica};
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, &(Torc__Wire__StatusReply){.replicas = list, .n_replicas = 1});
-    return admin_rebuilds_text(&rebuilds, text);
+    text = admin_rebuilds_text(&rebuilds);
+    return text.text;
 }
 
 /* The copy has 10 s left, and the catch-up takes 30 s more. */
@@ -77,8 +76,8 @@ Test(admin_rebuilds, a_large_shard_gets_a_note_and_is_no_problem)
                                          .knows_bytes = true,
                                          .bytes = 50000000000},
                               *replicas[] = {&replica};
-    Torc__Wire__Group group = {.id = 7}, *groups[] = {&group};
-    status.map = &(Torc__Wire__Map){.groups = groups, .n_groups = 1};
+    struct cluster_map_group group = {.id = 7};
+    status.map = &(struct cluster_map){.groups = &group, .group_count = 1};
     status.nodes[status.count++].reply =
         &(Torc__Wire__StatusReply){.replicas = replicas, .n_replicas = 1};
     admin_rebuilds_note_large(&status, &health);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/version.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 
 enum { NODES = 4, GROUPS = 3 };
 
@@ -54,12 +54,12 @@ TestSuite(admin_room, .init = start, .fini = finish);
 /* Returns the warning, or "". */
 static const char *judge(void)
 {
-    status.map = simple_map_message(&map);
+    status.map = sent_map(&map);
     admin_health_clear(&health);
     json_array_clear(warnings);
     admin_room_judge(&status, &health);
     admin_room_warn(&status, warnings);
-    torc__wire__map__free_unpacked(status.map, NULL);
+    admin_map_free(status.map);
     return json_array_size(warnings) == 0 ? "" : json_string_value(json_array_get(warnings, 0));
 }
 

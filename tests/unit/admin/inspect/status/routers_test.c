@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/cli/text.h"
 #include "admin/client/routers.h"
 
 enum { NODES = 2, ROWS = 4, DAY_S = 24 * 60 * 60 };
@@ -71,7 +72,7 @@ static const char *judge(void)
     admin_health_clear(&health);
     admin_routers_judge(&status, &health);
     for (size_t i = 0; i < health.count; i++)
-        admin_text_add(codes, sizeof(codes), "%s ", admin_code_row(health.problems[i].code)->code);
+        admin_append(codes, sizeof(codes), "%s ", admin_code_row(health.problems[i].code)->code);
     return codes;
 }
 
@@ -132,12 +133,12 @@ Test(admin_routers, the_address_is_one_that_clients_can_use)
 
 Test(admin_routers, a_router_has_the_zone_of_its_machine_unless_it_names_one)
 {
-    Torc__Wire__Node node = TORC__WIRE__NODE__INIT, *nodes[] = {&node};
-    Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    node.host = text("a");
-    node.zone = text("east");
-    map.nodes = nodes;
-    map.n_nodes = 1;
+    struct cluster_map_node node = {0};
+    struct cluster_map map = {0};
+    ADMIN_STORE(node.host, "%s", text("a"));
+    ADMIN_STORE(node.zone, "%s", text("east"));
+    map.nodes = &node;
+    map.node_count = 1;
     status.map = &map;
     knows(0, 1, WIRE_ROUTER_SERVING, 0);
     report.host = text("b");

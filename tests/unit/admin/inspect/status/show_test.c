@@ -36,27 +36,26 @@ Test(show, json_has_nodes_and_groups, .init = set_up)
 /* The map has the id and the replicas of a node that does not answer. */
 Test(show, silent_nodes_keep_id_and_replicas, .init = set_up)
 {
-    static Torc__Wire__Replica member = TORC__WIRE__REPLICA__INIT, *members[] = {&member};
-    static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
-    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+
+    static struct cluster_map_group group;
+    static struct cluster_map map;
     char *text;
     size_t size;
-    member.id = 6;
-    member.node = 3;
+
     group.id = 1;
-    group.n_replicas = 1;
-    group.replicas = members;
+    group.replica_count = 1;
+    group.replicas[0] = (struct cluster_map_replica){.id = 6, .node = 3};
     map.feature_level = TORC_LEVEL_MAX;
-    map.n_groups = 1;
-    map.groups = groups;
+    map.group_count = 1;
+    map.groups = &group;
+    map.owners = map.targets = &group.id; /* One vnode. */
     status.map = &map;
     status.nodes[2] = (struct admin_status_node){
         .address = "tcp://127.0.0.1:7382", .reason = "does not answer", .id = 3};
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);
     fclose(out);
-    cr_assert_not_null(strstr(text, "\n    3  tcp://127.0.0.1:7382     does not answer\n"), "%s",
-                       text);
+    cr_assert_not_null(strstr(text, "\n   3  tcp://127.0.0.1:7382  does not answer\n"), "%s", text);
     cr_assert_not_null(strstr(text, "its node does not answer"), "%s", text);
     free(text);
     out = open_memstream(&text, &size);
@@ -87,7 +86,7 @@ Test(show, text_shows_lag_and_trouble, .init = set_up)
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);
     fclose(out);
-    cr_assert_not_null(strstr(text, "65        42  fell behind"), "%s", text);
+    cr_assert_not_null(strstr(text, "65   42  fell behind"), "%s", text);
     cr_assert_not_null(strstr(text, "0  no leader serves it"), "%s", text);
     free(text);
 }
@@ -102,8 +101,8 @@ Test(show, disks_are_shown, .init = set_up)
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);
     fclose(out);
-    cr_assert_not_null(strstr(text, "     5.0 GiB     2.0 GiB\n"), "%s", text);
-    cr_assert_not_null(strstr(text, "           -           -\n"), "%s", text);
+    cr_assert_not_null(strstr(text, "  5.0 GiB  2.0 GiB\n"), "%s", text);
+    cr_assert_not_null(strstr(text, "  -        -\n"), "%s", text);
     free(text);
     out = open_memstream(&text, &size);
     admin_status_print_json(&status, out);
@@ -127,7 +126,7 @@ Test(show, the_cluster_is_named, .init = set_up)
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);
     fclose(out);
-    static const char first[] = "cluster 00112233445566778899aabbccddeeff\n\n node  address";
+    static const char first[] = "cluster 00112233445566778899aabbccddeeff\n\nnode  address";
     cr_assert_eq(strncmp(text, first, strlen(first)), 0, "%s", text);
     free(text);
     out = open_memstream(&text, &size);
@@ -277,15 +276,16 @@ Test(show, unknown_sizes_are_null, .init = set_up)
 /* The leader does not know its size yet, so the follower that has applied the most tells the size. */
 Test(show, sizes_and_the_level_are_shown, .init = set_up)
 {
-    static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
-    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    static struct cluster_map_group group;
+    static struct cluster_map map;
     static char resident[] = "memory_resident", budget[] = "memory_budget";
     Torc__Wire__Counter counters[] = {{.name = resident, .value = 80 << 20},
                                       {.name = budget, .value = 1 << 30}};
     Torc__Wire__Counter *list[] = {&counters[0], &counters[1]};
     group.id = 1;
-    map.groups = groups;
-    map.n_groups = 1;
+    map.groups = &group;
+    map.owners = map.targets = &group.id; /* One vnode. */
+    map.group_count = 1;
     map.feature_level = 8;
     status.map = &map;
     replies[1].counters = list;
@@ -294,10 +294,10 @@ Test(show, sizes_and_the_level_are_shown, .init = set_up)
     replicas[0][1].applied = replicas[1][1].applied = 9;
     replicas[1][1].knows_keys = replicas[2][1].knows_keys = 1;
     replicas[1][1].keys = 1234;
-    expect_printed("    1           1,234                 ?\n", true);
+    expect_printed("    1  1,234                ?\n", true);
     replicas[1][1].knows_bytes = 1;
     replicas[1][1].bytes = 3 << 20;
-    expect_printed("    1           1,234           3.0 MiB\n", true);
+    expect_printed("    1  1,234          3.0 MiB\n", true);
     expect_printed("memory of node 2: 80.0 MiB resident, of a budget of 1.0 GiB\n", true);
     expect_printed("\nfeature level: 8\n", true);
     json_t *json = printed_json(), *shard = json_array_get(json_object_get(json, "groups"), 1);

@@ -6,15 +6,16 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "lib/base/version.h"
-#include "tests/lib/simple_map.h"
+#include "tests/unit/admin/sent.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
 
 enum { NODES_MAX = 256, SHARDS_MAX = 1024, PER_NODE_MAX = 16, ROUTERS_MAX = 100, ZONES = 3 };
 
 static struct cluster_map map;
-static Torc__Wire__Map *small, large;
+static struct cluster_map *small, large;
 static struct admin_status status;
 static Torc__Wire__StatusReply replies[NODES_MAX];
 static Torc__Wire__ReplicaStatus replicas[NODES_MAX][PER_NODE_MAX],
@@ -28,35 +29,30 @@ static void map_make(uint32_t nodes, uint32_t shards)
     simple_map_init(&map, ZONES, shards, 12 /* vnode_bits */);
     map.version = 2;
     map.feature_level = TORC_LEVEL_MAX;
-    small = simple_map_message(&map);
+    small = sent_map(&map);
     cluster_map_fini(&map);
-    /* A simple map has a replica of each shard on each node, so the nodes are added to its message. */
-    static Torc__Wire__Node list[NODES_MAX], *pointers[NODES_MAX];
-    static char addresses[NODES_MAX][48], *zones[] = {"a", "b", "c"};
-    static uint8_t storages[NODES_MAX][WIRE_ID_SIZE];
+    /* A simple map has a replica of each shard on each node, so the nodes are added afterwards. */
+    static struct cluster_map_node list[NODES_MAX];
     for (uint32_t i = 0; i < nodes; i++) {
-        torc__wire__node__init(pointers[i] = &list[i]);
-        (void)snprintf(addresses[i], sizeof(addresses[i]), "tcp://db%u.example.test:7380", i + 1);
-        storages[i][0] = 1, storages[i][1] = (uint8_t)i;
-        list[i].id = i + 1;
-        list[i].address = addresses[i];
-        list[i].zone = zones[i % ZONES];
-        list[i].storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storages[i]};
+        list[i] = (struct cluster_map_node){
+            .id = i + 1, .storage = {{1, (uint8_t)i}}, .zone = {"abc"[i % ZONES]}};
+        (void)snprintf(list[i].address, sizeof(list[i].address), "tcp://db%u.example.test:7380",
+                       i + 1);
     }
     for (uint32_t g = 0; g <= shards; g++) {
         for (uint32_t i = 0; i < ZONES; i++)
-            small->groups[g]->replicas[i]->node =
+            small->groups[g].replicas[i].node =
                 ZONES * (g % ((nodes + ZONES - 1 - i) / ZONES)) + i + 1;
     }
     large = *small;
-    large.nodes = pointers;
-    large.n_nodes = nodes;
+    large.nodes = list;
+    large.node_count = nodes;
     status.map = &large;
 }
 
 static void map_free(void)
 {
-    torc__wire__map__free_unpacked(small, NULL);
+    admin_map_free(small);
 }
 
 TestSuite(summary, .fini = map_free);
@@ -99,14 +95,14 @@ static void cluster_make(uint32_t nodes, uint32_t shards, uint32_t router_count,
         replies[i].replicas = replica_pointers[i];
         replies[i].routers = i < ZONES ? &table : NULL;
         status.nodes[i] =
-            (struct admin_status_node){.address = status.map->nodes[i]->address,
+            (struct admin_status_node){.address = status.map->nodes[i].address,
                                        .id = i + 1,
                                        .reason = "does not answer",
                                        .reply = i % ZONES < zones_down ? NULL : &replies[i]};
     }
     for (uint32_t g = 0; g <= shards; g++) {
         for (uint32_t i = 0; i < ZONES; i++) {
-            uint32_t at = status.map->groups[g]->replicas[i]->node - 1;
+            uint32_t at = status.map->groups[g].replicas[i].node - 1;
             Torc__Wire__ReplicaStatus *replica = &replicas[at][replies[at].n_replicas];
             torc__wire__replica_status__init(replica_pointers[at][replies[at].n_replicas++] =
                                                  replica);

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "tests/unit/admin/site.h"
 
 static char said[4096];
@@ -38,7 +39,7 @@ Test(tables, an_address_is_shown_if_it_says_more_than_the_machine_and_fits)
     site_make(3, 1, 3);
     site.status.nodes[0].address = "tcp://10.0.0.1:7401";
     SAYS(3, "\na     db1         1  tcp://10.0.0.1:7401  up ");
-    site.nodes[0].host = "ip-10-0-0-1.compute.example.test";
+    ADMIN_STORE(site.nodes[0].host, "%s", "ip-10-0-0-1.compute.example.test");
     SAYS(3, "\na     ip-10-0-0-1.");
     SAYS(3, " tcp://10.0.0.1:7401  up ");
     site.status.nodes[0].address = "tcp://torc-0.torc.default.svc.cluster.test:7401";

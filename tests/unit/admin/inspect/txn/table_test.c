@@ -34,7 +34,7 @@ Test(txn_table, joins_the_answers_of_shards)
     admin_txn_print(json_array_get(txns, 0), out);
     admin_txn_print(json_array_get(txns, 1), out);
     fclose(out);
-    cr_assert(strstr(text, "waits for\n000000000000000b       1.5 s  committed"), "%s", text);
+    cr_assert(strstr(text, "waits for\n000000000000000b  1.5 s  committed"), "%s", text);
     cr_assert(strstr(text, "blocks        000000000000000a\n"), "%s", text);
     cr_assert(strstr(text, "waits for 000000000000000b, to write \"k\\x0a\\xff\"...\n"), "%s",
               text);

@@ -162,7 +162,7 @@ Test(admin_profile_size, later_invites_keep_the_choice_and_count_the_hosts)
     cr_assert_eq(auto_hosts_of("prod/invite"), 0);
     char line[240] = "large --size auto --hosts ";
     for (int i = 0; i < 40; i++)
-        admin_text_add(line, sizeof(line), "h%d,", i);
+        admin_append(line, sizeof(line), "h%d,", i);
     cr_assert_eq(command(admin_cluster_new_main, line), 0);
     cr_assert_eq(auto_hosts_of("large/invite"), 40);
 }

@@ -8,9 +8,9 @@
 
 static struct admin_map_spec spec;
 
-static Torc__Wire__Map *map_of(uint32_t node_count, uint32_t shard_count)
+static struct cluster_map *map_of(uint32_t node_count, uint32_t shard_count)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     spec.node_count = node_count;
     spec.shard_count = shard_count;
     spec.replica_count = node_count;
@@ -27,7 +27,7 @@ static Torc__Wire__Map *map_of(uint32_t node_count, uint32_t shard_count)
 Test(compare, names_the_options_that_differ)
 {
     char text[512], small[16];
-    Torc__Wire__Map *existing = map_of(3, 3), *given = map_of(3, 3);
+    struct cluster_map *existing = map_of(3, 3), *given = map_of(3, 3);
     admin_map_compare(existing, given, text, sizeof(text));
     cr_assert_str_eq(text, "");
     admin_map_free(given);
@@ -44,8 +44,8 @@ Test(compare, names_the_options_that_differ)
     admin_map_free(given);
 
     given = map_of(3, 3);
-    given->nodes[0]->storage.data[5] ^= 1;
-    given->nodes[1]->address[strlen(given->nodes[1]->address) - 1] = '9';
+    given->nodes[0].storage.bytes[5] ^= 1;
+    given->nodes[1].address[strlen(given->nodes[1].address) - 1] = '9';
     given->lease_ms = 100;
     admin_map_compare(existing, given, text, sizeof(text));
     cr_assert_str_eq(text, "its lease is 0 ms, given was 100 ms; in it node 1 has another storage "

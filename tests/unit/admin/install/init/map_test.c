@@ -5,12 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/client/map.h"
 #include "lib/base/alloc.h"
 #include "lib/base/version.h"
 #include "ring/plan/nodes/balance.h"
 #include "ring/cluster/codec.h"
 
 static struct admin_map_spec spec;
+
+/* Reads the map as a node does. */
+static enum torc_status resend(const struct cluster_map *map, struct cluster_map *read)
+{
+    Torc__Wire__Map *message = admin_map_message(map);
+    enum torc_status status = cluster_map_read(message, read);
+    torc__wire__map__free_unpacked(message, NULL);
+    return status;
+}
 
 static void spec_fill(uint32_t node_count, uint32_t shard_count, uint32_t replica_count)
 {
@@ -32,12 +42,12 @@ Test(map, nodes_accept_it)
 {
     static const uint32_t sizes[][3] = {{1, 1, 1}, {3, 3, 3}, {5, 17, 3}, {4, 64, 1}, {7, 9, 7}};
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
-        Torc__Wire__Map *map;
+        struct cluster_map *map;
         struct cluster_map read;
         spec_fill(sizes[i][0], sizes[i][1], sizes[i][2]);
         cr_assert_null(admin_map_make(&spec, &map));
         cluster_map_init(&read, base_allocator_system());
-        cr_assert_eq(cluster_map_read(map, &read), TORC_OK);
+        cr_assert_eq(resend(map, &read), TORC_OK);
         cr_assert_eq(read.group_count, sizes[i][1] + 1);
         cr_assert_eq(read.next_replica, (uint64_t)(sizes[i][1] + 1) * sizes[i][2] + 1);
         cluster_map_fini(&read);
@@ -48,13 +58,13 @@ Test(map, nodes_accept_it)
 /* The map also has the target of each vnode, and nodes accept that. */
 Test(map, every_vnode_is_at_its_target)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     struct cluster_map read;
     spec_fill(3, 5, 3);
     spec.feature_level = TORC_LEVEL_SERVED;
     cr_assert_null(admin_map_make(&spec, &map));
     cluster_map_init(&read, base_allocator_system());
-    cr_assert_eq(cluster_map_read(map, &read), TORC_OK);
+    cr_assert_eq(resend(map, &read), TORC_OK);
     cr_assert(read.feature_level == TORC_LEVEL_SERVED && read.next_group == 6);
     for (uint32_t vnode = 0; vnode < 4096; vnode++)
         cr_assert(read.targets[vnode] == read.owners[vnode] && read.orders[vnode] == 0);
@@ -65,13 +75,13 @@ Test(map, every_vnode_is_at_its_target)
 /* Each shard begins one node after the previous one, so all nodes have equally many replicas. */
 Test(map, replicas_go_round_the_nodes)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     uint32_t counts[6] = {0};
     spec_fill(5, 10, 3);
     cr_assert_null(admin_map_make(&spec, &map));
-    for (size_t g = 1; g < map->n_groups; g++) {
-        for (size_t r = 0; r < map->groups[g]->n_replicas; r++)
-            counts[map->groups[g]->replicas[r]->node]++;
+    for (size_t g = 1; g < map->group_count; g++) {
+        for (size_t r = 0; r < map->groups[g].replica_count; r++)
+            counts[map->groups[g].replicas[r].node]++;
     }
     for (uint32_t node = 1; node <= 5; node++)
         cr_assert_eq(counts[node], 6);
@@ -85,11 +95,13 @@ Test(map, same_spec_same_bytes)
     size_t sizes[2];
     spec_fill(3, 3, 3);
     for (int i = 0; i < 2; i++) {
-        Torc__Wire__Map *map;
+        struct cluster_map *map;
         cr_assert_null(admin_map_make(&spec, &map));
-        sizes[i] = torc__wire__map__get_packed_size(map);
+        Torc__Wire__Map *message = admin_map_message(map);
+        sizes[i] = torc__wire__map__get_packed_size(message);
         bytes[i] = malloc(sizes[i]);
-        torc__wire__map__pack(map, bytes[i]);
+        torc__wire__map__pack(message, bytes[i]);
+        torc__wire__map__free_unpacked(message, NULL);
         admin_map_free(map);
     }
     cr_assert_eq(sizes[0], sizes[1]);
@@ -101,7 +113,7 @@ Test(map, same_spec_same_bytes)
 /* A spec that describes no valid cluster is refused with the reason. */
 Test(map, wrong_specs_are_refused)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     spec_fill(2, 3, 3);
     cr_assert_not_null(strstr(admin_map_make(&spec, &map), "fewer nodes than replicas"));
     spec_fill(3, 0, 3);
@@ -121,7 +133,7 @@ Test(map, wrong_specs_are_refused)
 static void read_labelled(const char *hosts, const char *zones, uint32_t shards,
                           struct cluster_map *ret_map)
 {
-    Torc__Wire__Map *map;
+    struct cluster_map *map;
     spec_fill((uint32_t)strlen(hosts), shards, 3);
     for (uint32_t i = 0; i < spec.node_count; i++) {
         spec.nodes[i].host[0] = hosts[i];
@@ -129,7 +141,7 @@ static void read_labelled(const char *hosts, const char *zones, uint32_t shards,
     }
     cr_assert_null(admin_map_make(&spec, &map));
     cluster_map_init(ret_map, base_allocator_system());
-    cr_assert_eq(cluster_map_read(map, ret_map), TORC_OK);
+    cr_assert_eq(resend(map, ret_map), TORC_OK);
     admin_map_free(map);
 }
 

@@ -21,9 +21,12 @@ static bool save(const char *profile)
 {
     Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
     init.made_ms = 77;
-    cr_assert_null(admin_map_make(&spec, &init.map));
+    struct cluster_map *map;
+    cr_assert_null(admin_map_make(&spec, &map));
+    init.map = admin_map_message(map);
+    admin_map_free(map);
     bool is_saved = admin_saved_write(profile, &init, text, sizeof(text));
-    admin_map_free(init.map);
+    torc__wire__map__free_unpacked(init.map, NULL);
     return is_saved;
 }
 

@@ -99,20 +99,17 @@ Test(process, a_zombie_with_threads_still_runs, .timeout = 30)
 /* The text says how a process ended. */
 Test(process, exit_reasons_are_described)
 {
-    char text[96];
     int wait_status;
     pid_t pid = fork();
     if (pid == 0)
         _exit(3);
     cr_assert_eq(waitpid(pid, &wait_status, 0), pid);
-    cr_assert_str_eq(admin_process_describe(wait_status, text, sizeof(text)),
-                     "exited with status 3");
+    cr_assert_str_eq(admin_process_describe(wait_status).text, "exited with status 3");
     pid = fork();
     if (pid == 0)
         raise(SIGKILL);
     cr_assert_eq(waitpid(pid, &wait_status, 0), pid);
-    cr_assert_str_eq(admin_process_describe(wait_status, text, sizeof(text)),
-                     "was killed by signal 9 (Killed)");
+    cr_assert_str_eq(admin_process_describe(wait_status).text, "was killed by signal 9 (Killed)");
     cr_assert(!admin_process_runs(admin_process_of(pid), NULL));
     cr_assert(admin_process_runs(admin_process_of(getpid()), NULL));
 }

@@ -15,7 +15,7 @@ Test(state, it_has_the_ring_the_leaders_and_the_problems)
     cr_assert_eq(json_array_size(json_object_get(json_object_get(state, "ring"), "owners")),
                  MOCK_VNODES);
     cr_assert(json_is_null(json_object_get(field_find(state, "shards", "shard", 0), "leader")));
-    cr_assert_eq(field_number(field_find(state, "shards", "shard", 2), "leader"), 1);
+    cr_assert_eq(admin_json_get_number(field_find(state, "shards", "shard", 2), "leader"), 1);
     /* The mock has no counters. */
     cr_assert(json_is_null(json_object_get(field_find(state, "nodes", "node", 1), "requests")));
     const json_t *problem = json_array_get(json_object_get(state, "problems"), 0);

@@ -69,8 +69,8 @@ static void look_at(json_t *seen, const char *wanted)
     json_object_set_new(seen, "at_ms", json_integer((json_int_t)now_ms));
     admin_timeline_add(&timeline, now_ms, before, seen);
     for (size_t i = first; i < json_array_size(timeline.events); i++)
-        admin_text_add(told, sizeof(told), "%s\n",
-                       field_text(json_array_get(timeline.events, i), "text"));
+        admin_append(told, sizeof(told), "%s\n",
+                     field_text(json_array_get(timeline.events, i), "text"));
     cr_assert(wanted == NULL || strcmp(told, wanted) == 0, "%s", told);
     if (seen == NULL)
         return;
@@ -121,7 +121,8 @@ Test(timeline, it_tells_how_a_dead_node_was_replaced, .fini = end)
          "No leader for shards 0 and 1 until an election ends\n");
     shards_set("leader", json_integer(2));
     look("Node 2 was elected to lead shards 0 and 1, after 10 s without a leader\n");
-    cr_assert_eq(field_number(item("problems", 0), "since_ms"), (json_int_t)now_ms - 10000);
+    cr_assert_eq(admin_json_get_number(item("problems", 0), "since_ms"),
+                 (json_int_t)now_ms - 10000);
     deadline_set(1, now_ms + 5000);
     replicas_set(0, "leaves", true);
     FIELD_EACH (shard, state, "shards")

@@ -19,7 +19,7 @@ Test(usage, it_has_the_shards_by_number_and_the_vnodes_in_columns)
         .vnodes = &vnode, .shards = &shard, .vnode_count = 1, .shard_count = 1, .knows_any = true};
     char *text = admin_console_usage(&figures, NULL /* names */);
     json_t *json = json_loads(text, 0, NULL);
-    cr_assert_eq(field_number(field_find(json, "shards", "shard", 7), "bytes"), 99);
+    cr_assert_eq(admin_json_get_number(field_find(json, "shards", "shard", 7), "bytes"), 99);
     cr_assert_not_null(strstr(text, "\"vnodes\":{\"bytes\":[99],"), "%s", text);
     json_decref(json);
     free(text);

@@ -30,8 +30,8 @@ Test(watch, a_lost_cluster_keeps_its_last_state)
     json_t *first = look();
     mock_stop(&mock);
     json_t *second = look();
-    cr_assert_eq(field_number(first, "lost_ms"), 0);
-    cr_assert_geq(field_number(second, "lost_ms"), field_number(first, "at_ms"));
+    cr_assert_eq(admin_json_get_number(first, "lost_ms"), 0);
+    cr_assert_geq(admin_json_get_number(second, "lost_ms"), admin_json_get_number(first, "at_ms"));
     cr_assert(json_equal(json_object_get(first, "cluster"), json_object_get(second, "cluster")));
     /* The mock lists no transactions, so each shard that was asked is missing. */
     cr_assert_eq(
@@ -71,7 +71,7 @@ Test(watch, the_usage_is_asked_for_only_when_it_is_due)
     cr_assert(strstr(usage, "no leader that answers\",\"shards\":[],\"vnodes\":null"), "%s", usage);
     free(usage);
     json_t *report = look();
-    cr_assert_eq(field_number(report, "usage_ms"), (json_int_t)watch.usage_ms);
+    cr_assert_eq(admin_json_get_number(report, "usage_ms"), (json_int_t)watch.usage_ms);
     json_decref(report);
     watch.usage_ms = admin_unix_ms();
     cr_assert_null(admin_watch_usage(&watch));

@@ -22,12 +22,11 @@ static const struct day_truth *truth_of(uint64_t cut, uint64_t checksum)
 static const Torc__Wire__ToolReport *claim_read(void)
 {
     static struct admin_status status;
-    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
-    static Torc__Wire__MapSettings settings = TORC__WIRE__MAP_SETTINGS__INIT;
+    static struct cluster_map map;
+
     char line[512] = "";
     const Torc__Wire__StatusReply *reply = rig_status();
-    settings.history = trio_newest_map(rig.trio)->settings.history.id;
-    map.settings = &settings;
+    map.settings.history.id = trio_newest_map(rig.trio)->settings.history.id;
     status.map = &map;
     status.count = 1;
     status.nodes[0].reply = (Torc__Wire__StatusReply *)(uintptr_t)reply;

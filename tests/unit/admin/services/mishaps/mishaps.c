@@ -5,7 +5,7 @@
 #include "tests/unit/admin/services/mishaps/day.h"
 #include "tests/unit/lib/collection/lines.h"
 
-#define TELL(...) admin_text_add(day.story, sizeof(day.story), __VA_ARGS__)
+#define TELL(...) admin_append(day.story, sizeof(day.story), __VA_ARGS__)
 
 /* ---- Objects ---- */
 

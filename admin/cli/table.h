@@ -1,0 +1,38 @@
+/*
+ * admin/cli/table -- prints rows in columns that are as wide as their cells. Tabs separate the cells.
+ *
+ *     struct admin_table table = admin_table(">node\taddress\t?zone");
+ *     for (...)
+ *         admin_table_row(&table, "%u\t%s\t%s", node->id, node->address, node->zone);
+ *     admin_table_print(&table, stdout);
+ *
+ * A '>' before a heading aligns its column to the right. A '?' leaves the column out if all its cells are empty,
+ * and otherwise shows "-" for an empty cell. If a row has fewer cells than there are headings, its last cell is a
+ * remark, which runs across the remaining columns.
+ */
+#ifndef TORC_ADMIN_CLI_TABLE_H
+#define TORC_ADMIN_CLI_TABLE_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "lib/base/builder.h"
+
+struct admin_table {
+    size_t row_count;
+    /* Set this if cells have messages, which need admin_print. Keys and paths must not go through that. */
+    bool has_messages;
+    struct base_builder
+        lines; /* The headings, then the rows. A zero ends each line but the last. */
+};
+
+struct admin_table admin_table(const char *headings);
+void admin_table_row(struct admin_table *table, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Continues the last row, or the headings if there is no row yet. */
+void admin_table_add(struct admin_table *table, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Prints nothing if there is no row. Frees the table. */
+void admin_table_print(struct admin_table *table, FILE *out);
+
+#endif /* TORC_ADMIN_CLI_TABLE_H */

@@ -1,0 +1,70 @@
+#include "admin/cli/text.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "lib/base/units.h"
+
+struct admin_text admin_text(const char *format, ...)
+{
+    struct admin_text text;
+    ADMIN_FORMAT(text.text, format);
+    return text;
+}
+
+void admin_text_add(struct admin_text *text, const char *format, ...)
+{
+    size_t used = strlen(text->text);
+    ADMIN_FORMAT_SIZED(text->text + used, sizeof(text->text) - used, format);
+}
+
+void admin_store(char *field, size_t field_size, const char *format, ...)
+{
+    ADMIN_FORMAT_SIZED(field, field_size, format);
+}
+
+void admin_append(char *field, size_t field_size, const char *format, ...)
+{
+    size_t used = strlen(field);
+    ADMIN_FORMAT_SIZED(field + used, field_size - used, format);
+}
+
+struct admin_text admin_path(const char *dir, const char *name)
+{
+    return strlen(dir) + 1 + strlen(name) < ADMIN_TEXT_SIZE ? admin_text("%s/%s", dir, name)
+                                                            : admin_text("");
+}
+
+struct admin_text admin_count(uint64_t count)
+{
+    char buffer[BASE_UNITS_SIZE];
+    return admin_text("%s", base_format_count(count, buffer));
+}
+
+struct admin_text admin_counted(uint64_t count, const char *noun)
+{
+    return admin_text("%s %s%s", admin_count(count).text, noun, count == 1 ? "" : "s");
+}
+
+struct admin_text admin_bytes(uint64_t bytes)
+{
+    char buffer[BASE_UNITS_SIZE];
+    return admin_text("%s", base_format_bytes(bytes, buffer));
+}
+
+struct admin_text admin_duration(uint64_t ms)
+{
+    char buffer[BASE_UNITS_SIZE];
+    return admin_text("%s", base_format_duration(ms, buffer));
+}
+
+struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
+{
+    struct admin_text date;
+    time_t seconds = (time_t)(unix_ms / 1000);
+    struct tm utc;
+    if (unix_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
+        strftime(date.text, sizeof(date.text), "%Y-%m-%dT%H:%M:%SZ", &utc) == 0)
+        return admin_text("%s", unknown);
+    return date;
+}

@@ -68,11 +68,14 @@ static struct wire_op store_op(const struct router_commit *commit, const struct 
                          .key = row->key};
     if (collection_head_is_timed(row->now.value) || collection_head_is_extended(row->now.value))
         op.flags |= WIRE_OP_FIELDS | (row->has_timed_field ? WIRE_OP_SETS_EXPIRY : 0);
-    if (!row->pages->replaces) {
+    bool patches = !row->pages->replaces && row->pages->origin == NULL;
+    if (row->pages->origin != NULL)
+        op.flags |= WIRE_OP_MOVES_PAGES;
+    if (patches) {
         op.condition = WIRE_IF_VERSION;
         op.a = row->version;
     }
-    if (!row->pages->replaces && row->now.expiry_ms == row->stored_expiry_ms) {
+    if (patches && row->now.expiry_ms == row->stored_expiry_ms) {
         op.expiry_mode = WIRE_EXPIRY_KEEP;
     } else if (row->now.expiry_ms != 0) {
         op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
@@ -172,6 +175,14 @@ void router_commit_write(struct router_commit *commit, const struct router_row *
 {
     if (!row->written)
         return;
+    /* Any other write of the key would free the pages of its heir. */
+    if (router_row_has_heir(row) && !router_commit_is_in_row(commit)) {
+        router_commit_add(commit, &(struct wire_op){.type = WIRE_OP_DELETE,
+                                                    .flags = WIRE_OP_MOVES_PAGES,
+                                                    .key = row->key});
+        if (!row->now.live)
+            return;
+    }
     if (router_row_is_partial(row))
         partial_add(commit, row);
     else if (row->keeps_value)

@@ -138,13 +138,14 @@ static void ranges_read_append(struct router_batch *batch, const struct router_r
 static void read_append(struct router_batch *batch, struct router_row *row)
 {
     struct base_builder value = base_builder_empty(batch->router->allocator);
-    struct wire_op op = {.type = WIRE_OP_STAT, .flags = WIRE_OP_LONG, .key = row->key};
+    const struct router_row *read = router_row_to_read(row);
+    struct wire_op op = {.type = WIRE_OP_STAT, .flags = WIRE_OP_LONG, .key = read->key};
     if (row->wanted >= ROUTER_DEPTH_VALUE) {
         if (row->pages != NULL)
             router_pages_ask(row->pages, &value);
         op.type = WIRE_OP_FETCH;
         op.flags |= WIRE_OP_FIELDS;
-        op.a = row->wanted == ROUTER_DEPTH_PAGES ? row->version : 0;
+        op.a = row->wanted == ROUTER_DEPTH_PAGES ? read->version : 0;
         op.b = row->spares_string ? batch->space.whole_size_max : 0;
         op.value = base_builder_bytes(&value);
     }

@@ -66,6 +66,13 @@ static bool is_at_hand(const struct router_row *row)
     return router_row_is_replaced(row) || row->read >= ROUTER_DEPTH_VALUE;
 }
 
+/* The fields of a hash that has moved keep the time of its first read, and the check of its old key guards them. */
+static struct router_row *timed_row(struct router_row *row)
+{
+    struct router_row *origin = router_row_origin(row);
+    return origin != NULL ? origin : row;
+}
+
 static struct router_opened *opened_new(struct router_opening *opening, struct router_row *row)
 {
     struct router_batch *batch = opening->batch;
@@ -89,7 +96,7 @@ static struct router_opened *opened_new(struct router_opening *opening, struct r
     *opened = (struct router_opened){.space = &batch->space, .row = row};
     opened->clock.caps_expiry = true;
     if (row != NULL) {
-        const struct router_fields *fields = &router_row_extra(row)->fields;
+        const struct router_fields *fields = &router_row_extra(timed_row(row))->fields;
         uint64_t now_ms = config.now_ms + fields->ahead_ms;
         opened->clock.now_ms = now_ms > fields->judged_ms ? now_ms : fields->judged_ms;
         opened->clock.judged_ms = fields->judged_ms;
@@ -245,12 +252,12 @@ static void size_check(const struct router_opening *opening)
 /* Notes what the commit must know of the fields. */
 static void clock_keep(const struct router_opened *opened, bool has_failed)
 {
-    struct router_row *row = opened->row;
+    struct router_row *row = timed_row(opened->row);
     uint64_t until_ms = opened->clock.until_ms;
     uint64_t known_ms = router_row_extra(row)->fields.until_ms;
     if (until_ms != 0 && (known_ms == 0 || until_ms < known_ms))
         router_row_edit_extra(row)->fields.until_ms = until_ms;
-    row->has_timed_field |= opened->clock.has_set_expiry && !has_failed;
+    opened->row->has_timed_field |= opened->clock.has_set_expiry && !has_failed;
 }
 
 bool router_opening_end(struct router_opening *opening, enum router_keeping keeping,

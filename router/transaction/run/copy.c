@@ -4,9 +4,11 @@
  */
 #include "lib/base/word.h"
 #include "lib/collection/fields.h"
+#include "ring/token.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/batch.h"
+#include "router/transaction/state/pages.h"
 #include "router/transaction/run/collections.h"
 
 struct copy {
@@ -34,12 +36,28 @@ static bool copy_rows(struct router_batch *batch, struct router_row *from, struc
     return true;
 }
 
-/* The pages of a collection belong to its key, so even RENAME copies all elements. False: the batch waits,
- * or an error was written. */
+/* The pages of a collection lie in the vnode of its key. One that has begun in this batch has no stored pages. */
+static bool pages_may_stay(const struct router_batch *batch, const struct router_row *from,
+                           const struct router_row *to)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    if (map == NULL || map->feature_level < CLUSTER_LEVEL_SAFE ||
+        (from->pages != NULL && from->pages->replaces))
+        return false;
+    unsigned bits = map->ring->vnode_bits;
+    return ring_vnode(ring_token(from->key, bits), bits) ==
+           ring_vnode(ring_token(to->key, bits), bits);
+}
+
+/* False: the batch waits, or an error was written. */
 static bool collection_copy_run(const struct router_execution *execution, struct router_row *from,
                                 struct router_row *to, const struct copy *copy)
 {
     const struct router_statement *statement = execution->statement;
+    if (copy->removes_source && pages_may_stay(execution->batch, from, to)) {
+        router_workspace_move_collection(from, to);
+        return true;
+    }
     struct router_opening opening = router_opening_begin(execution->batch);
     struct collection *source =
         router_opening_open(&opening, statement->database, statement->args[1]);

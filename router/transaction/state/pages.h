@@ -32,6 +32,8 @@ struct router_pages {
      * batch's command_count at the last one. */
     uint64_t stop_count, jump_count, stopped_at;
 
+    /* Not NULL: the collection has moved in this batch, and is stored under the key of this row. */
+    struct router_row *origin;
     bool replaces; /* The collection has begun in this batch, and has no stored pages. */
     bool adds;     /* A command that adds data has changed it. */
 };

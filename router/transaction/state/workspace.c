@@ -42,7 +42,7 @@ static void ranges_forget(struct router_row *row)
 {
     const struct router_row_extra *extra = row->extra;
     ranges_drop(row);
-    if (extra == NULL || extra->watch.size > 0 || extra->has_gap ||
+    if (extra == NULL || extra->watch.size > 0 || extra->has_gap || extra->heir != NULL ||
         memcmp(&extra->fields, &(struct router_fields){0}, sizeof(extra->fields)) != 0)
         return;
     base_free(row->space->allocator, row->extra, sizeof(*extra));
@@ -232,6 +232,45 @@ void router_workspace_change(struct router_workspace *space, struct router_row *
     head_set(space, row, bundle.head);
     row->written = row->was_put = true;
     row->keeps_value = false;
+}
+
+struct router_row *router_row_origin(const struct router_row *row)
+{
+    return row->now.summary != 0 && row->pages != NULL ? row->pages->origin : NULL;
+}
+
+bool router_row_has_heir(const struct router_row *row)
+{
+    const struct router_row *heir = router_row_extra(row)->heir;
+    return heir != NULL && router_row_origin(heir) == row;
+}
+
+const struct router_row *router_row_to_read(const struct router_row *row)
+{
+    const struct router_row *origin = router_row_origin(row);
+    return origin != NULL && row->wanted == ROUTER_DEPTH_PAGES ? origin : row;
+}
+
+void router_workspace_move_collection(struct router_row *from, struct router_row *to)
+{
+    struct router_workspace *space = from->space;
+    struct router_pages *pages = router_workspace_pages(space, from);
+    TORC_ASSERT(from != to && from->now.summary != 0 && !pages->replaces);
+    if (pages->origin == NULL)
+        pages->origin = from;
+    TORC_ASSERT(
+        pages->origin->observed); /* The commit must not take pages that have changed or gone. */
+    router_row_edit_extra(pages->origin)->heir = to;
+    write_note(to);
+    pages_drop(space, to);
+    to->pages = pages;
+    from->pages = NULL;
+    to->now = (struct value_row){.live = true, .expiry_ms = from->now.expiry_ms};
+    head_set(space, to, from->now.value);
+    to->written = to->was_put = true;
+    to->keeps_value = false;
+    to->has_timed_field = from->has_timed_field;
+    router_workspace_erase(from);
 }
 
 /* Takes a FETCH's answer. If pages are still wanted, no command runs before they have come too. */
@@ -481,8 +520,9 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
                            const struct wire_result *result, uint64_t clock)
 {
     bool live = result->kind != WIRE_RESULT_NIL, was_partial = router_row_is_partial(row);
+    const struct router_row *read = router_row_to_read(row);
     /* The commit checks only the first version, and a SWAPDB may bring that one back. */
-    if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
+    if (read->read != ROUTER_DEPTH_NONE && (!live || result->version != read->version) &&
         !TORC_MUTANT(SECOND_READ_TRUSTED))
         return false;
     if (row->wanted == ROUTER_DEPTH_PAGES) {

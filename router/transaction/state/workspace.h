@@ -42,7 +42,9 @@ struct router_row_extra {
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct router_ranges *ranges; /* NULL: none. Its bytes count only while the row is partial. */
-    bool has_gap;                 /* A write behind the end has added many zeros to `value`. */
+    struct router_row
+        *heir;    /* The stored collection has last moved to this row. NULL: it has not moved. */
+    bool has_gap; /* A write behind the end has added many zeros to `value`. */
 };
 
 /* The small members come first, so that no padding lies between them. */
@@ -121,7 +123,14 @@ static inline bool router_row_is_partial(const struct router_row *row)
            !router_row_is_replaced(row);
 }
 
-/* The same for a change. Adds the part if the row has none. */
+/* Returns the row under whose key this row's collection is stored, if it has moved here. Otherwise NULL. */
+struct router_row *router_row_origin(const struct router_row *row);
+/* Returns the row whose key and version a read must name, to bring what this row wants. */
+const struct router_row *router_row_to_read(const struct router_row *row);
+/* Whether the stored collection of this row lives on under another key, or again under its own. */
+bool router_row_has_heir(const struct router_row *row);
+
+/* Returns the row's extra part for a change. Adds the part if the row has none. */
 struct router_row_extra *router_row_edit_extra(struct router_row *row);
 /* Sets fields.ahead_ms. The usual value, 0, takes no memory. */
 void router_row_set_ahead(struct router_row *row, uint64_t ahead_ms);
@@ -179,6 +188,9 @@ void router_workspace_write_range(struct router_workspace *space, struct router_
                                   uint64_t offset, struct base_bytes bytes);
 /* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
 void router_workspace_move(struct router_row *from, struct router_row *to);
+/* Deletes `from`, and gives its collection and its expiry to `to`, whose key must be in the same vnode. The stored pages
+ * stay where they are. The collection must not have begun in this workspace. */
+void router_workspace_move_collection(struct router_row *from, struct router_row *to);
 /* Returns the row's pages, which may be none yet. */
 struct router_pages *router_workspace_pages(struct router_workspace *space, struct router_row *row);
 

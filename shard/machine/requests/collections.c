@@ -213,12 +213,13 @@ static void error_answer(struct shard_run *run, enum wire_error error, uint64_t 
         run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = error, .version = version});
 }
 
-/* Gives the key its new head and pages, or deletes it. `bundle` is NULL only for that. */
+/* Gives the key its new head and pages, or deletes it. `bundle` is NULL only for that. `id` is that of a collection
+ * which replaces the old value. */
 static void changes_make(struct shard_run *run, struct base_bytes key, uint64_t token,
                          const struct shard_row *old, enum collection_change change,
-                         const struct collection_bundle *bundle, uint64_t expiry_ms)
+                         const struct collection_bundle *bundle, uint64_t id, uint64_t expiry_ms)
 {
-    struct shard_pages pages = {token, run->clock};
+    struct shard_pages pages = {token, id};
     struct shard_discard discard = {.references = base_builder_empty(run->machine->allocator)};
     struct collection_head head;
     if (change != COLLECTION_PATCHED)
@@ -253,7 +254,7 @@ static void collection_keep(struct opened *opened, struct base_bytes key,
         opened->machine->fields_expired += opened->clock.dropped_count;
     bool has_outgrown = row->live && collection_is_long_string(&opened->collection) &&
                         !TORC_MUTANT(LONG_STRING_LOSES_EXPIRY);
-    changes_make(opened->run, key, opened->pages.token, row, change, &bundle,
+    changes_make(opened->run, key, opened->pages.token, row, change, &bundle, opened->run->clock,
                  change == COLLECTION_PATCHED || has_outgrown ? row->expiry_ms : 0);
     if (shard_wait_runs_whole(opened->run)) {
         opened->machine->work += bytes.size;
@@ -538,18 +539,26 @@ static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t 
                        ? (int64_t)op->b <= (int64_t)base_hlc_to_ms(clock)
                        : shard_expired(expiry_ms, clock);
     struct collection_bundle bundle;
+    struct collection_head head = {.id = run->clock};
     if (!bundle_read(run, op->value, &bundle) ||
+        (wire_op_moves_pages(op) && !collection_head_read(bundle.head, &head)) ||
         (patches && (!row->live || row->head.size == 0 || row->version != op->a))) {
         error_answer(run, WIRE_ERROR_DAMAGED, row->version);
         return;
     }
     shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_OK, .version = run->clock});
     run->machine->work += op->value.size;
+    /* Pages that have left their old key need an owner, and further parts may still change them. So expiry must free
+     * them. A row's expiry lies after its version. */
+    if (is_past && wire_op_moves_pages(op)) {
+        expiry_ms = base_hlc_to_ms(run->clock) + 1;
+        is_past = false;
+    }
     changes_make(run, op->key, token, row,
                  is_past   ? COLLECTION_DELETED
                  : patches ? COLLECTION_PATCHED
                            : COLLECTION_REPLACED,
-                 &bundle, expiry_ms);
+                 &bundle, head.id, expiry_ms);
 }
 
 /* The STORE may have deleted the key, because its expiry had passed. Then the pages must not be written. */

@@ -64,7 +64,7 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
     if (at->status != TORC_OK)
         return VALUE_MISSING;
     at->old = &at->row;
-    if (at->row.head.size > 0 && wire_op_writes(at->op->type))
+    if (at->row.head.size > 0 && wire_op_writes(at->op->type) && !wire_op_moves_pages(at->op))
         at->discard = shard_discard_note(at->run, at->token, &at->row);
     *ret_row = value_of(&at->row);
     return VALUE_OK;

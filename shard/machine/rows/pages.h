@@ -8,7 +8,8 @@
  * Each page has exactly one owner: a head, or a *garbage row*. That is a page row with references to
  * subtrees which a command has cut off. It has an expiry, so the leader finds it in the expiry index, and
  * each REMOVE_EXPIRED that names it deletes some of its pages. A reference with the count 0 stands for its
- * page alone.
+ * page alone. The key of a page does not name that of its head, so a head may move within its vnode
+ * (WIRE_OP_MOVES_PAGES).
  *
  * From feature level 14 on, that expiry lies beyond all times (SHARD_GARBAGE_MS). So garbage has a range of the
  * index to itself, where it is due at once, and keys that expire do not queue behind it.

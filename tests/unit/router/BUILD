@@ -498,6 +498,7 @@ cc_library(
         "transaction/receipts/steps_test",
         "transaction/state/receipt_rows_test",
         "transaction/state/receipt_test",
+        "transaction/run/copy_test",
         "transaction/run/increx_test",
     ]
 ]

@@ -158,3 +158,16 @@ Test(wire_round, no_stale_read_passes_parts_and_only_a_value_is_small)
     cr_assert(!is_read(&put, 1, 0) && is_read(&get, 1, 0));
     cr_assert(wire_request_fits_level(&request, 24) && !wire_request_fits_level(&request, 23));
 }
+
+Test(wire_round, ranges_and_moves_of_pages_need_level_24)
+{
+    static const enum wire_op_type types[] = {WIRE_OP_CALL_READ, WIRE_OP_CALL_WRITE,
+                                              WIRE_OP_CALL_ADD,  WIRE_OP_DELETE,
+                                              WIRE_OP_STORE,     WIRE_OP_STORE_ADD};
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        struct wire_op op = {.type = types[i], .key = base_bytes_text("k")};
+        cr_assert(is_read(&op, 1, 0) && wire_request_fits_level(&request, 23));
+        op.flags = i < 3 ? WIRE_OP_RANGE : WIRE_OP_MOVES_PAGES;
+        cr_assert(is_read(&op, 1, 0) && !wire_request_fits_level(&request, 23));
+    }
+}

@@ -207,11 +207,14 @@ bool router_round_has_time(const struct router *router,
            since_us + timeout_us >= router->now_us + needed_us;
 }
 
-/* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline. */
+/* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline.
+ * An EXEC with LRANGE and LTRIM is such a pop. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction)
 {
     /* In a pipeline, the second trait says that the values are known to be large. */
-    unsigned allowed = ROUTER_WRITES | (transaction->is_pipelined ? 0 : ROUTER_RETURNS_VALUES);
+    unsigned allowed =
+        ROUTER_WRITES |
+        (transaction->is_pipelined || transaction->reads_and_removes ? 0 : ROUTER_RETURNS_VALUES);
     return (transaction->traits & ~allowed) == 0 && !transaction->takes &&
            !transaction->avoids_company && transaction->waiter == NULL &&
            transaction->receipt == NULL && router_round_has_time(router, transaction) &&

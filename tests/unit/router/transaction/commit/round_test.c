@@ -331,6 +331,19 @@ Test(round, a_two_phase_commit_that_meets_a_round_goes_in_a_round)
                      "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$1\r\n1\r\n");
 }
 
+Test(round, an_exec_that_reads_and_removes_waits_for_the_round)
+{
+    expect_ask("RPUSH {$2}l a", ":1\r\n");
+    round_hold("MSET $2 1 $3 1");
+    routed_send(1,
+                "MULTI" THEN "LRANGE {$2}l 0 0" THEN "LTRIM {$2}l 1 -1" THEN "INCR $2" THEN "EXEC");
+    routed_run(20);
+    trio_disk_hold(routed.trio, 1, false);
+    EXPECT_WITHIN(1, 30,
+                  "+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n*1\r\n$1\r\na\r\n+OK\r\n:2\r\n");
+    cr_assert_eq(routed.router->stats.rounds, 1);
+}
+
 Test(round, a_read_neither_joins_nor_cuts_the_rounds_that_only_read_its_keys)
 {
     round_hold("INCR {$2}other" THEN "GET $2" THEN "GET $3");

@@ -248,12 +248,16 @@ static void step_send(struct job *job, unsigned flags, void (*then)(struct job *
 
 /* ---- Commands ---- */
 
-/* In every fourth family all keys share a shard. */
+/* In every fourth family all keys share a vnode, so RENAME hands their pages over. Many runs have only two families. */
+static bool has_tag(const struct job *job)
+{
+    return (job->types.family + job->sim->options.seed) % 4 == 3;
+}
+
 static void key_write(struct job *job, uint32_t key, struct base_builder *out)
 {
     job->types.keys |= 1u << key;
-    base_builder_format(out, job->types.family % 4 == 3 ? "t:{c%u}.%u" : "t:c%u.%u",
-                        job->types.family, key);
+    base_builder_format(out, has_tag(job) ? "t:{c%u}.%u" : "t:c%u.%u", job->types.family, key);
 }
 
 static uint32_t name_count(const struct family *family)
@@ -345,6 +349,8 @@ static void command_draw(struct job *job)
     while (choices[count] != NULL)
         count++;
     const char *form = choices[job_draw(job, count)];
+    if (has_tag(job) && job->types.key < 2 && sim_chance(job->sim, 100))
+        form = "RENAME $k $o";
     if (is_allowed(job, form))
         form_add(job, form);
 }

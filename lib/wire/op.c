@@ -388,7 +388,10 @@ bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed = wire_op_is_small(&op) || wire_op_is_range(&op) || wire_op_moves_pages(&op)
+        bool tells_wait = op.type == WIRE_OP_LISTEN && (op.a | op.b) != 0;
+        uint32_t needed = wire_op_is_small(&op) || wire_op_is_range(&op) ||
+                                  wire_op_moves_pages(&op) || wire_op_pushes_popped(&op) ||
+                                  tells_wait
                               ? CLUSTER_LEVEL_SAFE
                               : info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */

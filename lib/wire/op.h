@@ -179,6 +179,9 @@ enum wire_op_flags {
     /* From level 24 on, a collection moves to another key of its vnode by two operations with this flag. The DELETE of
      * the old key leaves the pages alone, and the STORE of the new key takes those that its head names. */
     WIRE_OP_MOVES_PAGES = 16,
+    /* CALL_WRITE, from level 24 on: an LPUSH or RPUSH without words, as the second operation of its request. It pushes the
+     * element that the first one has popped. If it cannot, the shard refuses the whole request as too costly. */
+    WIRE_OP_PUSHES_POPPED = 32,
     /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (lib/base/key.h), not just names. */
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
@@ -276,6 +279,11 @@ static inline bool wire_op_moves_pages(const struct wire_op *op)
            (op->flags & WIRE_OP_MOVES_PAGES) != 0;
 }
 
+static inline bool wire_op_pushes_popped(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_CALL_WRITE && (op->flags & WIRE_OP_PUSHES_POPPED) != 0;
+}
+
 struct wire_request {
     struct wire_client_id client;
     uint64_t number;
@@ -305,9 +313,19 @@ enum wire_answer_status {
      * keep the record until then. Send the same request again later. detail: 0, or WIRE_NO_TIME. */
     WIRE_TOO_EARLY,
     /* Answers no request, and has the number 0: a collection was written for which the router has sent
-     * LISTEN. detail: the token of its key. */
+     * LISTEN. detail: the token of its key. In place of the clock: the longest wait (wire_waited_ms). */
     WIRE_WAKE,
 };
+
+/* No pop gives way to a client that has waited less, so neither side keeps track of such a wait. */
+enum { WIRE_LONG_WAIT_MS = 50 };
+
+/* Reads how long a client has waited for a key. An older leader has a clock or an expiry there, and so has a LISTEN
+ * that went through the log. Both are far larger than any wait. */
+static inline uint64_t wire_waited_ms(uint64_t number)
+{
+    return number <= UINT32_MAX ? number : 0;
+}
 
 enum {
     /* The detail of WIRE_TOO_EARLY for a request that sets an expiry, while the leader does not know the

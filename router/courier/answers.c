@@ -75,7 +75,7 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
                         const struct answered *reply, const struct wire_answer *answer)
 {
     if (answer->status == WIRE_WAKE && courier->sink.wake != NULL)
-        courier->sink.wake(courier->sink.context, answer->detail);
+        courier->sink.wake(courier->sink.context, answer->detail, wire_waited_ms(answer->clock));
     if (answer->status == WIRE_DONE && answer->number == 0 && courier->sink.report != NULL)
         courier->sink.report(courier->sink.context, group->id, answer);
     struct router_request *request = router_request_by_number(courier, answer->number);

@@ -107,8 +107,9 @@ bool router_outcome_is_overload(const struct router_outcome *outcome);
 struct router_courier_sink {
     void (*done)(void *context, void *call, uint32_t part, const struct router_outcome *outcome);
     void *context;
-    /* A leader has written a collection for which it had got a LISTEN. May be NULL. */
-    void (*wake)(void *context, uint64_t token);
+    /* A leader has written a collection for which it had got a LISTEN. Some client has waited for it for so long. May
+     * be NULL. */
+    void (*wake)(void *context, uint64_t token, uint64_t waited_ms);
     /* A leader that has got a SUBSCRIBE has sent a report (lib/wire/changes.h). May be NULL. */
     void (*report)(void *context, uint32_t group, const struct wire_answer *answer);
     /* See router_courier_report_writes. It must not add operations. `clock`: every state of that

@@ -297,11 +297,11 @@ static void on_outcome(void *context, void *tag, uint32_t part,
         finish(client, call, request_reply(client, call, outcome));
 }
 
-static void on_wake(void *context, uint64_t token)
+static void on_wake(void *context, uint64_t token, uint64_t waited_ms)
 {
     const struct libtorc_client *client = context;
     if (client->engine != NULL)
-        client->engine_sink.wake(client->engine_sink.context, token);
+        client->engine_sink.wake(client->engine_sink.context, token, waited_ms);
 }
 
 static bool on_is_unwanted(void *context, const void *tag, bool may_have_run)

@@ -212,9 +212,9 @@ bool router_transactions_notify(const struct router *router, const struct router
     return router_events_wanted(router, command);
 }
 
-void router_transactions_wake(void *router, uint64_t token)
+void router_transactions_wake(void *router, uint64_t token, uint64_t waited_ms)
 {
-    router_waiters_wake(router, token);
+    router_waiters_wake(router, token, waited_ms);
 }
 
 const char *router_transactions_retries(const struct router *router, size_t index,

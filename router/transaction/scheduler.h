@@ -32,7 +32,7 @@ bool router_transactions_use(struct router *router, uint8_t database, struct bas
 bool router_transactions_notify(const struct router *router, const struct router_command *command);
 
 /* For the courier's sink. */
-void router_transactions_wake(void *router, uint64_t token);
+void router_transactions_wake(void *router, uint64_t token, uint64_t waited_ms);
 
 /* Returns the name of the reason with this index (retry.c), and how often it has made a batch run again. NULL:
  * there is no such reason. */

@@ -598,10 +598,19 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
         service_refuse_waiter(service, &request, detail, turn);
 }
 
-static void wake_listeners(struct shard_service *service, uint64_t token, struct shard_turn *turn)
+/* The context of wake_send. */
+struct waking {
+    const struct shard_service *service;
+    struct shard_turn *turn;
+    uint64_t token;
+};
+
+static void wake_send(void *context, uint64_t route, uint64_t waited_ms)
 {
-    for (uint64_t route; shard_listeners_take(&service->listeners, token, &route);)
-        service_answer_status(service, turn, route, WIRE_WAKE, 0 /* number */, token);
+    const struct waking *waking = context;
+    shard_replies_add_status(&waking->turn->replies, waking->turn->allocator, route,
+                             shard_group_id(waking->service->group), WIRE_WAKE, 0 /* number */,
+                             waited_ms, waking->token);
 }
 
 static void take_outcomes(struct shard_service *service, struct shard_turn *turn)
@@ -614,7 +623,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
         if (outcome.kind == SHARD_ANSWERED)
             service_answer_pending(service, outcome.client, outcome.number, outcome.answer, turn);
         else if (outcome.kind == SHARD_COLLECTION_WRITTEN)
-            wake_listeners(service, outcome.number, turn);
+            shard_listeners_wake(&service->listeners, outcome.number, turn->now_ms, wake_send,
+                                 &(struct waking){service, turn, outcome.number});
         else if (outcome.kind == SHARD_LOCKED)
             block(service, &outcome, turn);
         else if (outcome.kind == SHARD_DEFERRED)

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/hash.h"
 #include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
@@ -223,6 +224,40 @@ static void show_read(struct shard_service *service, uint64_t route,
                                   shard_group_id(service->group), claim, outcome.answer);
 }
 
+/* Adds the listeners, and puts the longest wait for each key into the answer. */
+static void show_listen(struct shard_service *service, uint64_t route,
+                        const struct wire_request *request, const struct shard_claim *claim,
+                        struct shard_turn *turn)
+{
+    struct base_builder copy = base_builder_empty(service->allocator);
+    struct shard_outcome outcome;
+    struct wire_answer answer;
+    struct wire_result result;
+    struct wire_op op;
+    bool is_read = shard_outcomes_next(service->answers, &(size_t){0}, &outcome) &&
+                   wire_answer_read(outcome.answer, &answer) == TORC_OK;
+    TORC_ASSERT(is_read);
+    base_builder_append(&copy, base_bytes_of(outcome.answer.data, WIRE_ANSWER_HEADER_SIZE));
+    for (size_t at = 0, cursor = 0;
+         wire_result_next(&answer, &at, &result) && wire_op_next(request, &cursor, &op);) {
+        const struct shard_listen listen = {
+            .token = ring_token(op.key, service->config.machine.vnode_bits),
+            .route = route,
+            .key_hash = base_hash(op.key),
+            .ends = op.b != 0,
+            .has_waiter = op.a != 0,
+            .key_exists = result.kind == WIRE_RESULT_STAT,
+            .waited_ms = op.a - (op.a != 0)};
+        if (op.type == WIRE_OP_LISTEN && result.kind != WIRE_RESULT_ERROR)
+            result.number = shard_listeners_add(&service->listeners, &listen, turn->now_ms);
+        size_t size = wire_result_size(&result);
+        (void)wire_result_write(base_builder_grow(&copy, size), size, &result);
+    }
+    shard_replies_add_claimed(&turn->replies, turn->allocator, route,
+                              shard_group_id(service->group), claim, base_builder_bytes(&copy));
+    base_builder_fini(&copy);
+}
+
 /* Statuses of shard_machine_read, and TORC_FULL: the answers of this turn are full. */
 static enum torc_status evaluate_read(struct shard_service *service, struct service_reads *reads,
                                       const struct wire_request *request,
@@ -252,13 +287,9 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
     if (status == TORC_STALE)
         reads->stamp = stamp;
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
-    struct wire_op op;
-    for (size_t cursor = 0; status == TORC_OK && request->ops.data[0] == WIRE_OP_LISTEN &&
-                            wire_op_next(request, &cursor, &op);)
-        shard_listeners_add(&service->listeners,
-                            ring_token(op.key, service->config.machine.vnode_bits), reads->route,
-                            turn->now_ms);
-    if (status == TORC_OK)
+    if (status == TORC_OK && request->ops.data[0] == WIRE_OP_LISTEN)
+        show_listen(service, reads->route, request, claim, turn);
+    else if (status == TORC_OK)
         show_read(service, reads->route, claim, turn);
     shard_outcomes_clear(service->answers);
     return status;

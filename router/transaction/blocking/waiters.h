@@ -2,11 +2,21 @@
  * router/transaction/blocking/waiters -- clients that wait in a blocking command.
  *
  * Such a command is a transaction that may run many times. If a *try* finds nothing, its transaction is
- * parked here, and the router sends LISTEN for its keys. The answer has a key's version, which shows a write
+ * parked here, and the router listens to its keys. The answer to a LISTEN has a key's version, which shows a write
  * since the try. Of a later write the leader tells the router by itself. Either way parked transactions
  * try again, the oldest first. Of those that wait for the same thing only a few do, since a try that finds
  * nothing speaks for the others. The router repeats each LISTEN every second, so a new leader, a move or a lost
  * message delays a client by about that long. No shard stores anything about a waiter.
+ *
+ * A pop from a list or a sorted set chooses each try by what the router has last heard of its keys. That may be old, so
+ * each kind of try is right whatever the keys hold:
+ *
+ *   - It *listens* to all its keys, if none seems to have an element. So it needs no other read before it waits.
+ *   - It pops on the shard (pops.h), on condition that its earlier keys are still absent.
+ *   - It runs on the router in all other cases, as commands on streams always do.
+ *
+ * Leaders tell routers how long the oldest client of any router has waited for a key (shard/leader/listeners.h). A much
+ * newer pop *gives way*: it only listens, with pauses, until that client has its element.
  *
  * XREADGROUP CLAIM also waits for a time, which its try names.
  */
@@ -33,7 +43,13 @@ void router_waiter_begin(struct router *router, struct router_transaction *trans
 /* Frees the transaction's waiter, if it has one. Call it before the transaction ends. */
 void router_waiter_end(struct router *router, struct router_transaction *transaction);
 
-/* ---- A try ---- */
+/* ---- A try in a DIRECT batch, which has no other transaction ---- */
+
+/* Returns the number of operations. */
+size_t router_waiter_append(struct router_waiter *waiter, struct base_builder *ops);
+void router_waiter_answered(struct router_waiter *waiter, const struct wire_answer *answer);
+
+/* ---- Any try ---- */
 
 /* Whether the timeout has passed, or a client that had begun to wait has left or was released. */
 bool router_waiter_is_over(const struct router *router, const struct router_waiter *waiter);
@@ -54,7 +70,7 @@ void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_b
                        uint64_t version);
 
 /* The try has ended, and its transaction is in no batch. `failure` NULL: it has taken effect. Returns true
- * if the transaction is parked now. Otherwise the caller ends it. */
+ * if the transaction is parked now, or waits for its next try. Otherwise the caller ends it. */
 bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
                          const struct router_outcome *failure);
 
@@ -65,8 +81,8 @@ bool router_waiter_times_out(struct router *router, struct router_transaction *t
 
 /* ---- The turn ---- */
 
-/* A leader has written a collection with this token. */
-void router_waiters_wake(struct router *router, uint64_t token);
+/* A leader has written a collection with this token, for which some client has waited so long. */
+void router_waiters_wake(struct router *router, uint64_t token, uint64_t waited_ms);
 
 /* For the type of a transaction's call. */
 void router_waiter_release(struct router *router, const struct router_call *call);

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
 #include "router/resp/reply.h"
+#include "router/transaction/blocking/waiters.h"
 
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
@@ -53,6 +54,8 @@ size_t router_direct_append(struct router_batch *batch,
                     (batch->traits & ROUTER_WRITES) != 0 && map != NULL &&
                     map->feature_level >= CLUSTER_LEVEL_SAFE;
     size_t count = 0;
+    if (transaction->waiter != NULL)
+        return router_waiter_append(transaction->waiter, ops);
     for (size_t i = 0; i < transaction->statements.count &&
                        ops->size <= batch->router->config.transaction_size_max;
          i++)
@@ -143,6 +146,10 @@ void router_direct_reply(struct router_batch *batch, struct router_transaction *
 void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer)
 {
     struct reader reader = {answer, 0};
+    if (batch->first->waiter != NULL) {
+        router_waiter_answered(batch->first->waiter, answer);
+        return;
+    }
     if (answer->status == WIRE_CHECK_FAILED && (batch->traits & ROUTER_IS_CONDITIONAL) == 0) {
         router_batch_fail_malformed(batch);
         return;

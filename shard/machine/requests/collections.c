@@ -14,6 +14,7 @@
 #include "lib/base/mutant.h"
 #include "lib/collection/commands/call.h"
 #include "lib/collection/fields.h"
+#include "lib/collection/reply.h"
 #include "lib/collection/words.h"
 #include "ring/token.h"
 #include "shard/machine/requests/requests_int.h"
@@ -356,6 +357,55 @@ static enum torc_status call_run(struct opened *opened, const struct wire_op *op
     return opened->status;
 }
 
+/* ---- Moves between lists ---- */
+
+/* Returns the CALL that an operation with WIRE_OP_PUSHES_POPPED stands for. */
+static struct wire_op push_of(const struct wire_op *op, struct base_bytes words)
+{
+    return (struct wire_op){.type = WIRE_OP_CALL_ADD,
+                            .a = op->a == COLLECTION_RPUSH ? COLLECTION_RPUSH : COLLECTION_LPUSH,
+                            .b = 1,
+                            .key = op->key,
+                            .value = words};
+}
+
+/* Returns the beginning of the reply to the request's latest operation. Its kind is 0 if there is none. */
+static struct collection_part latest_reply(const struct shard_run *run)
+{
+    struct collection_part part = {.number = 0};
+    const struct wire_result result = shard_answer_latest(run);
+    if (result.kind == WIRE_RESULT_BYTES)
+        (void)collection_part_next(result.bytes, &(size_t){0}, &part);
+    return part;
+}
+
+/* The popped element would be lost if the push failed alone. So a failure refuses the whole request. A large element is
+ * refused too, since leaders pace writes by the size of their requests. */
+static enum torc_status popped_push(struct opened *opened, const struct wire_op *op,
+                                    const struct shard_row *row)
+{
+    enum { ELEMENT_SIZE_MAX = 64 << 10 };
+    struct shard_run *run = opened->run;
+    struct collection_part popped = {.number = 0};
+    if (run->result_count == 1 && shard_wait_runs_whole(run))
+        popped = latest_reply(run);
+    if (popped.kind == COLLECTION_NULL || popped.kind == COLLECTION_ERROR) {
+        shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_NIL});
+        return TORC_OK;
+    }
+    if (popped.kind != COLLECTION_BULK || popped.text.size > ELEMENT_SIZE_MAX) {
+        error_answer(run, WIRE_ERROR_TOO_LARGE, row->version);
+        return TORC_OK;
+    }
+    struct base_builder words = base_builder_empty(opened->machine->allocator);
+    collection_word_append(&words, popped.text);
+    const struct wire_op push = push_of(op, base_builder_bytes(&words));
+    enum torc_status status = call_run(opened, &push, row);
+    run->is_cut_short |= status == TORC_OK && latest_reply(run).kind != COLLECTION_INTEGER;
+    base_builder_fini(&words);
+    return status;
+}
+
 /* A router sends the rest of a read again once an operation has passed a limit. */
 static bool is_spent(const struct shard_run *run)
 {
@@ -662,6 +712,8 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
         error_answer(run, WIRE_ERROR_TOO_LARGE, row.version);
     else if (fetches)
         status = fetch_run(&opened, op, &row);
+    else if (wire_op_pushes_popped(op))
+        status = popped_push(&opened, op, &row);
     else
         status = call_run(&opened, op, &row);
     shard_row_release(&row);
@@ -693,6 +745,9 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
     struct base_builder reply = base_builder_empty(needs->machine->allocator);
     struct collection_head read;
     struct collection_call call;
+    static const uint8_t empty_word[COLLECTION_WORD_HEAD_SIZE];
+    const struct wire_op push = push_of(op, base_bytes_of(empty_word, sizeof(empty_word)));
+    op = wire_op_pushes_popped(op) ? &push : op; /* Any element needs the same stored pages. */
     if (!collection_head_may_have_pages(row->value) || !collection_head_read(row->value, &read) ||
         op->type == WIRE_OP_FETCH || op->type == WIRE_OP_FETCH_RANGES ||
         !shard_needs_have_room(needs) ||

@@ -103,6 +103,17 @@ void shard_answer_result(struct shard_run *run, const struct wire_result *result
     run->result_count++;
 }
 
+struct wire_result shard_answer_latest(const struct shard_run *run)
+{
+    size_t first = run->answer_at + WIRE_ANSWER_HEADER_SIZE;
+    const struct wire_answer answer = {
+        .results = base_bytes_of(run->outcomes->bytes.data + first, run->outcomes->size - first)};
+    struct wire_result result = {.kind = WIRE_RESULT_NIL};
+    for (size_t cursor = 0; wire_result_next(&answer, &cursor, &result);)
+        continue;
+    return result;
+}
+
 struct base_bytes shard_answer_end(struct shard_run *run, struct wire_client_id client,
                                    uint64_t number)
 {

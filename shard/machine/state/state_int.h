@@ -354,6 +354,8 @@ void shard_state_put(struct shard_run *run);
 void shard_answer_begin(struct shard_run *run, enum wire_answer_status status, uint64_t number,
                         uint64_t clock, uint64_t detail);
 void shard_answer_result(struct shard_run *run, const struct wire_result *result);
+/* Returns the last result of that answer, borrowed until the next one is added. It takes a step for each result. */
+struct wire_result shard_answer_latest(const struct shard_run *run);
 /* Adds the outcome. Returns the answer's bytes, borrowed until the next change of the outcomes. */
 struct base_bytes shard_answer_end(struct shard_run *run, struct wire_client_id client,
                                    uint64_t number);

@@ -50,6 +50,12 @@ void queues_fini(struct sim *sim)
     base_free(sim->allocator, all, sizeof(*all));
 }
 
+/* With the tag of its source, the shard runs the move. */
+static const char *work_list_of(const struct job *job)
+{
+    return job->sim->options.seed % 2 == 0 ? "t:qw{t:q2}" : "t:qw";
+}
+
 static struct item *item_of(const struct job *job)
 {
     return &job->sim->jobs->queues->items[job->queues.item];
@@ -139,7 +145,7 @@ static void popped(struct job *job)
         return;
     job_add(job, "HDEL t:qh " ITEM, job->queues.item);
     if (queue == SAFE_LIST)
-        job_add(job, "LREM t:qw 0 " ITEM, job->queues.item);
+        job_add(job, "LREM %s 0 " ITEM, work_list_of(job), job->queues.item);
     if (queue == STREAM) {
         const char *id = strchr(words, ' ') + 1;
         job_add(job, "XACK t:qx g %.*s", (int)strcspn(id, " "), id);
@@ -168,7 +174,7 @@ static void consume(struct job *job, enum queue queue)
     else if (queue == SORTED)
         job_add(job, "BZPOPMIN t:qz 0.%03u", wait_ms);
     else if (queue == SAFE_LIST)
-        job_add(job, "BLMOVE t:q%u t:qw LEFT RIGHT 0.%03u", queue, wait_ms);
+        job_add(job, "BLMOVE t:q%u %s LEFT RIGHT 0.%03u", queue, work_list_of(job), wait_ms);
     else if (sim_chance(job->sim, 300))
         job_add(job, "LPOP t:q%u", queue);
     else
@@ -207,8 +213,9 @@ static void final_read(struct job *job)
 
 void queues_final(struct job *job)
 {
-    static const char *const reads[] = {"LRANGE t:q0 0 -1", "LRANGE t:q1 0 -1", "LRANGE t:q2 0 -1",
-                                        "LRANGE t:qw 0 -1", "ZRANGE t:qz 0 -1", "XRANGE t:qx - +"};
+    static const char *const reads[] = {
+        "LRANGE t:q0 0 -1",       "LRANGE t:q1 0 -1", "LRANGE t:q2 0 -1", "LRANGE t:qw 0 -1",
+        "LRANGE t:qw{t:q2} 0 -1", "ZRANGE t:qz 0 -1", "XRANGE t:qx - +"};
     uint32_t done = job->sim->jobs->queues->reads_done;
     if (done == sizeof(reads) / sizeof(reads[0]))
         return;

@@ -491,6 +491,7 @@ cc_library(
         "transaction/state/ranges_test",
         "transaction/code/scripts_test",
         "transaction/run/slices_test",
+        "transaction/blocking/pops_test",
         "transaction/blocking/timers_test",
         "transaction/blocking/waiters_test",
         "transaction/commit/withdrawal_test",

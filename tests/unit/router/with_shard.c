@@ -105,6 +105,19 @@ void with_shard_write(struct wire_op op)
     base_builder_fini(&answers);
 }
 
+/* Changes the answer to a LISTEN, which `answers` ends with, as a leader does. */
+static void waits_tell(struct base_builder *answers, struct base_bytes bytes)
+{
+    struct wire_answer answer;
+    struct wire_result result;
+    cr_assert_eq(wire_answer_read(bytes, &answer), TORC_OK);
+    uint8_t *at = answers->data + answers->size - answer.results.size;
+    for (size_t cursor = 0; wire_result_next(&answer, &cursor, &result);) {
+        result.number = result.kind == WIRE_RESULT_STAT ? with_shard.waited_ms : result.number;
+        at += wire_result_write(at, wire_result_size(&result), &result);
+    }
+}
+
 /* Appends the answer, and a wake for each written collection. Returns their number. */
 static uint32_t request_answer(const struct wire_request *request, struct base_builder *answers)
 {
@@ -136,6 +149,8 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
         if (outcome.kind == SHARD_ANSWERED) {
             base_builder_append(answers, outcome.answer);
             with_shard.moved_size += counts ? outcome.answer.size : 0;
+            if (first.type == WIRE_OP_LISTEN)
+                waits_tell(answers, outcome.answer);
             /* The answer names the fixture's group, which the router knows as group 1. */
             if (first.type == WIRE_OP_COUNT && first.flags == WIRE_OP_TELL_EXPIRED)
                 base_put_le32(
@@ -144,7 +159,8 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
         }
         uint8_t *at = base_builder_grow(answers, WIRE_ANSWER_HEADER_SIZE);
         wire_answer_end(at,
-                        wire_answer_begin(at, WIRE_ANSWER_HEADER_SIZE, WIRE_WAKE, 0, fixture->stamp,
+                        wire_answer_begin(at, WIRE_ANSWER_HEADER_SIZE, WIRE_WAKE, 0,
+                                          with_shard.waited_ms,
                                           with_shard.loses_wakes ? 0 : outcome.number),
                         0);
     }

@@ -20,9 +20,10 @@ struct with_shard {
     bool
         hides_code; /* Neither the counts below nor before_write get requests about stored scripts. */
     bool loses_wakes, loses_reports;
-    bool lacks_time;          /* The shard's replies say so. */
-    int64_t wall_ahead_ms;    /* The router's wall clock is wrong by so much. */
-    bool reports_overtake;    /* The report of with_shard_write arrives before earlier answers. */
+    uint64_t waited_ms;    /* The shard says that a client of another router has waited so long. */
+    bool lacks_time;       /* The shard's replies say so. */
+    int64_t wall_ahead_ms; /* The router's wall clock is wrong by so much. */
+    bool reports_overtake; /* The report of with_shard_write arrives before earlier answers. */
     struct fixture *follower; /* If not NULL, this state answers the stale reads. */
     bool holds_answers;       /* Turns deliver nothing from the shard while this is set. */
     bool holds_steps;         /* If not, the shard finishes stages as soon as they have ended. */

@@ -120,6 +120,20 @@ def oldest_first(cluster, a, b):
     assert [int(waiter.read()[1]) for waiter in waiters[5:]] == list(range(5, 150))
 
 
+def newcomers_give_way(cluster, a, b):
+    """A lock as a list with one token. The waiter's router has only 250 ms, which a busy machine may miss once."""
+    passed_over = 0
+    for turn in range(8):
+        waiter = b.block(["BLMOVE", "token", "held", "LEFT", "LEFT", 0] if turn % 2 else ["BLPOP", "token", 0])
+        time.sleep(0.15)  # The length of its wait.
+        a.ask.send(["RPUSH", "token", turn], ["BLPOP", "token", 0.001])
+        if [a.ask.read(), a.ask.read()][1] is not None:
+            passed_over += 1
+            a.ask("RPUSH", "token", turn)
+        assert waiter.read()[-1] == str(turn)
+    assert passed_over <= 1, passed_over
+
+
 def crowds(cluster, a, b):
     waiters = a.block_many(200, ["BLPOP", "other", "crowd", 0]) + b.block_many(200, ["BRPOP", "crowd", 0])
     a.ask("RPUSH", "crowd", *range(90))
@@ -318,8 +332,8 @@ def run_parts(cluster, *parts):
 
 def without_faults(cluster):
     create(cluster, replicas=1)
-    run_parts(cluster, each_write_wakes, oldest_first, crowds, waits_end, streams, swapped, names_follow_jobs,
-              router_drains)
+    run_parts(cluster, each_write_wakes, oldest_first, newcomers_give_way, crowds, waits_end, streams, swapped,
+              names_follow_jobs, router_drains)
 
 
 def with_faults(cluster):

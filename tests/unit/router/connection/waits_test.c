@@ -73,13 +73,13 @@ Test(causes, a_blocking_command_has_its_last_try)
 {
     cr_assert_str_eq(routed_ask(0, "BLPOP {$1}list 0.1"), "*-1\r\n");
     cr_assert_str_eq(routed_ask(0, "SLOWLOG LEN"), ":0\r\n");
-    routed_send(0, "BLPOP {$1}list 0");
+    routed_send(0, "BLMPOP 0 1 {$1}list LEFT"); /* Its commit comes a round after the push. */
     routed_hold_network(&routed.holds_replies, FAULT_MS);
     routed_run(FAULT_MS);
     cr_assert_str_eq(routed_ask(1, "RPUSH {$1}list x"), ":1\r\n");
     routed_hold_disk(1, FAULT_MS);
     cr_assert_eq(routed_await(0)[0], '*');
-    routed_expect("BLPOP", WIRE_CAUSE_SYNC, 1);
+    routed_expect("BLMPOP", WIRE_CAUSE_SYNC, 1);
 }
 
 /* ---- Commands with several requests ---- */
@@ -101,9 +101,10 @@ Test(causes_apart, rounds_add_up)
 /* Each round is fast, so no node says anything. */
 Test(causes, fast_rounds_are_round_trips)
 {
-    cr_assert_str_eq(routed_ask(0, "EVAL \"return 1\" 0"), ":1\r\n");
-    cr_assert_str_eq(routed_ask(0, "EVAL \"for i = 1, 60 do redis.call('get', 'key' .. i) end\" 0"),
+    cr_assert_str_eq(routed_ask(0, "EVAL \"for i = 1, 20 do redis.call('set', i, i + 1) end\" 0"),
                      "$-1\r\n");
+    cr_assert_str_eq(
+        routed_ask(0, "EVAL \"local k = 1 while k do k = redis.call('get', k) end\" 0"), "$-1\r\n");
     routed_expect("EVAL", WIRE_CAUSE_ROUND_TRIPS, 0 /* no shard */);
 }
 

@@ -73,6 +73,61 @@ TEST(a_lost_wake_costs_a_second)
     with_shard_expect(1, "", "*3|$1|k|$1|m|$1|1|");
 }
 
+/* Its timeout passes meanwhile. Null would say that the list was empty, so it must wait until it is. */
+TEST(a_new_pop_gives_way_to_a_client_of_another_router)
+{
+    with_shard.waited_ms = 400;
+    with_shard_expect(0, "RPUSH k a|BLPOP k 0.001|", ":1|");
+    with_shard_wait(10);
+    with_shard_expect(0, "", "");
+    with_shard_expect(1, "LPOP k|", "$1|a|");
+    with_shard_wait(10);
+    with_shard_expect(0, "", "*-1|");
+}
+
+TEST(a_new_pop_gives_way_only_for_a_while)
+{
+    with_shard.waited_ms = 60000;
+    with_shard_expect(0, "RPUSH k a|BLMOVE k to LEFT LEFT 0.001|", ":1|");
+    for (int i = 0; i < 13; i++)
+        with_shard_wait(10);
+    with_shard_expect(0, "", "$1|a|");
+}
+
+TEST(a_woken_pop_gives_way_only_to_a_much_older_one)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_wait(200);
+    with_shard.waited_ms = 500;
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    with_shard_expect(1, "", "");
+    with_shard_wait(30);
+    with_shard_expect(1, "", "*2|$1|k|$1|a|");
+}
+
+/* The last read tells the leader that nobody waits any more. */
+TEST(a_router_reports_the_end_of_a_long_wait)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_wait(200);
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    cr_assert_eq(with_shard.reads, 1);
+    with_shard_expect(1, "BLPOP k 0.1|", "*2|$1|k|$1|a|");
+    with_shard_wait(100);
+    with_shard_expect(1, "", "*-1|");
+    with_shard_expect(0, "RPUSH k a|", ":1|");
+    cr_assert_eq(with_shard.reads, 1);
+}
+
+TEST_BODY(waiters, the_previous_level_has_no_waits_and_no_moves, with_shard_begin_previous_release,
+          with_shard_end)
+{
+    with_shard_expect(1, "BLMOVE {q}from {q}to LEFT RIGHT 0|", "");
+    with_shard_wait(200);
+    with_shard_expect(0, "RPUSH {q}from a|", ":1|");
+    with_shard_expect(1, "", "$1|a|");
+}
+
 TEST(a_client_that_has_left_takes_nothing)
 {
     with_shard_expect(1, "BLPOP k 0|SET after 1|", "");

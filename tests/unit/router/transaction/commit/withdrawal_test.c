@@ -234,9 +234,10 @@ TEST(the_router_reads_on_while_a_client_is_held_up)
     with_shard_expect(0, UNTOUCHED);
 }
 
+/* BLMPOP runs on the router, so its commit comes a round after the wake. */
 TEST(a_woken_waiter_takes_nothing_after_its_timeout)
 {
-    with_shard_expect(1, "BLPOP l 0.5|", "");
+    with_shard_expect(1, "BLMPOP 0.5 1 l LEFT|", "");
     with_shard_send(0, "RPUSH l a|");
     (void)with_shard_turn();
     (void)with_shard_turn(); /* The try reads the list. */

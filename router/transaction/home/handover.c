@@ -39,12 +39,13 @@ static bool runs_anywhere(const struct router_command *command, bool in_exec)
            ((command->first_key > 0 || command->keys_of != NULL) && command->begin == NULL);
 }
 
-/* A home lets no command wait. But the workers of a busy stream mostly find an entry at their first try. Blocking pops
- * need no home, since shards run them. */
+/* A home lets no command wait, and keeps no receipts. But the workers of a busy queue mostly find a job at their first
+ * try. A try that a shard runs needs no home. */
 static bool may_try_elsewhere(const struct router_transaction *transaction)
 {
+    const unsigned both = ROUTER_WRITES | ROUTER_COMPUTES;
     return transaction->waiter == NULL ||
-           (transaction->call->command->collection == COLLECTION_XREADGROUP &&
+           ((transaction->traits & both) == both && transaction->receipt == NULL &&
             transaction->call->connection->blocking == ROUTER_TRIES);
 }
 

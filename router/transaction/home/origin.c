@@ -5,7 +5,6 @@
 #include "lib/base/mutant.h"
 #include "router/cache/cache.h"
 #include "router/command/local/time.h"
-#include "router/resp/reply.h"
 #include "router/transaction/blocking/waiters.h"
 #include "router/transaction/home/handover.h"
 #include "router/transaction/home/homes.h"
@@ -108,14 +107,19 @@ static bool has_result(const struct router_outcome *outcome, enum wire_result_ki
 
 /* ---- Outcomes ---- */
 
+/* Of any protocol. A BLMOVE that may not wait replies a null string, and the other commands a null array. */
+static bool is_null(struct base_bytes reply)
+{
+    return base_bytes_equal(reply, base_bytes_text("*-1\r\n")) ||
+           base_bytes_equal(reply, base_bytes_text("$-1\r\n")) ||
+           base_bytes_equal(reply, base_bytes_text("_\r\n"));
+}
+
 /* A blocking command that has found nothing at the home tries again here, where it can wait. */
 static void reply_take(struct router *router, struct router_transaction *transaction)
 {
-    base_builder_clear(&router->discarded);
-    router_reply_null_array(&router->discarded, transaction->call->protocol);
     transaction->stays =
-        transaction->waiter != NULL && base_bytes_equal(base_builder_bytes(&transaction->reply),
-                                                        base_builder_bytes(&router->discarded));
+        transaction->waiter != NULL && is_null(base_builder_bytes(&transaction->reply));
     if (transaction->stays)
         return;
     router_waiter_end(router, transaction);

@@ -156,6 +156,20 @@ Test(router_origin, xreadgroup_tries_at_the_home_and_then_waits_here)
     cr_assert_not_null(strstr(two_await(two_origin, 0), "2-0"));
 }
 
+/* The origin still holds that the list has elements when the second move begins. */
+Test(router_origin, a_move_that_finds_nothing_at_the_home_waits_here)
+{
+    (void)two_ask(two_home, 0, "DEL hot");
+    (void)two_ask(two_home, 0, "RPUSH hot a");
+    cr_assert_str_eq(two_ask(two_origin, 0, "BLMOVE hot done LEFT LEFT 0"), "$1\r\na\r\n");
+    two_send(two_origin, 0, "BLMOVE hot done LEFT LEFT 0");
+    two_run(50);
+    cr_assert_eq(two_home->router->stats.guests, 2);
+    cr_assert_eq(two_origin->router->blocked_count, 1);
+    (void)two_ask(two_home, 0, "RPUSH hot b");
+    cr_assert_str_eq(two_await(two_origin, 0), "$1\r\nb\r\n");
+}
+
 Test(router_origin, a_later_command_waits_for_a_handover)
 {
     two_home->holds_requests = true;

@@ -256,7 +256,10 @@ static size_t wave_take(const struct router *router, const struct router_waiter 
 {
     if (!waiter->wait.has_waited || !may_be_served(router, waiter))
         return left;
-    return tries_for_long(router, waiter) ? left + 1 : left - 1;
+    if (tries_for_long(router, waiter))
+        return left + 1;
+    /* The younger ones must not overtake a pop that only listens. Its end brings the next wave. */
+    return waiter->try == TRY_LISTEN ? 0 : left - 1;
 }
 
 static void line_wake(struct router *router, struct line *line)

@@ -105,6 +105,23 @@ TEST(a_woken_pop_gives_way_only_to_a_much_older_one)
     with_shard_expect(1, "", "*2|$1|k|$1|a|");
 }
 
+/* The leader's second answer lets both go, but comes while the older one pauses. */
+TEST(a_pop_that_gives_way_keeps_its_place)
+{
+    with_shard_expect(1, "BLPOP k 0|", "");
+    with_shard_wait(1);
+    with_shard_expect(2, "BLPOP k 0|", "");
+    with_shard.waited_ms = 500;
+    with_shard_expect(0, "RPUSH k a b|", ":2|");
+    cr_assert_eq(with_shard.reads, 1);
+    with_shard.waited_ms = 0;
+    with_shard_expect(0, "RPUSH k c|", ":3|");
+    with_shard_expect(2, "", "");
+    with_shard_wait(10);
+    with_shard_expect(1, "", "*2|$1|k|$1|a|");
+    with_shard_expect(2, "", "*2|$1|k|$1|b|");
+}
+
 /* The last read tells the leader that nobody waits any more. */
 TEST(a_router_reports_the_end_of_a_long_wait)
 {

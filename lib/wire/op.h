@@ -208,9 +208,9 @@ enum wire_request_flags {
     /* As without a flag, but once the request has looked at 64 MiB of values, its further operations
      * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. */
     WIRE_REQUEST_BOUNDED = 8,
-    /* Only for a write on a single key (level 24): it has waited for the parts of rounds that had the key when its command
-     * began, so it passes all parts. The leader sets this, or a router that has read the key since then and checks its
-     * version. A decoded request has `passes_parts` instead of this flag. */
+    /* Beside another flag (level 24): the request passes the parts of rounds that came after its command began. A read
+     * still waits for the earlier ones, and a router sets this if it then compares versions. A write has waited for them
+     * already: in the leader, or with its router's read of its only key. Decoded, this is `passes_parts`. */
     WIRE_REQUEST_PASSES_PARTS = 16,
     /* Beside any flag of a client (level 24): the router could send these operations in a round. So if the part of a
      * round has one of the keys, the request gets WIRE_BUSY_PART and does not wait. Decoded, it is `avoids_parts`. */

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load("//tests:defs.bzl", "torc_unit_test")
+load("//tests:defs.bzl", "torc_program_test", "torc_unit_test")
 
 cc_library(
     name = "cluster",
@@ -115,3 +115,18 @@ torc_unit_test(
     tags = ["repetitions"],
     deps = [":measure_kinds"],
 )
+
+# It prints the figures of docs/understand/rounds.md. The arguments are the numbers of nodes and routers.
+[
+    torc_program_test(
+        name = name,
+        srcs = ["rounds_test.c"],
+        args = args,
+        tags = ["harness"] + tags,
+        deps = [":cluster"],
+    )
+    for name, args, tags in [
+        ("rounds_test", ["24 6"], []),
+        ("rounds_long_test", ["256 64"], ["long"]),
+    ]
+]

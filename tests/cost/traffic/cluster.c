@@ -215,6 +215,15 @@ static void node_end_sync(struct traffic_cluster *cluster, struct node_host *hos
     host->wake_at_ms = 0;
 }
 
+static void entries_show(const struct traffic_logs *logs, const struct shard_log_batch *batch)
+{
+    for (size_t i = 0; i < batch->record_count; i++) {
+        const struct store_record *record = &batch->records[i];
+        if (record->kind == STORE_RECORD_ENTRY)
+            logs->entry(logs->context, record->group, record->payload);
+    }
+}
+
 static void node_turn(struct traffic_cluster *cluster, uint32_t id)
 {
     struct node_host *host = &cluster->nodes[id - 1];
@@ -236,6 +245,8 @@ static void node_turn(struct traffic_cluster *cluster, uint32_t id)
         memcpy(post(cluster, message), send->message.data, message.size);
     }
     cluster->counts.syncs += ready.log != NULL;
+    if (ready.log != NULL && cluster->setup.logs.entry != NULL)
+        entries_show(&cluster->setup.logs, ready.log);
     host->syncing = ready.log;
     host->wake_at_ms = ready.wake_at_ms;
 }
@@ -441,7 +452,9 @@ struct traffic_cluster *traffic_cluster_new(const struct traffic_setup *setup)
         for (int i = 0; i < 100; i++)
             traffic_cluster_step(cluster);
     } while (!settle_leaders(cluster));
-    cluster->router_count = node_count / TRAFFIC_NODES_PER_ROUTER;
+    TORC_ASSERT(setup->router_count <= node_count / TRAFFIC_NODES_PER_ROUTER);
+    cluster->router_count =
+        setup->router_count != 0 ? setup->router_count : node_count / TRAFFIC_NODES_PER_ROUTER;
     for (uint32_t i = 0; i < cluster->router_count; i++)
         router_start(cluster, i);
     return cluster;

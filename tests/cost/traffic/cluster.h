@@ -2,7 +2,7 @@
  * tests/cost/traffic/cluster -- the real cores of many nodes and routers in one process, on a virtual clock,
  * to count their messages. Unlike the simulator it has no random faults and no checkers, so it can run 256 nodes.
  *
- * The cluster has the first map of `torc-admin init`, default settings, and a router for every
+ * The cluster has the first map of `torc-admin init`, default settings, and usually a router for every
  * three nodes. A message and a sync each take one step, by default of a millisecond. Work takes no time.
  * The same calls give the same counts.
  */
@@ -43,14 +43,22 @@ struct traffic_tool {
     void *context;
 };
 
+/* Sees each entry that a replica logs. */
+struct traffic_logs {
+    void (*entry)(void *context, uint32_t shard, struct base_bytes entry);
+    void *context;
+};
+
 enum traffic_party { TRAFFIC_HARNESS, TRAFFIC_ROUTERS, TRAFFIC_NODES };
 
 struct traffic_setup {
     uint32_t node_count, shard_count, clients_per_router;
+    uint32_t router_count; /* 0: one for every three nodes, which is also the most. */
     enum router_order pipeline_order;
     bool spreads_leaders; /* False: the first elections choose the leaders. */
     struct traffic_sink sink;
     struct traffic_tool tool; /* All zero: answers are dropped. */
+    struct traffic_logs logs; /* May be all zero. */
     /* Makes a store that stands for a node's RocksDB. The node then has all layers of torc-shard in front of it,
      * from the fetcher to the gathered writes. NULL: a node uses the simulator's store, and saves that memory. */
     struct store_kv *(*disk_new)(const struct base_allocator *allocator, uint64_t seed);

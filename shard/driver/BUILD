@@ -128,6 +128,18 @@ cc_library(
 )
 
 cc_library(
+    name = "busy_beacons",
+    srcs = ["busy_beacons.c"],
+    hdrs = ["busy_beacons.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//lib/base",
+        "//lib/base:system",
+        "//lib/base:thread",
+    ],
+)
+
+cc_library(
     name = "read_probe",
     srcs = ["read_probe.c"],
     hdrs = ["read_probe.h"],
@@ -335,6 +347,7 @@ cc_library(
     deps = [
         ":access",
         ":answer",
+        ":busy_beacons",
         ":config",
         ":disk",
         ":events",

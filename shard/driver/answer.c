@@ -23,8 +23,9 @@ void shard_answer_send(const struct shard_answer *answer, enum wire_type type,
     memcpy(envelope.storage.bytes, answer->superblock->storage_id, WIRE_ID_SIZE);
     wire_envelope_write(&envelope, message);
     /* net drops and counts an answer that cannot be sent. The other side asks again. */
-    enum torc_status status = net_answer(answer->net, answer->route,
-                                         base_bytes_of(message, wire_envelope_size(&envelope)));
+    const struct base_bytes bytes = base_bytes_of(message, wire_envelope_size(&envelope));
+    enum torc_status status = answer->peer != NULL ? net_send(answer->net, answer->peer, bytes)
+                                                   : net_answer(answer->net, answer->route, bytes);
     (void)status;
     base_free(base_allocator_system(), message, WIRE_ENVELOPE_SIZE + body_size);
 }

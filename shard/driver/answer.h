@@ -1,5 +1,5 @@
 /*
- * shard/driver/answer -- the answers that the driver sends itself, without the node's core.
+ * shard/driver/answer -- the answers and beacons that the driver sends itself, without the node's core.
  */
 #ifndef TORC_SHARD_DRIVER_ANSWER_H
 #define TORC_SHARD_DRIVER_ANSWER_H
@@ -14,7 +14,8 @@ struct shard_answer {
     struct net *net;
     const struct store_superblock *superblock; /* Names the sender. */
     uint64_t route;
-    uint64_t number; /* For the envelope. Only peers and routers look at it. */
+    uint64_t number;       /* For the envelope. Only peers and routers look at it. */
+    struct net_peer *peer; /* Not NULL: the message goes to this peer, and along no route. */
 };
 
 void shard_answer_send(const struct shard_answer *answer, enum wire_type type,

@@ -19,6 +19,7 @@
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/access_file.h"
 #include "shard/driver/answer.h"
+#include "shard/driver/busy_beacons.h"
 #include "shard/driver/audit.h"
 #include "shard/driver/caller.h"
 #include "shard/driver/disk.h"
@@ -80,6 +81,10 @@ struct host {
     struct net_peer *peers[CLUSTER_MAP_NODES_MAX];
     uint32_t peer_nodes[CLUSTER_MAP_NODES_MAX];
     size_t peer_count;
+    struct shard_busy_beacons busy_beacons;
+    struct net_peer *busy_peers[CLUSTER_MAP_NODES_MAX]; /* These connections get those beacons. */
+    size_t busy_peer_count;
+    uint64_t busy_since_ms; /* The first message or work since the last turn. 0: none. */
     bool turn_wanted, draining, stopping;
     size_t unmeasured_bytes; /* Logged since the free space of the disk was measured. */
     /* All bytes that were logged: so far, at the last on_facts, at the last flush_last_deletes. */
@@ -185,15 +190,17 @@ static void connect_peers(struct host *host, const struct cluster_map *map)
     struct net_peer *before[CLUSTER_MAP_NODES_MAX];
     size_t before_count = host->peer_count;
     memcpy(before, host->peers, before_count * sizeof(before[0]));
-    host->peer_count = 0;
+    host->peer_count = host->busy_peer_count = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct cluster_map_node *node = &map->nodes[i];
         struct net_peer *peer = node->id == host->config->node ? NULL : connect_to(host, node);
         if (peer == NULL)
             continue;
         /* The first beacon must not wait for a handshake on a link that is full by then. */
-        if (shard_node_shares_group(host->node, node->id))
-            net_open_bypass(host->net, peer);
+        struct net_peer *bypass =
+            shard_node_shares_group(host->node, node->id) ? net_open_bypass(host->net, peer) : NULL;
+        if (bypass != NULL && map->feature_level >= CLUSTER_LEVEL_SAFE)
+            host->busy_peers[host->busy_peer_count++] = bypass;
         host->peer_nodes[host->peer_count] = node->id;
         /* net_connect returns the same peer for the same address. */
         host->peers[host->peer_count++] = peer;
@@ -239,6 +246,29 @@ static void follow_map(struct host *host)
     base_log(grown ? BASE_LOG_INFO : BASE_LOG_DEBUG, "map",
              "node=%llu version=%llu nodes=%u groups=%u", (unsigned long long)host->config->node,
              (unsigned long long)map->version, map->node_count, map->group_count);
+}
+
+/* ---- Long turns ---- */
+
+/* The core numbers the other beacons, and is in use. So these have the number 0. */
+static void send_busy_beacons(void *context, uint32_t busy_ms)
+{
+    const struct host *host = context;
+    Torc__Wire__Beacon beacon = TORC__WIRE__BEACON__INIT;
+    struct shard_answer answer = {.net = host->net, .superblock = host->storage.superblock};
+    beacon.delay_ms = busy_ms;
+    for (size_t i = 0; i < host->busy_peer_count; i++) {
+        answer.peer = host->busy_peers[i];
+        shard_answer_send(&answer, WIRE_TYPE_BEACON, &beacon.base);
+    }
+}
+
+static void lend_net(struct host *host, uint64_t now)
+{
+    if (host->busy_since_ms == 0)
+        host->busy_since_ms = now;
+    shard_busy_beacons_lend(&host->busy_beacons, host->busy_since_ms,
+                            host->config->election_timeout_ms);
 }
 
 /* ---- The turn ---- */
@@ -397,10 +427,13 @@ static void take_turn(struct host *host)
         measure_disk(host);
     watch_clocks(host, (uint32_t)host->config->node, wall, now);
     tell_store_facts(host, now);
+    lend_net(host, now);
     shard_node_work(host->node, now, wall);
     uv_update_time(&host->loop);
     tell_busy(host);
     shard_node_finish_turn(host->node, &ready);
+    shard_busy_beacons_take_back(&host->busy_beacons);
+    host->busy_since_ms = 0;
     if (ready.note.size > 0 && !shard_recovery_file_write(host->config, ready.note)) {
         stop(host, HOST_EXIT_REFUSED);
         return;
@@ -467,7 +500,7 @@ static bool diagnose(struct host *host, const struct access_caller *caller, uint
         memcmp(envelope->cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE) != 0 ||
         !wire_envelope_is_for(envelope, superblock->node, superblock->incarnation))
         return false;
-    const struct shard_answer answer = {host->net, superblock, route, 0 /* number */};
+    const struct shard_answer answer = {.net = host->net, .superblock = superblock, .route = route};
     if (shard_answer_callers(&answer, envelope->body))
         return true;
     struct base_builder metrics = base_builder_empty(base_allocator_system());
@@ -502,7 +535,9 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
         if (envelope.type == WIRE_TYPE_DIAGNOSE && peer == NULL &&
             diagnose(host, &caller, route, &envelope))
             return;
+        lend_net(host, now);
         status = shard_node_receive(host->node, &caller, route, peer != NULL, &envelope, now);
+        shard_busy_beacons_take_back(&host->busy_beacons);
     }
     if (status == TORC_OK && envelope.node != 0)
         watch_clocks(host, envelope.node, envelope.wall_ms, now);
@@ -891,7 +926,11 @@ static int run_once(struct shard_driver_config *config, struct shard_stored *sto
                 "new cluster, else `grow` or `replace`\"");
         base_notify_started();
         follow_map(&host);
+        host.busy_beacons =
+            (struct shard_busy_beacons){.send = send_busy_beacons, .context = &host};
+        shard_busy_beacons_start(&host.busy_beacons, config->election_timeout_ms);
         uv_run(&host.loop, UV_RUN_DEFAULT);
+        shard_busy_beacons_stop(&host.busy_beacons);
         shard_lineage_files_finish(&host.storage.lineage, host.node);
         *witness = host.given_number != 0 ? shard_node_map(host.node)->witness
                                           : (struct cluster_map_witness){0};

@@ -63,7 +63,10 @@ struct refusal {
 
 static struct shard_answer answer_to(struct refusal *refusal, uint64_t route)
 {
-    return (struct shard_answer){refusal->net, refusal->superblock, route, ++refusal->number};
+    return (struct shard_answer){.net = refusal->net,
+                                 .superblock = refusal->superblock,
+                                 .route = route,
+                                 .number = ++refusal->number};
 }
 
 static void answer(struct refusal *refusal, uint64_t route, enum wire_type type,

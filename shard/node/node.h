@@ -142,8 +142,8 @@ void *shard_node_take_message(struct shard_node *node, size_t index);
  * else. The second half makes the replies, which can then say that their own turn was long. `wall_ms` is Unix time. */
 void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms);
 void shard_node_finish_turn(struct shard_node *node, struct shard_node_ready *ret_ready);
-/* Tells that the loop has not waited for events during the last `busy_ms`. It only serves to explain slow
- * requests, and does not move the node's clock. */
+/* Tells that the loop has not waited for events during the last `busy_ms`. That explains slow requests, and
+ * the silence of followers. It does not move the node's clock. */
 void shard_node_was_busy(struct shard_node *node, uint64_t busy_ms, uint64_t now_ms);
 
 /* Both halves at once, for a loop whose turns take no time. */

@@ -349,6 +349,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node_path_welcomed(&node->core, envelope, (const Torc__Wire__Welcome *)body);
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         receive_consensus(node, peer, (const Torc__Wire__Consensus *)body, envelope->payload);
+    else if (node_is_busy_beacon(envelope))
+        node_note_long_turn(&node->core, peer, ((const Torc__Wire__Beacon *)body)->delay_ms);
     else if (envelope->type == WIRE_TYPE_BEACON)
         node_handle_beacon(&node->core, peer, (const Torc__Wire__Beacon *)body);
     else if (envelope->type == WIRE_TYPE_TRANSACTION)

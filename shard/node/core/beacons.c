@@ -1,6 +1,6 @@
 /*
- * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued, as beacons and
- * late pulses show it.
+ * Sends and takes beacons (link.h), and tells the replicas how long their messages are queued, as beacons,
+ * late pulses and long turns show it.
  */
 #include "lib/base/hash.h"
 #include "shard/node/core/core.h"
@@ -40,6 +40,14 @@ void node_handle_beacon(struct node_core *node, struct node_peer *peer,
         return;
     node->counters.link_delays++;
     base_delay_note(&node->own_delay, node->now_ms, delay_ms);
+    base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
+}
+
+/* The last heartbeat may have left an interval before the turn began. */
+void node_note_long_turn(struct node_core *node, const struct node_peer *peer, uint64_t busy_ms)
+{
+    uint32_t delay_ms = (uint32_t)base_earlier(busy_ms + peer->link.interval_ms, BASE_DELAY_MS_MAX);
+    tell_replicas(node, peer->id, delay_ms);
     base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
 }
 

@@ -240,6 +240,7 @@ struct node_core {
 
     uint64_t now_ms, wall_ms;
     struct base_long_turns long_turns;
+    uint64_t busy_ms; /* The longest time without a wait that the replicas have not heard of yet. */
     struct shard_stretch stretch;
     struct base_delay own_delay; /* The longest on this node's links. */
     struct shard_clocks clocks;
@@ -460,6 +461,13 @@ void node_free_sends(struct node_core *node);
 /* beacons.c */
 void node_handle_beacon(struct node_core *node, struct node_peer *peer,
                         const Torc__Wire__Beacon *beacon);
+/* A driver sends such beacons while its core is in a long turn. They have no number: a copy only moves timers again. */
+static inline bool node_is_busy_beacon(const struct wire_envelope *envelope)
+{
+    return envelope->type == WIRE_TYPE_BEACON && envelope->number == 0;
+}
+/* The peer's loop or this node's has been busy for so long, and messages between the two have waited meanwhile. */
+void node_note_long_turn(struct node_core *node, const struct node_peer *peer, uint64_t busy_ms);
 /* As node_send to a peer, for a message that its sender repeats until it is answered. Drops a large one whose
  * last copy has not arrived yet. Copies have the same payload and the same `topic`. */
 void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,

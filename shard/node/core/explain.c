@@ -13,6 +13,8 @@ void node_note_busy(struct node_core *node, uint64_t busy_ms, uint64_t now_ms)
 {
     if (busy_ms >= LONG_TURN_MS_MIN && busy_ms <= now_ms)
         base_long_turns_note(&node->long_turns, now_ms - busy_ms, now_ms);
+    if (busy_ms > node->busy_ms)
+        node->busy_ms = busy_ms;
 }
 
 /* For how long a message that was read at `came_ms` may have waited for the loop: during the turn that

@@ -99,7 +99,8 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
     struct wire_window *window = is_beacon   ? &peer->beacons
                                  : on_dealer ? &peer->from_router
                                              : &peer->from_dealer;
-    if (!wire_window_take(window, envelope->incarnation, envelope->number)) {
+    if (!node_is_busy_beacon(envelope) &&
+        !wire_window_take(window, envelope->incarnation, envelope->number)) {
         node->counters.refused_repeated++;
         return TORC_STALE;
     }

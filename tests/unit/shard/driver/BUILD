@@ -19,6 +19,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "busy_beacons_test",
+    deps = [
+        "//lib/base:system",
+        "//shard/driver:busy_beacons",
+    ],
+)
+
+torc_unit_test(
     name = "read_probe_test",
     deps = [
         "//shard/driver:read_probe",

@@ -584,7 +584,8 @@ static void time_writes(struct shard_service *service, struct shard_turn *turn)
 }
 
 /* A request came too late in a full entry, and did nothing. Queues it for another entry, if its
- * client waits here. */
+ * client waits here. The gate has let such requests pass for their size, and they store far more. So while the
+ * shard exceeds its rate, they go back to their routers. */
 static void requeue(struct shard_service *service, const struct shard_outcome *outcome,
                     struct shard_turn *turn)
 {
@@ -592,7 +593,9 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
     struct wire_request request = service_read_queued(outcome->answer);
     if (!shard_pending_has(service->pending, outcome->client, outcome->number))
         return;
-    if (service_queue_again(service, &request, turn->now_ms, &detail))
+    if (shard_throttle_is_in_debt(&service->throttle) && service_is_paced(&request))
+        service_refuse_waiter(service, &request, WIRE_BUSY_PACED, turn);
+    else if (service_queue_again(service, &request, turn->now_ms, &detail))
         service->requeued = true;
     else
         service_refuse_waiter(service, &request, detail, turn);

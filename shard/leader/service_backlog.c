@@ -52,6 +52,11 @@ static bool holds_locks(const struct wire_request *request)
     return wire_request_is_staged(request) && wire_op_next(request, &(size_t){0}, &op) && op.a != 0;
 }
 
+bool service_is_paced(const struct wire_request *request)
+{
+    return wire_request_growth(request) != WIRE_GROWTH_NONE && !holds_locks(request);
+}
+
 static uint64_t left_ms(const struct shard_service *service, const struct wire_request *request)
 {
     uint64_t last_ms = base_hlc_to_ms(request->last_time);

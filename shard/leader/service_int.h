@@ -292,6 +292,8 @@ void service_rounds_mark(struct shard_service *service, const struct wire_reques
 
 /* service_backlog.c */
 
+/* Whether a write that has passed the gate may be sent back to its router, because it still adds to an overload. */
+bool service_is_paced(const struct wire_request *request);
 /* Takes an admitted write that has just come, if it may not start now: puts it into the gate, or refuses it. */
 bool service_gate_takes(struct shard_service *service, const struct wire_request *request,
                         uint64_t route, struct shard_turn *turn);

@@ -199,7 +199,10 @@ bool service_block(struct shard_service *service, const struct wire_request *req
     if (service->blocked.end == 0)
         service->blocked_since_ms = now_ms;
     enter_stage(service, request, service_block_cause(service, request), now_ms);
-    bool fits = shard_waiting_has_room(&service->blocked, request->encoded.size);
+    bool fits = shard_waiting_has_room(&service->blocked, request->encoded.size) &&
+                (shard_throttle_lets_wait(&service->throttle,
+                                          shard_waiting_bytes(&service->blocked).size) ||
+                 !service_is_paced(request));
     return count_waiter(service, &service->waiters.writes, request, fits, now_ms, ret_detail) &&
            shard_waiting_add(&service->blocked, request->encoded);
 }

@@ -20,7 +20,6 @@ enum {
      * may take longer, while together they hold no more than one full entry. */
     SMALL_WINDOW_SIZE = 256 << 10,
     SMALL_WINDOW_MS = 1000,
-    FIRST_WINDOW_SIZE = 512 << 10,
     /* A disk with a cache or a burst allowance takes a few bytes much faster than many. So a shorter round counts as
      * this long, and earns a window of about eight times its bytes. */
     ROUND_MS_MIN = 25,
@@ -38,7 +37,7 @@ void shard_throttle_begin(struct shard_throttle *throttle, const struct shard_wa
                                         .now_ms = now_ms,
                                         .pacing = throttle->pacing,
                                         .log = throttle->log,
-                                        .window_size = FIRST_WINDOW_SIZE,
+                                        .window_size = SMALL_WINDOW_SIZE,
                                         .quickest_round_ms = SMALL_WINDOW_MS};
 }
 
@@ -173,6 +172,11 @@ static bool rate_allows(const struct shard_throttle *throttle, enum shard_write_
     return !has_rate(throttle) || throttle->tokens + slack >= reserved_tokens(throttle);
 }
 
+bool shard_throttle_is_in_debt(const struct shard_throttle *throttle)
+{
+    return has_rate(throttle) && throttle->tokens < 0;
+}
+
 /* ---- The window ---- */
 
 /* A write waits for the entry before its own, so far replicas cost it two round trips without any overload. */
@@ -229,6 +233,11 @@ static bool window_allows(const struct shard_throttle *throttle, enum shard_writ
     return size_under_way(throttle) <= throttle->window_size ||
            (kind == SHARD_WRITE_PART &&
             shard_throttle_delay_ms(throttle) <= 2 * target_ms(throttle));
+}
+
+bool shard_throttle_lets_wait(const struct shard_throttle *throttle, size_t size)
+{
+    return size <= throttle->window_size;
 }
 
 /* An eighth of the queue stays free for the writes that always pass. */

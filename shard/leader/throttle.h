@@ -84,6 +84,10 @@ bool shard_throttle_take(struct shard_throttle *throttle, enum shard_write_kind 
 bool shard_throttle_take_overdue(struct shard_throttle *throttle, size_t size);
 /* Estimates for how long the bytes under way would delay another write. 0 if they are few, and no write waits. */
 uint64_t shard_throttle_delay_ms(const struct shard_throttle *throttle);
+/* Whether so many bytes may wait for locks. When the locks go, they all enter the log without asking again. */
+bool shard_throttle_lets_wait(const struct shard_throttle *throttle, size_t size);
+/* Whether applied entries have stored more than the rate allows. */
+bool shard_throttle_is_in_debt(const struct shard_throttle *throttle);
 /* Whether the entries under way wait in a long queue. A write that waited for them would pass that queue twice. */
 bool shard_throttle_is_queued(const struct shard_throttle *throttle);
 

@@ -176,3 +176,25 @@ Test(service_backlog, a_write_with_less_time_than_the_log_needs_is_refused)
     cr_assert(status_of(bench, hasty) == WIRE_BUSY && status_of(bench, patient) == WIRE_DONE);
     bench_end(bench);
 }
+
+/* The gate lets all these requests pass, since each has a few bytes. Each stores half a megabyte. */
+Test(service_backlog, deferred_writes_keep_to_the_rate)
+{
+    enum { COUNT = 20 };
+    pending_max = 64;
+    work_max = 1 << 20;
+    struct bench *bench = begin();
+    shard_service_limit(bench->service, shard_limit_of(SHARD_LIMIT_FLUSHES, 0, 1 << 20), 0);
+    for (unsigned i = 0; i < COUNT; i++) {
+        char key[KEY_SIZE];
+        snprintf(key, sizeof(key), "bits%u", i);
+        add(bench, (struct wire_op){
+                       .type = WIRE_OP_SET_BIT, .key = base_bytes_text(key), .a = 4 << 20, .b = 1});
+    }
+    send(bench);
+    await_answer(bench, bench->number);
+    cr_assert_eq(status_of(bench, bench->number - COUNT + 1), WIRE_DONE);
+    cr_assert_eq(status_of(bench, bench->number), WIRE_BUSY);
+    cr_assert_eq(rig_answer(&bench->rig, bench->number)->detail, WIRE_BUSY_PACED);
+    bench_end(bench);
+}

@@ -97,6 +97,20 @@ Test(stuck_locks, waiters_go_at_their_deadline)
     trio_free(trio);
 }
 
+/* They would all enter the log at once when the lock goes. A delete adds nothing, and may still wait. */
+Test(stuck_locks, writes_that_wait_fill_at_most_a_window)
+{
+    static const uint8_t value[60000];
+    lock_key();
+    struct wire_op op = {
+        .type = WIRE_OP_PUT, .key = base_bytes_text(hot.names[1]), .value = {value, sizeof(value)}};
+    for (unsigned count = 0; !ask(op); count++)
+        cr_assert_lt(count, 5);
+    cr_assert(answer.status == WIRE_BUSY && answer.detail == WIRE_BUSY_KEY);
+    cr_assert_not(ask((struct wire_op){.type = WIRE_OP_DELETE, .key = op.key}));
+    trio_free(trio);
+}
+
 /* Only the router knows whether the client still waits for the value. */
 Test(stuck_locks, a_write_that_returns_data_goes_back_to_its_router)
 {

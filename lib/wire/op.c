@@ -152,7 +152,7 @@ static bool op_fits(const struct wire_op *op)
     if (wire_op_info(op->type) == NULL)
         return false;
     int shape = rows[op->type].shape;
-    if (wire_op_is_small(op) && wire_op_answers_value(op))
+    if (wire_op_is_small(op) && (wire_op_answers_value(op) || wire_op_offset(op) > 0))
         shape |= WIRE_OP_SMALL;
     if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER || (shape & IF(op->condition)) == 0)
         return false;

@@ -187,7 +187,8 @@ enum wire_op_flags {
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
     WIRE_OP_LIST_DATABASES = 64,
     /* From level 24 on, any operation on a key that answers a value: if its request writes, the request does nothing
-     * unless all its values together are within wire_small_values_max. */
+     * unless all its values together are within wire_small_values_max. An operation with a wire_op_offset: the
+     * request does nothing if all such operations together would add many zeros to their values. */
     WIRE_OP_SMALL = 64,
     /* STAT: the version of an absent key is the group's clock.
      * CHECK: the condition must have held ever since a read that gave the version a, and whose
@@ -282,6 +283,12 @@ static inline bool wire_op_moves_pages(const struct wire_op *op)
 static inline bool wire_op_pushes_popped(const struct wire_op *op)
 {
     return op->type == WIRE_OP_CALL_WRITE && (op->flags & WIRE_OP_PUSHES_POPPED) != 0;
+}
+
+/* Returns the byte at which a SET_BIT or SET_RANGE writes, or 0. A shorter value is first filled with zeros. */
+static inline uint64_t wire_op_offset(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_SET_BIT ? op->a / 8 : op->type == WIRE_OP_SET_RANGE ? op->a : 0;
 }
 
 struct wire_request {

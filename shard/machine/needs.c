@@ -223,7 +223,7 @@ void shard_needs_round(struct shard_needs *needs, const struct wire_request *req
     uint32_t orderer;
     if (step.type == WIRE_OP_ROUND_COMMIT && wire_round_commit_read(step.value, &orderer, &list))
         listed_name(needs, orderer, list);
-    if (step.type == WIRE_OP_ROUND_PREPARE && shard_round_part_needs_trial(&ops)) {
+    if (step.type == WIRE_OP_ROUND_PREPARE && shard_round_part_reads_rows(&ops)) {
         ops = shard_request_stored(needs->machine, &ops);
         shard_needs_request(needs, &ops);
     }

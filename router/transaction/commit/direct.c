@@ -5,9 +5,13 @@
 #include "router/resp/reply.h"
 #include "router/transaction/blocking/waiters.h"
 
+/* Only the shard knows whether a write at an offset has to fill its value with zeros first. A batch of such writes may
+ * store thousands of times its size, so the shard refuses it, and the router divides it. Lower offsets do no harm. */
+enum { SMALL_OFFSET_MAX = 16 << 10 };
+
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
-                               bool is_small, struct base_builder *ops)
+                               bool is_shared, bool expects_small_values, struct base_builder *ops)
 {
     struct router_plan plan;
     size_t count = 0;
@@ -18,7 +22,8 @@ static size_t statement_append(struct router_batch *batch, const struct router_s
     for (struct router_step step; router_steps_next(&steps, &step);) {
         if (step.known != NULL)
             continue;
-        if (is_small && wire_op_answers_value(&step.op))
+        if (is_shared && ((expects_small_values && wire_op_answers_value(&step.op)) ||
+                          wire_op_offset(&step.op) > SMALL_OFFSET_MAX))
             step.op.flags |= WIRE_OP_SMALL;
         router_ops_append(ops, &step.op);
         count++;
@@ -50,16 +55,16 @@ size_t router_direct_append(struct router_batch *batch,
                             const struct router_transaction *transaction, struct base_builder *ops)
 {
     const struct router_map *map = router_courier_map(batch->router->courier);
-    bool is_small = transaction->expects_small_values && batch->count > 1 &&
-                    (batch->traits & ROUTER_WRITES) != 0 && map != NULL &&
-                    map->feature_level >= CLUSTER_LEVEL_SAFE;
+    bool is_shared = batch->count > 1 && (batch->traits & ROUTER_WRITES) != 0 && map != NULL &&
+                     map->feature_level >= CLUSTER_LEVEL_SAFE;
     size_t count = 0;
     if (transaction->waiter != NULL)
         return router_waiter_append(transaction->waiter, ops);
     for (size_t i = 0; i < transaction->statements.count &&
                        ops->size <= batch->router->config.transaction_size_max;
          i++)
-        count += statement_append(batch, &transaction->statements.list[i], is_small, ops);
+        count += statement_append(batch, &transaction->statements.list[i], is_shared,
+                                  transaction->expects_small_values, ops);
     return count;
 }
 

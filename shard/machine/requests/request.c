@@ -86,7 +86,7 @@ struct shard_request_plan shard_request_plan(struct shard_machine *machine,
         tokens[i] = op.key.size > 0                   ? ring_token(op.key, vnode_bits)
                     : (op.flags & WIRE_OP_COVER) != 0 ? op.a
                                                       : 0;
-        if (wire_op_is_small(&op))
+        if (wire_op_is_small(&op) && wire_op_answers_value(&op))
             plan.values_max =
                 base_earlier(plan.values_max, wire_small_values_max(request->op_count));
         if (!wire_op_writes(op.type))

@@ -156,6 +156,15 @@ enum shard_verdict {
 enum torc_status shard_request_judge(struct shard_run *run, const struct wire_request *request,
                                      const struct shard_request_plan *plan, bool is_recorded,
                                      enum shard_verdict *ret_verdict) TORC_MUST_CHECK;
+static inline bool shard_op_limits_zeros(const struct wire_op *op)
+{
+    return wire_op_is_small(op) && wire_op_offset(op) > 0;
+}
+/* Adds the zeros with which such an operation would fill its value. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_zeros_add(struct shard_run *run, const struct wire_op *op, uint64_t token,
+                                 uint64_t *zeros) TORC_MUST_CHECK;
+/* Whether one request or part may add so many. */
+bool shard_zeros_fit(const struct shard_machine *machine, uint64_t zeros);
 
 /* ---- tentative.c ---- */
 

@@ -16,7 +16,8 @@
 enum {
     ENTRY_RECORDS_MAX = 1 << 20, /* An entry is full when its request records have this size. */
     CHEAP_SHARE = 512,           /* A cheap request has at most this share of an entry's work. */
-    RECORD_SMALL_MAX = 4096,     /* Larger records leave a share of the limit to smaller ones. */
+    ZEROS_SHARE = 8,         /* The share that a request with WIRE_OP_SMALL may fill with zeros. */
+    RECORD_SMALL_MAX = 4096, /* Larger records leave a share of the limit to smaller ones. */
     RECORDS_SMALL_SHARE = 8,
 };
 
@@ -89,6 +90,7 @@ struct request_cost {
     uint64_t added;   /* The part of `written` that the entry would not write anyway. */
     uint64_t values;  /* In the answer. */
     uint64_t results; /* All else in the answer. */
+    uint64_t zeros;   /* See shard_zeros_add. */
     bool has_calls;   /* Commands on collections. Their parts of these sums are only estimates. */
     bool has_others;  /* Operations that are not on a client's key. */
 };
@@ -215,6 +217,29 @@ static enum torc_status op_cost_add(struct shard_run *run, const struct wire_op 
     return status;
 }
 
+/* A long string stores no zeros. Operations on one key each count from its stored size, which errs only while it grows. */
+enum torc_status shard_zeros_add(struct shard_run *run, const struct wire_op *op, uint64_t token,
+                                 uint64_t *zeros)
+{
+    struct shard_row row;
+    if (!shard_op_limits_zeros(op))
+        return TORC_OK;
+    enum torc_status status = shard_row_read_for(run, token, op->key, VALUE_USE_HEAD, &row);
+    if (status != TORC_OK)
+        return status;
+    struct value_cost cost = {.size_min = row.value.size, .size_max = row.value.size};
+    value_cost_add(&cost, op, 0 /* time */, run->machine->settings.limits.value_size_max);
+    if (!row.live || !collection_head_is_long_string(row.head))
+        *zeros += cost.scanned;
+    shard_row_release(&row);
+    return TORC_OK;
+}
+
+bool shard_zeros_fit(const struct shard_machine *machine, uint64_t zeros)
+{
+    return zeros <= shard_work_max(machine->config.work_max) / ZEROS_SHARE;
+}
+
 /* The sizes of elements are not known before. A reply with elements counts as a page for each. */
 static void pages_cost_add(const struct wire_op *op, struct request_cost *cost)
 {
@@ -250,7 +275,8 @@ static enum shard_verdict verdict_of(const struct shard_run *run, const struct r
     const struct shard_machine *machine = run->machine;
     /* The changes of a part are also in its prepared row, so they take twice the memory. */
     uint64_t written_max = (uint64_t)WIRE_REQUEST_PATCHED_MAX / (run->tentative != NULL ? 2U : 1U);
-    if (cost->touched > WIRE_REQUEST_TOUCHED_MAX || cost->written > written_max)
+    if (cost->touched > WIRE_REQUEST_TOUCHED_MAX || cost->written > written_max ||
+        !shard_zeros_fit(machine, cost->zeros))
         return SHARD_VERDICT_TOO_LARGE;
     if (only_cheap && cost->touched + cost->added + cost->values >
                           shard_work_max(machine->config.work_max) / CHEAP_SHARE)
@@ -281,6 +307,8 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
         else if (kind == WIRE_KIND_KEY &&
                  (request->op_count > 1 || only_cheap || wire_op_answers_value(&op)))
             status = op_cost_add(run, &op, tokens[i], cost);
+        if (status == TORC_OK)
+            status = shard_zeros_add(run, &op, tokens[i], &cost->zeros);
     }
     if (store_batch_size(machine->costs) > SHARD_MEMORY_KEPT_MAX) {
         store_batch_free(machine->costs);

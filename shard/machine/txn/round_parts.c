@@ -197,15 +197,31 @@ struct admission {
     struct base_builder positions, ops; /* The part gets these. */
     struct base_builder refused;        /* The other positions. */
     struct shard_run trial;             /* Its machine is NULL if there is no trial. */
+    uint64_t zeros;                     /* See shard_zeros_add. */
     uint64_t trial_work;                /* machine->work when the trial began. */
 };
 
-bool shard_round_part_needs_trial(const struct wire_request *ops)
+static bool op_needs_trial(const struct wire_op *op)
+{
+    return wire_op_answers_value(op) || wire_op_is_range(op) ||
+           (wire_op_info(op->type)->kind == WIRE_KIND_PAGES && op->b > SAFE_WEIGHT_MAX);
+}
+
+static bool needs_trial(const struct wire_request *ops)
 {
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(ops, &cursor, &op);) {
-        if (wire_op_answers_value(&op) || wire_op_is_range(&op) ||
-            (wire_op_info(op.type)->kind == WIRE_KIND_PAGES && op.b > SAFE_WEIGHT_MAX))
+        if (op_needs_trial(&op))
+            return true;
+    }
+    return false;
+}
+
+bool shard_round_part_reads_rows(const struct wire_request *ops)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(ops, &cursor, &op);) {
+        if (op_needs_trial(&op) || shard_op_limits_zeros(&op))
             return true;
     }
     return false;
@@ -223,6 +239,19 @@ static enum torc_status op_try(struct admission *admission, const struct wire_op
     if (op_run(trial, op, token) != TORC_OK)
         return TORC_DAMAGED;
     return trial->is_cut_short ? TORC_TOO_LARGE : TORC_OK;
+}
+
+/* Statuses as above. */
+static enum torc_status op_admit(struct shard_run *run, struct admission *admission,
+                                 const struct wire_op *op, uint64_t token)
+{
+    bool has_trial = admission->trial.machine != NULL;
+    if (shard_zeros_add(has_trial ? &admission->trial : run, op, token, &admission->zeros) !=
+        TORC_OK)
+        return TORC_DAMAGED;
+    if (shard_op_limits_zeros(op) && !shard_zeros_fit(run->machine, admission->zeros))
+        return TORC_TOO_LARGE;
+    return has_trial ? op_try(admission, op, token) : TORC_OK;
 }
 
 static bool may_lock(const struct shard_machine *machine, const struct wire_op *op, uint64_t token,
@@ -248,8 +277,8 @@ static enum torc_status ops_admit(struct shard_run *run, const struct wire_reque
             status = TORC_BUSY;
         else if (wire_op_is_range(&op))
             status = shard_range_fits_round(run, &op);
-        if (status == TORC_OK && admission->trial.machine != NULL)
-            status = op_try(admission, &op, token);
+        if (status == TORC_OK)
+            status = op_admit(run, admission, &op, token);
         if (status == TORC_DAMAGED)
             return status;
         base_put_le16(
@@ -311,7 +340,7 @@ enum torc_status shard_round_prepare_run(struct shard_run *run, const struct wir
     const struct base_builder empty = base_builder_empty(machine->allocator);
     struct admission admission = {.positions = empty, .ops = empty, .refused = empty};
     run->clock = ++machine->state.clock;
-    if (!refuses_all && shard_round_part_needs_trial(&ops))
+    if (!refuses_all && needs_trial(&ops))
         trial_begin(run, ops.op_count, &admission);
     enum torc_status status = ops_admit(run, &ops, &prepare, refuses_all, &admission);
     if (admission.trial.machine != NULL) {

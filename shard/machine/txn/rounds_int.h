@@ -74,7 +74,7 @@ void shard_round_part_drop(struct shard_run *run, const struct txn_attempt *atte
 bool shard_round_part_ops(const struct shard_machine *machine, const struct txn_attempt *attempt,
                           struct wire_request *ret_ops);
 /* Whether a ROUND_PREPARE reads the keys of these operations. */
-bool shard_round_part_needs_trial(const struct wire_request *ops);
+bool shard_round_part_reads_rows(const struct wire_request *ops);
 enum torc_status shard_round_part_load(struct shard_machine *machine, struct base_bytes key,
                                        struct base_bytes value) TORC_MUST_CHECK;
 

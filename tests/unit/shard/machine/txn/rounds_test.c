@@ -371,6 +371,22 @@ Test(machine_rounds, a_write_beside_a_large_value_that_should_be_small_does_noth
     cr_assert_eq(fixture_do(&fixture, ops, 2).status, WIRE_DONE);
 }
 
+/* Only the zeros count, so writes into bitmaps that exist still share a request and a part. */
+Test(machine_rounds, writes_that_should_be_small_add_few_zeros)
+{
+    enum { BIT = 8 * (3 << 20) };
+    struct wire_op ops[] = {op_set_bit("a", BIT, true), op_set_bit("b", BIT, true)};
+    ops[0].flags = ops[1].flags = WIRE_OP_SMALL;
+    struct wire_answer answer = fixture_do(&fixture, ops, 2);
+    cr_assert(answer.status == WIRE_REFUSED && answer.detail == WIRE_REFUSED_COSTLY);
+    PREPARE(own(1), "pLp", ops[0], ops[1], op_add("k", 1));
+    decide(own(1));
+    commit(own(1));
+    EXPECT("b", "nil");
+    cr_assert_eq(fixture_do(&fixture, ops, 2).status, WIRE_DONE);
+    PREPARE(own(2), "pp", ops[0], ops[1]);
+}
+
 /* ---- Ranges ---- */
 
 /* A range may then pass 16 items, in a collection of 16 KiB. */

@@ -276,6 +276,8 @@ struct router_courier_request {
     bool has_reservations; /* Its transaction has reserved keys, so other writes may wait for it. */
     /* If a key stays locked, it ends at once with NOTHING_DONE, so that its caller can send the other keys apart. */
     bool is_divisible;
+    bool
+        may_shrink; /* It ends so too if it is far above router_lane_batch_max when its turn comes. */
     uint32_t staleness_ms; /* With WIRE_REQUEST_STALE. */
     uint64_t deadline_us;  /* By the clock of router_courier_turn. */
     uint32_t

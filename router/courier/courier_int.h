@@ -68,13 +68,13 @@ struct router_request {
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
      * the outcome. has_questions: the request waits for such questions (full_disk.c). */
     bool is_question, has_questions;
-    bool is_light;          /* See router_lanes_set_light. */
-    bool has_reservations;  /* As in router_courier_request. */
-    bool is_divisible;      /* The same. */
-    uint8_t queue;          /* enum router_queue, while it is THROTTLED. */
-    uint8_t lane_kind;      /* enum router_lane_kind, by its operations alone. */
-    bool writes;            /* An operation may change something. */
-    struct value_cost cost; /* The cost of its operations, if it is not whole. */
+    bool is_light;                 /* See router_lanes_set_light. */
+    bool has_reservations;         /* As in router_courier_request. */
+    bool is_divisible, may_shrink; /* The same. */
+    uint8_t queue;                 /* enum router_queue, while it is THROTTLED. */
+    uint8_t lane_kind;             /* enum router_lane_kind, by its operations alone. */
+    bool writes;                   /* An operation may change something. */
+    struct value_cost cost;        /* The cost of its operations, if it is not whole. */
     /* The request was sent, and contains its last time (docs/understand/requests.md). Its bytes
      * never change again, since all copies must be equal. */
     bool stamped;
@@ -82,8 +82,8 @@ struct router_request {
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */
     bool in_doubt;
-    uint8_t
-        extra_s; /* By so many seconds its deadline has been put off, to wait for its outcome. */
+    /* Its deadline was put off so often, to wait for its outcome. Its last time has then passed. */
+    uint8_t extension_count;
     /* Requests of one owner with one key_hash keep their order. */
     uint64_t number, owner, key_hash;
     /* For a whole request: where in `bytes` the operation begins whose key decides the group. */
@@ -92,10 +92,12 @@ struct router_request {
     uint16_t op_count;
     struct router_group *group; /* The group that it waits for or was sent to; NULL: none yet. */
     uint64_t created_us, deadline_us, sent_at_us;
+    uint64_t first_sent_us;        /* When the oldest copy was sent that no leader has refused. */
     uint64_t joined_us;            /* When the last operation joined the first one. 0: none has. */
     uint64_t instant;              /* As in struct router_courier_request. */
     struct router_settled settled; /* `group` had named this before that instant. */
     uint32_t spent_us;             /* As in struct router_courier_request. */
+    uint32_t timeout_us;           /* Its whole timeout. Set when that has passed. */
     uint64_t no_time_us;  /* When a leader first refused it for lack of the time. 0: never. */
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
@@ -482,11 +484,14 @@ static inline void router_courier_large(struct router_courier *courier, size_t s
         courier->turn_large += size;
 }
 
+/* A write into a large value makes the shard store a piece again, or fill it with zeros, however short the request is. */
 static inline uint32_t router_request_work(const struct router_courier *courier,
                                            const struct router_request *request)
 {
     size_t count = request->whole ? request->op_count : request->recipient_count;
-    return router_work_of(count, request->bytes.size + count * courier->config.op_work_extra);
+    size_t size = request->bytes.size + count * courier->config.op_work_extra;
+    size_t patched_size = base_earlier(request->cost.size_min, ROUTER_WORK_OF_PIECE);
+    return router_work_of(count, size > patched_size ? size : patched_size);
 }
 
 /* ---- list.c ---- */
@@ -671,7 +676,10 @@ void router_request_finish(struct router_courier *courier, struct router_request
 
 /* ---- failure.c ---- */
 
-/* Whether the request writes, and sink.needs_outcome holds for one of its callers. */
+/* Whether the request writes, and a leader can tell its outcome after its last time. */
+bool router_request_may_ask_outcome(const struct router_courier *courier,
+                                    const struct router_request *request);
+/* Whether that holds, and sink.needs_outcome holds for one of its callers. */
 bool router_request_needs_outcome(const struct router_courier *courier,
                                   const struct router_request *request);
 /* Ends a request whose deadline has passed, or lets it wait for its outcome. */

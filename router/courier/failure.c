@@ -5,6 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/round.h"
 
 /* Why the first map is not used, if that is for the users' sake. Else NULL. */
 static const char *users_trouble(const struct router_courier *courier)
@@ -81,7 +82,8 @@ static struct router_group *missing_participant(const struct router_courier *cou
                                                 const struct router_request *request)
 {
     if (!request->whole || !request->writes || !request->stamped || request->group == NULL ||
-        request->deadline_us > courier->now_us || courier->map == NULL || courier->choice.stopped ||
+        (request->deadline_us > courier->now_us && request->extension_count == 0) ||
+        courier->map == NULL || courier->choice.stopped ||
         router_courier_misses_leader(courier, request->group->id))
         return NULL;
     struct wire_request ops = router_request_encoded(request);
@@ -132,7 +134,7 @@ void router_request_fail(struct router_courier *courier, struct router_request *
                   : missing->leader == ROUTER_NO_LEADER ? "no leader was found"
                                                         : "the leader did not answer",
         .group = at_fault == NULL ? 0 : at_fault->id,
-        .timeout_ms = request->extra_s == 0
+        .timeout_ms = request->extension_count == 0
                           ? 0
                           : (uint32_t)((courier->now_us - router_request_began_us(request)) / 1000),
     };
@@ -153,14 +155,20 @@ void router_request_fail(struct router_courier *courier, struct router_request *
 /* ---- Waiting for an outcome ---- */
 
 /* Nodes of the previous release cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
- * commit, and the recipient of a part of a read is no caller. */
+ * commit, the recipient of a part of a read is no caller, and the steps of a round have a whole timeout anyway. */
+bool router_request_may_ask_outcome(const struct router_courier *courier,
+                                    const struct router_request *request)
+{
+    const struct wire_request ops = router_request_encoded(request);
+    return request->writes && !request->is_part && !request->is_question && courier->map != NULL &&
+           courier->map->feature_level >= CLUSTER_LEVEL_SAFE && !wire_request_is_staged(&ops) &&
+           !wire_request_is_of_round(&ops);
+}
+
 bool router_request_needs_outcome(const struct router_courier *courier,
                                   const struct router_request *request)
 {
-    const struct wire_request ops = router_request_encoded(request);
-    if (!request->writes || request->is_part || request->is_question ||
-        courier->sink.needs_outcome == NULL || courier->map == NULL ||
-        courier->map->feature_level < CLUSTER_LEVEL_SAFE || wire_request_is_staged(&ops))
+    if (courier->sink.needs_outcome == NULL || !router_request_may_ask_outcome(courier, request))
         return false;
     for (size_t i = 0; i < request->recipient_count; i++) {
         if (request->recipients[i].writes &&
@@ -170,19 +178,48 @@ bool router_request_needs_outcome(const struct router_courier *courier,
     return false;
 }
 
-/* The last time stays, so no further copy runs: each only asks for the outcome. The wait goes by seconds, since the
- * client may leave. A stall of this process counts as one of them, and so an answer in its socket is still read. */
+/* An overload may hold a write back until just before its deadline, and no estimate of the shard's queue is always right.
+ * So a leader that still answers gets a whole timeout from the time at which it took the write. That includes the
+ * moment after the last time, when the coordinator of a transaction gives up. */
+static bool leader_may_yet_answer(const struct router_courier *courier,
+                                  const struct router_request *request)
+{
+    const struct router_group *group = request->group;
+    return group != NULL && group->leader != ROUTER_NO_LEADER &&
+           courier->now_us - group->answered_us <= request->timeout_us / 2 &&
+           request->deadline_us <= request->first_sent_us + request->timeout_us;
+}
+
+/* Returns how much longer the request waits, or 0. The wait goes by steps, since the client or the leader may leave. A
+ * stall of this process counts as one of them, and so an answer in its socket is still read. */
+static uint64_t extension_us(const struct router_courier *courier,
+                             const struct router_request *request)
+{
+    enum { SECOND_US = 1000 * 1000, STEPS_PER_TIMEOUT = 4 };
+    if (!may_have_run(request) || request->extension_count == ROUTER_OUTCOME_WAIT_S ||
+        !router_request_may_ask_outcome(courier, request))
+        return 0;
+    if (router_request_needs_outcome(courier, request))
+        return SECOND_US;
+    return leader_may_yet_answer(courier, request) ? request->timeout_us / STEPS_PER_TIMEOUT : 0;
+}
+
+/* The last time stays, so no further copy runs: each only asks for the outcome. */
 void router_request_expire(struct router_courier *courier, struct router_request *request)
 {
-    enum { SECOND_US = 1000 * 1000 };
-    if (!may_have_run(request) || request->extra_s == ROUTER_OUTCOME_WAIT_S ||
-        !router_request_needs_outcome(courier, request)) {
+    uint64_t began_us = base_earlier(router_request_began_us(request), request->deadline_us);
+    if (request->extension_count == 0)
+        request->timeout_us = (uint32_t)base_earlier(request->deadline_us - began_us, UINT32_MAX);
+    uint64_t more_us = extension_us(courier, request);
+    if (more_us == 0) {
         router_request_fail(courier, request);
         return;
     }
-    if (request->extra_s++ == 0)
+    if (request->extension_count++ == 0) {
         stall_note(courier, request);
+        request->reason = fail_reason(courier, request);
+    }
     router_deadlines_remove(courier, request);
-    request->deadline_us = courier->now_us + SECOND_US;
+    request->deadline_us = courier->now_us + more_us;
     router_deadlines_add(courier, request);
 }

@@ -48,12 +48,19 @@ size_t router_lane_limit(const struct router_lane *lane)
     return lane->window.limit;
 }
 
+/* Large batches would take a shard from the other routers. A drain would count their own time as distance, and a full
+ * window with only a few of them makes the latency swing. The target allows for both, so that window would grow. */
 size_t router_lane_batch_max(const struct router_lane *lane)
 {
-    size_t limit = lane->window.limit;
+    enum { BATCHES_MIN = 4, RECENT_US = 1000 * 1000 };
+    const struct router_window *window = &lane->window;
+    size_t limit = window->allowed;
     if (lane->kind == ROUTER_LANE_WRITES)
-        limit = base_earlier(limit, lane->group->lanes[ROUTER_LANE_SPANNING].window.limit);
-    return limit < ROUTER_WINDOW_FIRST / 2 ? limit / 2 : SIZE_MAX;
+        limit = base_earlier(limit, lane->group->lanes[ROUTER_LANE_SPANNING].window.allowed);
+    bool is_overloaded =
+        limit < ROUTER_WINDOW_FIRST / 2 ||
+        (window->has_met_limit && window->full_us + RECENT_US >= lane->answered_sent_us);
+    return is_overloaded ? base_earlier(limit, ROUTER_WINDOW_FIRST) / BATCHES_MIN : SIZE_MAX;
 }
 
 static uint64_t timeout_us(const struct router_courier *courier)
@@ -386,6 +393,12 @@ bool router_lane_has_leader_since(const struct router_lane *lane, uint64_t since
 BASE_COUNTER(router_courier_counters, overload_refusals, "overload_refusals", TOTAL, "requests",
              "Commands and requests that were not sent, because their shard was overloaded.");
 
+struct router_outcome router_courier_refuse_overload(struct router_courier *courier)
+{
+    courier->counters.overload_refusals++;
+    return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = ROUTER_OVERLOADED};
+}
+
 const char *router_lane_note_failure(struct router_courier *courier, const struct router_lane *lane,
                                      uint64_t since_us)
 {
@@ -396,8 +409,7 @@ const char *router_lane_note_failure(struct router_courier *courier, const struc
         return has_credit(lane, false /* is_light */) || lane->group->sent.count > 0
                    ? "the leader did not answer"
                    : "the leader takes no more requests at present";
-    courier->counters.overload_refusals++;
-    return ROUTER_OVERLOADED;
+    return router_courier_refuse_overload(courier).reason;
 }
 
 struct router_outcome router_lane_refuse(struct router_courier *courier, struct router_lane *lane)

@@ -61,6 +61,8 @@ void router_lane_note_wait(const struct router_courier *courier, struct router_l
                            uint64_t waited_us);
 /* The outcome of work that has waited for room for a whole timeout. Counts the refusal. */
 struct router_outcome router_lane_refuse(struct router_courier *courier, struct router_lane *lane);
+/* The same for work that has waited for no particular lane. */
+struct router_outcome router_courier_refuse_overload(struct router_courier *courier);
 
 /* ---- Light clients ---- */
 

@@ -23,7 +23,7 @@ enum condition {
     /* The group's clock has jumped since the request got its last time, so that time is wrong. */
     JUMPED_AHEAD = 1 << 3,
     JUMPED_BACK = 1 << 4,
-    AWAITED = 1 << 5, /* It is a write in doubt whose caller needs the outcome. */
+    AWAITED = 1 << 5, /* It is a write in doubt, and a leader can tell its outcome later. */
 };
 
 /* Whether a copy of the request may have run, or may still run, after this refusal. */
@@ -128,7 +128,7 @@ static unsigned conditions_of(const struct router_courier *courier,
         conditions |= NO_DOUBT;
     else if (request->writes)
         conditions |=
-            WRITE_IN_DOUBT | (router_request_needs_outcome(courier, request) ? AWAITED : 0);
+            WRITE_IN_DOUBT | (router_request_may_ask_outcome(courier, request) ? AWAITED : 0);
     if (request->stale) /* A stale read has no last time. */
         return conditions;
     if (jump_ms > CLOCK_JUMP_MS)
@@ -285,7 +285,10 @@ void router_refusal_take(struct router_courier *courier, struct router_request *
     courier->counters.not_leader += answer->status == WIRE_NOT_LEADER;
     if (row->doubt != AS_BEFORE)
         request->in_doubt = row->doubt == IN_DOUBT;
-    if (row->reason != NULL)
+    /* Such a request has only waited for its outcome. Why its time has run out is known already. */
+    bool has_expired = request->extension_count > 0;
+    if (row->reason != NULL && !(has_expired && answer->status == WIRE_TOO_LATE))
         request->reason = row->reason;
-    step_take(courier, request, row->step, answer->detail);
+    bool ends = has_expired && answer->status == WIRE_BUSY && !request->in_doubt;
+    step_take(courier, request, ends ? END_LATE : row->step, answer->detail);
 }

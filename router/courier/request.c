@@ -271,6 +271,7 @@ struct router_request *router_request_new_whole(struct router_courier *courier,
     TORC_ASSERT(added->instant == 0 || (added->flags & WIRE_REQUEST_STALE) == 0);
     request->has_reservations = added->has_reservations;
     request->is_divisible = added->is_divisible;
+    request->may_shrink = added->may_shrink;
     request->keyed = true;
     request->stale = (added->flags & WIRE_REQUEST_STALE) != 0;
     request->op_count = added->op_count;

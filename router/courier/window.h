@@ -18,7 +18,8 @@
 
 /* Work is counted in bytes of requests. */
 enum {
-    ROUTER_WORK_OF_OP = 256, /* A smaller operation counts so much, for its CPU time. */
+    ROUTER_WORK_OF_OP = 256,         /* A smaller operation counts so much, for its CPU time. */
+    ROUTER_WORK_OF_PIECE = 64 << 10, /* Shards store large values in pieces of this size. */
     ROUTER_WINDOW_MIN = 8 << 10,
     ROUTER_WINDOW_FIRST = 128 << 10,
     ROUTER_WINDOW_MAX = 4 << 20, /* A leader queues no more, and answers BUSY to the rest. */

@@ -130,7 +130,7 @@
         DURATION, 10, ROUTER_TIMEOUT_MS_MAX, "5s",                                                 \
         "How long a command may take. Then the client gets an error that says whether a write "    \
         "was done, was not done, or may have been done. At most 7/8 of the nodes' "                \
-        "request_time_max_ms.",                                                                    \
+        "request_time_max_ms. A write that a leader has taken may wait 5/4 as long again.",        \
         BASE_STORED_AT_ONCE)                                                                       \
     COURIER(uint32_t, silence_ms, "silence_timeout_ms", DURATION, 10, 60000, "150ms",              \
         "When a leader has not answered for so long, the router asks it and the other replicas "   \

@@ -562,8 +562,7 @@ static bool reads_join(struct pass *pass, struct router_transaction *first,
 
 /* ---- Forming batches ---- */
 
-/* During an overload, two-phase commit is no quicker than a round. It would load the shards further, and its deadline
- * would leave the outcome unknown. Waiters, receipts and long transactions have deadlines of their own. */
+/* Whether the transaction has waited for a round during its whole timeout, because of an overload. Waiters, receipts and long transactions have deadlines of their own. */
 static bool is_too_late(const struct router *router, const struct router_transaction *transaction)
 {
     return transaction->writes_to_shards && transaction->waiter == NULL &&
@@ -578,8 +577,6 @@ static bool is_too_late(const struct router *router, const struct router_transac
  * several other connections do so too. Otherwise it joins the batch that has its keys, or begins one. */
 static bool join(struct pass *pass, struct router_transaction *transaction)
 {
-    static const struct router_outcome too_late = {.type = ROUTER_NOTHING_DONE,
-                                                   .reason = ROUTER_OVERLOADED};
     struct router *router = pass->router;
     struct router_claimed *own = connection_place_of(pass->all, transaction);
     if (router_guest_goes_back(router, transaction))
@@ -610,6 +607,7 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
                                     wants_round ? transaction->batch_count_max
                                                 : router_transaction_batch_max(transaction));
     if (wants_round && is_too_late(router, transaction)) {
+        const struct router_outcome too_late = router_courier_refuse_overload(router->courier);
         router_transaction_fail(router, transaction, &too_late);
         return true;
     }

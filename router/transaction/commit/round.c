@@ -194,17 +194,13 @@ uint64_t router_rounds_patience_us(const struct router *router)
     return patience_us > least_us ? patience_us : least_us;
 }
 
-/* A round ends at the earliest deadline of its transactions, so one with little time left would fail the others. */
+/* The wait in its own pipeline does not count, while that gets on. */
 bool router_round_has_time(const struct router *router,
                            const struct router_transaction *transaction)
 {
     uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
-    uint64_t since_us = transaction->call->connection->progress_us;
-    /* The slowest recent round took this long to its decision, and its commit and the wait in the router come on top. */
-    uint64_t needed_us =
-        timeout_us / 4 + base_earlier(2 * rounds_of(router)->slowest_us, timeout_us / 4);
-    return transaction->deadline_us >= router->now_us + needed_us ||
-           since_us + timeout_us >= router->now_us + needed_us;
+    return transaction->deadline_us > router->now_us ||
+           transaction->call->connection->progress_us + timeout_us > router->now_us;
 }
 
 /* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline.
@@ -492,7 +488,8 @@ void router_round_begin(struct router_batch *batch)
     struct router *router = batch->router;
     struct router_rounds *rounds = rounds_of(router);
     const struct base_builder empty = base_builder_empty(router->allocator);
-    uint64_t left_us = batch->deadline_us - router->now_us;
+    /* With the earliest deadline of its transactions, one that has waited long would leave all outcomes unknown. */
+    uint64_t left_us = router_deadline_us(router) - router->now_us;
     struct router_round *round = base_alloc(router->allocator, sizeof(*round));
     *round = (struct router_round){
         .router = router,
@@ -504,7 +501,7 @@ void router_round_begin(struct router_batch *batch)
         .orderer = orderer_choose(router),
         .has_news = true,
         .began_us = router->now_us,
-        .deadline_us = batch->deadline_us,
+        .deadline_us = router->now_us + left_us,
         .patience_us = base_earlier(router_rounds_patience_us(router), left_us),
         .late_at_us = BASE_NEVER,
         .parts = empty,

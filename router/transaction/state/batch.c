@@ -194,6 +194,8 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         .flags = (bounded ? WIRE_REQUEST_BOUNDED : 0) | batch->parts_flag,
         .has_reservations = batch->reserved_group != 0,
         .is_divisible = batch->has_company && batch->phase == ROUTER_PHASE_DIRECT,
+        .may_shrink =
+            batch->count > 1 && batch->first->is_pipelined && batch->phase == ROUTER_PHASE_DIRECT,
         .deadline_us = base_earlier(batch->deadline_us,
                                     bounded && batch->has_company ? shared_us : BASE_NEVER),
         .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),

@@ -393,10 +393,11 @@ static size_t count_in_window(const struct router_transaction *transaction)
     return most < count_max * booking->work ? 1 + most / booking->work : count_max;
 }
 
-/* Batches grow with the window. They do not shrink with it, since the transaction's deadline runs already. */
+/* Batches grow with the window. Only those of pipelines shrink with it, since each of their replies renews the deadline
+ * of the later commands. */
 size_t router_transaction_batch_max(const struct router_transaction *transaction)
 {
-    size_t first = transaction->first_window_count;
+    size_t first = transaction->is_pipelined ? 0 : transaction->first_window_count;
     if (first >= transaction->batch_count_max)
         return transaction->batch_count_max;
     size_t present = count_in_window(transaction);

@@ -92,7 +92,6 @@ Test(throttle, light_clients_pass_a_burst_of_scripts)
 static void collapse(void)
 {
     slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1, .has_gate = true});
-    order_by_keys();
     add("set K V", 500, 32);
     slow_run(1000);
     slow_shards[1].kb_per_s = 20;
@@ -192,6 +191,17 @@ Test(throttle, distance_is_no_overload)
     slow_end();
 }
 
+/* A connection has one batch under way, and 250 of these commands fit into it. */
+Test(throttle, distance_is_no_overload_for_a_strict_pipeline)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 1000000, .trip_ms = 200});
+    const struct slow_load *load = add("set K V", 1, 250);
+    slow_run(5000);
+    slow_run(7000);
+    expect_quick(load, 210);
+    slow_end();
+}
+
 Test(throttle, the_rate_returns_after_the_distance_has_grown)
 {
     slow_begin(slow);
@@ -251,7 +261,6 @@ Test(throttle, routers_share_a_shard)
 Test(throttle, routers_share_a_fast_shard)
 {
     slow_begin((struct slow_shard){.kb_per_s = 10000, .trip_ms = 1});
-    order_by_keys();
     const struct slow_load *first = add("set K V", 20, 200);
     slow_run(1000);
     const struct slow_load *second = slow_add(
@@ -272,6 +281,19 @@ Test(throttle, a_command_that_waits_for_a_whole_timeout_is_refused)
     cr_expect_not_null(strstr(load->error, "-TIMEOUT nothing was done: the shard is overloaded"));
     cr_expect_eq(router_courier_counters(router_courier(slow_routers[0]))->overload_refusals,
                  load->errors);
+    slow_end();
+}
+
+/* Each request has 80 bytes, and may make the shard store megabytes. */
+Test(throttle, writes_at_large_offsets_count_as_the_pieces_that_they_store)
+{
+    slow_begin((struct slow_shard){.kb_per_s = 1000, .trip_ms = 100});
+    order_by_keys();
+    const struct router_courier_counters *counters =
+        router_courier_counters(router_courier(slow_routers[0]));
+    add("setbit K 8000000 1", 1, 300);
+    slow_run(50);
+    cr_expect_eq(counters->copies, ROUTER_WINDOW_FIRST / ROUTER_WORK_OF_PIECE);
     slow_end();
 }
 

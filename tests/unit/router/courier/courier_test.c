@@ -21,6 +21,8 @@ static void add_random(struct world *world)
     router_courier_add(world->courier, owner + 1, &op, world, owner * KEYS + key);
 }
 
+enum { STEP_US_MAX = 5000 };
+
 static void add_random_batch(struct world *world, struct batch *batch)
 {
     *batch = (struct batch){
@@ -28,10 +30,12 @@ static void add_random_batch(struct world *world, struct batch *batch)
         .fails = base_prng_chance(&world->prng, 1, 4),
         .deadline_us = world->now_us + base_prng_range(&world->prng, 0, 3000 * 1000),
     };
+    batch->latest_us =
+        batch->deadline_us + (batch->deadline_us - world->now_us) * 5 / 4 + 5 * STEP_US_MAX;
     if (router_courier_has_room(world->courier, 1, 0))
         world_add_batch(world, batch);
     else
-        batch->deadline_us = BASE_NEVER; /* The batch was not added. */
+        batch->deadline_us = batch->latest_us = BASE_NEVER; /* The batch was not added. */
 }
 
 static void move_random_vnode(struct world *world)
@@ -54,7 +58,7 @@ static void run_with_faults(struct world *world, uint64_t seed, bool moving)
     for (unsigned step = 0; step < 1500; step++) {
         if (moving)
             move_random_vnode(world);
-        world->now_us += base_prng_range(&world->prng, 1, 5000);
+        world->now_us += base_prng_range(&world->prng, 1, STEP_US_MAX);
         if (base_prng_chance(&world->prng, 1, 60))
             world->leader = (uint32_t)base_prng_range(&world->prng, 0, NODES);
         if (base_prng_chance(&world->prng, 1, 100))
@@ -65,8 +69,8 @@ static void run_with_faults(struct world *world, uint64_t seed, bool moving)
             add_random_batch(world, &batches[batch_count++]);
         world_turn(world);
         for (size_t i = 0; i < batch_count; i++)
-            cr_assert(batches[i].outcome != 0 || batches[i].deadline_us > world->now_us,
-                      "it ends at its deadline");
+            cr_assert(batches[i].outcome != 0 || batches[i].latest_us > world->now_us,
+                      "it ends at its deadline, or after the wait for its outcome");
     }
     world->calm = true;
     world->leader = world->leader == 0 ? 2 : world->leader;

@@ -71,6 +71,7 @@ struct batch {
     unsigned keys; /* A bit for each. */
     bool fails;    /* The check does not hold. */
     uint64_t deadline_us;
+    uint64_t latest_us; /* With the longest wait for its outcome. Only random batches have it. */
     enum router_outcome_type outcome; /* 0: none yet. */
     enum torc_status status;
 };

@@ -1,4 +1,4 @@
-/* A write whose reply has the only copy of some data waits for its outcome beyond its deadline. */
+/* A write waits for its outcome beyond its deadline: for long if its reply has the only copy of some data. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
@@ -100,7 +100,22 @@ Test(outcome_wait, a_pop_over_two_shards_delivers_its_element_or_leaves_it)
     cr_assert(job_count > 0 && job_count < 12);
 }
 
-Test(outcome_wait, other_writes_end_at_their_deadline)
+/* The leader has the write before the deadline, and applies it only afterwards. */
+Test(outcome_wait, a_leader_that_answers_gets_a_whole_timeout_for_a_write)
+{
+    uint32_t leader = trio_leader(routed.trio, 1);
+    cr_assert_str_eq(routed_ask(0, "SET $1 0"), "+OK\r\n");
+    routed.loses_requests = true;
+    routed_send(0, "INCR $1");
+    routed_run(FAULT_MS);
+    routed.loses_requests = false;
+    trio_disk_hold(routed.trio, leader, true);
+    routed_run(ROUTED_TIMEOUT_MS);
+    trio_disk_hold(routed.trio, leader, false);
+    EXPECT_REPLY(0, ":1\r\n");
+}
+
+Test(outcome_wait, other_writes_end_at_their_deadline_if_no_leader_answers)
 {
     cr_assert_not_null(strstr(ask_in_a_stall("INCR $1", 0 /* at once */), "-UNKNOWN"));
 }

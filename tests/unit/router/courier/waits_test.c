@@ -119,7 +119,8 @@ Test(causes_apart, lock_and_other_shards)
     EXPECT_REPLY(0, "+OK\r\n");
     EXPECT_REPLY(1, "$1\r\n1\r\n");
     EXPECT_REPLY(2, ":2\r\n");
-    routed_expect("MSET", WIRE_CAUSE_OTHER_SHARDS, 1);
+    /* The coordinator gives up shortly before the timeout, and the router then asks for the outcome. */
+    cr_assert_gt(routed_slow("MSET").waits.us[WIRE_CAUSE_OTHER_SHARDS], ROUTED_TIMEOUT_MS * 850);
     routed_expect("GET", WIRE_CAUSE_LOCK, 2);
     routed_expect("APPEND", WIRE_CAUSE_LOCK, 2);
 }
@@ -211,7 +212,8 @@ Test(causes, a_handover_takes_little_more_than_its_election)
 Test(causes_apart, a_timeout_names_the_sync)
 {
     routed_send(0, "SET $1 x");
-    routed_hold_disk(1, ROUTED_TIMEOUT_MS + 1);
+    routed_hold_disk(1, ROUTED_TIMEOUT_MS * 5 / 4 +
+                            2); /* The leader answers, so the write waits longer. */
     EXPECT_ERROR(0);
     routed_expect("SET", WIRE_CAUSE_SYNC, 1);
 }
@@ -245,5 +247,6 @@ Test(causes, a_timeout_names_the_lost_majority)
     trio_kill(routed.trio, 3);
     routed_send(0, "SET $1 x");
     EXPECT_ERROR(0);
-    routed_expect("SET", WIRE_CAUSE_FOLLOWERS, 1);
+    /* The write waits until the leader has stepped down. */
+    cr_assert_geq(routed_slow("SET").waits.us[WIRE_CAUSE_FOLLOWERS], ROUTED_TIMEOUT_MS * 1000);
 }

@@ -520,6 +520,44 @@ static void check_sent(struct sim *sim, const struct sim_host *host, const struc
         check_hold_answered(sim, host, envelope);
 }
 
+static void send_busy_beacon(struct sim *sim, struct sim_host *host, uint32_t to, uint32_t busy_ms)
+{
+    const struct cluster_map *map = shard_node_map(host->node);
+    Torc__Wire__Beacon beacon = TORC__WIRE__BEACON__INIT;
+    uint8_t body[16], message[WIRE_ENVELOPE_SIZE + sizeof(body)];
+    beacon.delay_ms = busy_ms;
+    const struct wire_envelope envelope = {
+        .type = WIRE_TYPE_BEACON,
+        .cluster = map->cluster,
+        .storage = cluster_map_find_node(map, host->id)->storage,
+        .node = host->id,
+        .incarnation = host->superblock.incarnation,
+        .wall_ms = host_wall_ms(sim, host),
+        .body = base_bytes_of(body, torc__wire__beacon__pack(&beacon, body))};
+    wire_envelope_write(&envelope, message);
+    network_send(sim,
+                 (struct sim_head){.from = host->index,
+                                   .to = to - 1,
+                                   .route = sim_route(host->index, host->life)},
+                 base_bytes_of(message, wire_envelope_size(&envelope)));
+}
+
+void host_take_long_turn(struct sim *sim, struct sim_host *host, uint32_t turn_ms)
+{
+    uint32_t interval_ms = sim->options.node.timing.election_timeout_ms / 4, busy_ms = 0;
+    host->paused = true;
+    while (busy_ms < turn_ms) {
+        sim_run_until(sim, sim->now_us + interval_ms * UINT64_C(1000));
+        busy_ms += interval_ms;
+        for (uint32_t to = 1; to <= sim->options.nodes; to++) {
+            if (shard_node_shares_group(host->node, to))
+                send_busy_beacon(sim, host, to, busy_ms);
+        }
+    }
+    shard_node_was_busy(host->node, busy_ms, host_now_ms(sim, host));
+    host_resume(sim, host);
+}
+
 /* Sends the messages of a turn. Returns false if the node died meanwhile. */
 static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready)
 {
@@ -657,8 +695,9 @@ static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
     tell_busy(sim, host, now_ms);
     shard_node_finish_turn(host->node, ret_ready);
     check_work(sim, host, ret_ready);
+    const struct store_sim_kv_counters after = store_sim_kv_counters(host->kv);
     if (host->volume.config.disk_rate != 0)
-        volume_write(&host->volume, store_sim_kv_counters(host->kv).written - before.written,
+        volume_write(&host->volume, after.written - before.written, after.dropped - before.dropped,
                      sim->now_us);
     count_store_faults(sim, host, &before);
     if (has_met_damage(host, &before)) {

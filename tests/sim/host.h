@@ -187,6 +187,8 @@ void host_crash(struct sim *sim, struct sim_host *host, bool power);
 void host_heal(struct sim *sim, struct sim_host *host);
 /* Keeps an event of a paused node for host_resume, as the operating system would. */
 void host_defer(struct sim *sim, struct sim_host *host, const struct sim_event *event);
+/* Lets the time of such a turn pass. As in shard/driver/busy_beacons.c, the node meanwhile sends only beacons. */
+void host_take_long_turn(struct sim *sim, struct sim_host *host, uint32_t turn_ms);
 void host_resume(struct sim *sim, struct sim_host *host);
 
 /* Does what the driver does once per second. */

@@ -4,7 +4,7 @@
  *
  *   goodput   Under overload, 0.7 of the calm rate is acknowledged.
  *   rebound   So it is soon after a failover or a slowdown of the disks, and after the overload.
- *   unknown   Few writes end with an unknown outcome.
+ *   unknown   No write ends with an unknown outcome, or few if a node has crashed or the disks have slowed down.
  *   debt      Level 0 stays within its bound on every node, and a slow follower stays within the log.
  *   reader    A light client's reads wait only briefly, ...
  *   deleter   ... and so do its deletes.
@@ -293,11 +293,16 @@ static bool is_copying(const struct run *run)
 
 /* ---- The run ---- */
 
+static bool has_trouble(const struct sim *sim)
+{
+    enum overload_event event = sim->options.overload.event;
+    return event == OVERLOAD_FAILOVER || event == OVERLOAD_SLOWDOWN;
+}
+
 static void overload(struct run *run)
 {
     struct sim *sim = run->sim;
     enum overload_event event = sim->options.overload.event;
-    bool has_trouble = event == OVERLOAD_FAILOVER || event == OVERLOAD_SLOWDOWN;
     run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
     if (event == OVERLOAD_REBUILD)
         order_rebuild(run); /* Now, while the plan knows the size of the shard. */
@@ -308,9 +313,9 @@ static void overload(struct run *run)
         slow_down(run);
     else if (event == OVERLOAD_MOVE)
         order_move(run);
-    if (has_trouble)
+    if (has_trouble(sim))
         run_phase(run, "settling", TROUBLE_SECONDS);
-    if (run->unknown > CHANGE_UNKNOWN_MAX)
+    if (run->unknown > (has_trouble(sim) ? CHANGE_UNKNOWN_MAX : 0))
         sim_miss(sim, "unknown", "%u writes have an unknown outcome before the load is steady",
                  (unsigned)run->unknown);
     run->is_changing = false;
@@ -323,7 +328,7 @@ static void overload(struct run *run)
         phase.debt_before_us = debt_before_us;
         phase.debt_after_us = debt_us(sim);
     }
-    check_rate(run, &phase, run->calm_rate, has_trouble ? "rebound" : "goodput");
+    check_rate(run, &phase, run->calm_rate, has_trouble(sim) ? "rebound" : "goodput");
     if (run->rebuilt != 0 && run->snapshots == 0)
         sim_fail(sim, "setup", "the rebuild has had no snapshot");
     if (is_copying(run))
@@ -371,6 +376,17 @@ static void calm_again(struct run *run)
     check_rate(run, &after, present_brief_rate(run), "rebound");
 }
 
+/* A costly command keeps the loop of a leader's node busy for several election timeouts. */
+static void take_long_turn(struct sim *sim)
+{
+    struct sim_host *host = &sim->hosts[sim->leaders[1] - 1];
+    uint64_t before = sim->coverage->leader_changes;
+    host_take_long_turn(sim, host, (uint32_t)sim_draw(sim, 400, 3000));
+    sim_run_until(sim, sim->now_us + SECOND_US);
+    if (sim->coverage->leader_changes != before)
+        sim_miss(sim, "flapping", "a long turn of node %u has changed a leader", host->id);
+}
+
 void overload_run(struct sim *sim)
 {
     struct run run = {.sim = sim, .is_changing = true};
@@ -383,7 +399,8 @@ void overload_run(struct sim *sim)
     drain(&run);
     calm_again(&run);
     drain(&run);
-    if (run.unknown * 1000 > run.acknowledged * UNKNOWN_PER_MILLE_MAX)
+    take_long_turn(sim);
+    if (run.unknown * 1000 > run.acknowledged * (has_trouble(sim) ? UNKNOWN_PER_MILLE_MAX : 0))
         sim_miss(sim, "unknown", "%u writes have an unknown outcome, and %u are acknowledged",
                  (unsigned)run.unknown, (unsigned)run.acknowledged);
 }

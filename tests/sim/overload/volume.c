@@ -116,8 +116,14 @@ uint64_t volume_durable_bytes(const struct volume *volume, uint64_t now_us)
     return greater(volume->logged_bytes, queued) - queued;
 }
 
-void volume_write(struct volume *volume, uint64_t size, uint64_t now_us)
+/* A flush of RocksDB leaves out the values that its memtable has deleted, such as the parts of finished rounds. Here
+ * later writes take their room. */
+void volume_write(struct volume *volume, uint64_t size, uint64_t dropped_size, uint64_t now_us)
 {
+    volume->dropped_bytes += dropped_size;
+    uint64_t reused_size = base_earlier(size, volume->dropped_bytes);
+    volume->dropped_bytes -= reused_size;
+    size -= reused_size;
     volume->written_bytes += size;
     if (volume->config.amplification == 0)
         return;

@@ -28,6 +28,7 @@ struct volume_work {  /* A flush or a compaction. */
 };
 
 struct volume {
+    uint64_t dropped_bytes; /* See volume_write. */
     struct volume_config config;
     uint64_t slow_until_us; /* Until then the disk has a tenth of its rate. */
     uint64_t free_us;       /* When the disk has done all that it was given. */
@@ -44,7 +45,7 @@ uint64_t volume_append(struct volume *volume, uint64_t size, uint64_t now_us);
 /* Returns about how many bytes of the log are on the disk. */
 uint64_t volume_durable_bytes(const struct volume *volume, uint64_t now_us);
 /* The store has taken so many bytes. */
-void volume_write(struct volume *volume, uint64_t size, uint64_t now_us);
+void volume_write(struct volume *volume, uint64_t size, uint64_t dropped_size, uint64_t now_us);
 /* Ends all due flushes and compactions at once. */
 void volume_drop_debt(struct volume *volume);
 /* Whether the memtables are full, so that the store refuses writes. */

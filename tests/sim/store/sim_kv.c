@@ -518,7 +518,10 @@ static enum torc_status sim_write(struct store_kv *store, const struct store_bat
     struct base_bytes key, value;
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
         struct sim_node *node = list_insert(kv, key);
+        const struct sim_version *old = node->newest;
+        size_t unflushed_size = old != NULL && old->batch > kv->asked ? old->size : 0;
         version_push(kv, node, value);
+        kv->counters.dropped += node->newest->deleted ? unflushed_size : 0;
         node_trim(kv, node);
         if (!node->stale && (node->newest->older != NULL || node->newest->deleted))
             stale_push(kv, node);

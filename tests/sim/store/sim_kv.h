@@ -34,6 +34,8 @@ struct store_sim_kv_counters {
     uint64_t written;   /* Bytes of batches. */
     uint64_t full;      /* Writes that returned TORC_FULL. */
     uint64_t corrupt;   /* Iterators that reached a corrupt range. */
+    /* Bytes of values that were deleted before a flush, which then leaves them out. */
+    uint64_t dropped;
 };
 
 /* Makes an empty store without faults. `seed` determines the structure of the skip list and the

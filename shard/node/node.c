@@ -449,19 +449,6 @@ static bool ends(struct node_core *core, struct shard_node_ready *ret_ready)
     return true;
 }
 
-/* Followers only answer, so a leader has heard none during its own long turn. That is no sign of a lost majority. */
-static void excuse_long_turn(struct node_core *core)
-{
-    uint64_t busy_ms = core->busy_ms;
-    core->busy_ms = 0;
-    if (busy_ms < core->config.timing.heartbeat_interval_ms)
-        return;
-    for (size_t i = 0; i < core->peer_count; i++) {
-        if (core->peers[i].shares_group)
-            node_note_long_turn(core, &core->peers[i], busy_ms);
-    }
-}
-
 void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms)
 {
     struct node_core *core = &node->core;
@@ -473,7 +460,7 @@ void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms)
     if (core->fatal != NULL || node->given_up != NULL)
         return;
     node_greeting_turn(core);
-    excuse_long_turn(core);
+    node_excuse_long_turn(core);
     uint64_t at_ms = core->greeting ? BASE_NEVER : turn_parts(node);
     node->wake_at_ms = base_earlier(at_ms, node_greeting_wake_at(core));
 }

@@ -51,6 +51,19 @@ void node_note_long_turn(struct node_core *node, const struct node_peer *peer, u
     base_delay_note(&node->turn.delay, node->now_ms, delay_ms);
 }
 
+/* Followers only answer, so a leader has heard none during its own long turn. That is no sign of a lost majority. */
+void node_excuse_long_turn(struct node_core *node)
+{
+    uint64_t busy_ms = node->busy_ms;
+    node->busy_ms = 0;
+    if (busy_ms < node->config.timing.heartbeat_interval_ms)
+        return;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        if (node->peers[i].shares_group)
+            node_note_long_turn(node, &node->peers[i], busy_ms);
+    }
+}
+
 void node_time_pulse(struct node_core *node, struct node_peer *peer, const Torc__Wire__Pulse *pulse)
 {
     uint32_t late_ms = shard_link_pulse_heard(&peer->link, pulse, node->now_ms);

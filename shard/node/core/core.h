@@ -468,6 +468,8 @@ static inline bool node_is_busy_beacon(const struct wire_envelope *envelope)
 }
 /* The peer's loop or this node's has been busy for so long, and messages between the two have waited meanwhile. */
 void node_note_long_turn(struct node_core *node, const struct node_peer *peer, uint64_t busy_ms);
+/* Does so for all peers after a long turn of this node. Call it before the replicas look at their timers. */
+void node_excuse_long_turn(struct node_core *node);
 /* As node_send to a peer, for a message that its sender repeats until it is answered. Drops a large one whose
  * last copy has not arrived yet. Copies have the same payload and the same `topic`. */
 void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,

@@ -16,7 +16,7 @@ enum {
     CLIENTS_PER_ROUTER = 16,
     CLIENTS_MAX = CLUSTER_MAP_NODES_MAX / TRAFFIC_NODES_PER_ROUTER * CLIENTS_PER_ROUTER,
     PIPELINE = 16,
-    PIPELINES = 3, /* Of each client, as a warm-up and again in the count. */
+    PIPELINES = 3, /* Each client sends so many as a warm-up, and again in the count. */
     VALUE_SIZE = 100,
     STAGGER_MS = 13, /* About the time of a round, so that clients and routers are not in step. */
     LOAD_MS_MAX = 5000,
@@ -24,7 +24,7 @@ enum {
     ORDERER = 1,
 };
 
-/* What all replicas of some shards have logged. */
+/* The sums over all replicas of some shards. */
 struct logged {
     uint64_t entries, requests, bytes;
 };

@@ -1,8 +1,8 @@
 #include "shard/driver/busy_beacons.h"
 
 #include <criterion/criterion.h>
+#include <poll.h>
 #include <stdatomic.h>
-#include <unistd.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/delay.h"
@@ -54,7 +54,7 @@ Test(busy_beacons, go_out_only_while_the_network_is_lent)
 Test(busy_beacons, a_loop_that_hangs_sends_none)
 {
     shard_busy_beacons_lend(&beacons, base_clock_ms(CLOCK_BOOTTIME), TIMEOUT_MS);
-    usleep(LOOKS_MS * 1000);
+    (void)poll(NULL, 0, LOOKS_MS);
     shard_busy_beacons_take_back(&beacons);
     cr_assert_leq(sent_count, 4);
 }

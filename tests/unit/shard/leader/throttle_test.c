@@ -286,10 +286,9 @@ Test(throttle, a_drain_ends_with_the_queue_and_the_lock_or_after_a_second)
     begin(2 * MB, 2, 0);
     show_short_distance(&model.throttle);
     (void)flood(4000, 2);
-    (void)drain(0); /* The flood may have ended at any point of an entry. */
-    while (offer(4000))
-        continue;
-    assert_near(drain(0), 200);
+    uint64_t queue_ms = model.disk_free_us / 1000 + model.distance_ms - model.now_ms;
+    cr_assert_gt(queue_ms, 50);
+    assert_near(drain(0), queue_ms);
     (void)flood(4000, 2);
     assert_near(drain(500), 500);
     (void)flood(4000, 2);

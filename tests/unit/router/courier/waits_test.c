@@ -119,8 +119,7 @@ Test(causes_apart, lock_and_other_shards)
     EXPECT_REPLY(0, "+OK\r\n");
     EXPECT_REPLY(1, "$1\r\n1\r\n");
     EXPECT_REPLY(2, ":2\r\n");
-    /* The coordinator gives up shortly before the timeout, and the router then asks for the outcome. */
-    cr_assert_gt(routed_slow("MSET").waits.us[WIRE_CAUSE_OTHER_SHARDS], ROUTED_TIMEOUT_MS * 850);
+    routed_expect("MSET", WIRE_CAUSE_OTHER_SHARDS, 1);
     routed_expect("GET", WIRE_CAUSE_LOCK, 2);
     routed_expect("APPEND", WIRE_CAUSE_LOCK, 2);
 }
@@ -228,7 +227,8 @@ Test(causes_apart, a_timeout_names_the_lock)
     routed_release_disk_after(3, ROUTED_TIMEOUT_MS + 1);
     for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
         EXPECT_ERROR(client);
-    routed_expect("MSET", WIRE_CAUSE_OTHER_SHARDS, 1);
+    /* The coordinator gives up shortly before the timeout, and the router then asks for the outcome. */
+    cr_assert_gt(routed_slow("MSET").waits.us[WIRE_CAUSE_OTHER_SHARDS], ROUTED_TIMEOUT_MS * 850);
     routed_expect("GET", WIRE_CAUSE_LOCK, 2);
     routed_expect("APPEND", WIRE_CAUSE_LOCK, 2);
 }

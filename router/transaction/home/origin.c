@@ -107,7 +107,7 @@ static bool has_result(const struct router_outcome *outcome, enum wire_result_ki
 
 /* ---- Outcomes ---- */
 
-/* Of any protocol. A BLMOVE that may not wait replies a null string, and the other commands a null array. */
+/* This holds for any protocol. A BLMOVE that may not wait replies a null string, and the other commands a null array. */
 static bool is_null(struct base_bytes reply)
 {
     return base_bytes_equal(reply, base_bytes_text("*-1\r\n")) ||

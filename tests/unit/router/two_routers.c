@@ -86,8 +86,10 @@ static bool end_turn(struct two_router *at)
         if (action->type != ROUTER_WRITE)
             continue;
         char *output = at->outputs[action->connection];
-        cr_assert_lt(strlen(output) + action->bytes.size, TWO_OUTPUT_SIZE);
-        strncat(output, (const char *)action->bytes.data, action->bytes.size);
+        size_t size = strlen(output);
+        cr_assert_lt(size + action->bytes.size, TWO_OUTPUT_SIZE);
+        memcpy(output + size, action->bytes.data, action->bytes.size);
+        output[size + action->bytes.size] = 0;
         again |= router_connection_written(at->router, action->connection);
     }
     router_check(at->router);

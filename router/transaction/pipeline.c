@@ -3,16 +3,35 @@
 #include "router/transaction/commit/direct.h"
 #include "router/transaction/commit/round.h"
 
+enum { LOOKED_COUNT_MAX = 32 };
+
 /* Skips the calls of commands that got their replies at once. */
-struct router_transaction *router_pipeline_next(const struct router_transaction *transaction)
+static struct router_transaction *next_of(const struct router_transaction *transaction)
 {
     const struct router_call *call = transaction->call->next;
     while (call != NULL && call->finished)
         call = call->next;
-    if (call == NULL || call->type != transaction->call->type)
-        return NULL;
-    struct router_transaction *next = call->work;
-    return next->is_pipelined ? next : NULL;
+    return call != NULL && call->type == transaction->call->type ? call->work : NULL;
+}
+
+struct router_transaction *router_pipeline_next(const struct router_transaction *transaction)
+{
+    struct router_transaction *next = next_of(transaction);
+    return next != NULL && next->is_pipelined ? next : NULL;
+}
+
+bool router_pipeline_mixes(const struct router *router, const struct router_transaction *first)
+{
+    bool writes = false, spans = false;
+    const struct router_transaction *at = first;
+    for (size_t count = 0; at != NULL && count < LOOKED_COUNT_MAX; count++, at = next_of(at)) {
+        if (!router_round_admits(router, at))
+            return false;
+        writes |= (at->traits & ROUTER_WRITES) != 0;
+        for (size_t i = 0; i < at->claim_count; i++)
+            spans |= at->claims[i].group != first->claims[0].group;
+    }
+    return writes && spans && first->claim_count > 0;
 }
 
 struct router_pipeline_plan router_pipeline_plan(const struct router *router,

@@ -22,6 +22,9 @@ struct router_pipeline_plan {
 struct router_pipeline_plan router_pipeline_plan(const struct router *router,
                                                  struct router_transaction *first,
                                                  size_t count_max);
+/* Whether the connection's next few transactions of any kind, such as SETs and MGETs, write and use several shards, and a
+ * round admits them all. */
+bool router_pipeline_mixes(const struct router *router, const struct router_transaction *first);
 /* Returns the connection's next transaction. NULL: there is none, or it is no pipelined command. */
 struct router_transaction *router_pipeline_next(const struct router_transaction *transaction);
 /* The error of a pipelined command whose time has passed before it was sent, while its shard had no leader. */

@@ -447,6 +447,7 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
                 (round->count < round->count_max &&
                  round->size + transaction->statements.bytes.size <= ROUTER_ROUND_SIZE_MAX);
     if ((own->batch == NULL && is_closed) || !fits ||
+        pass->router->now_us < transaction->round_at_us ||
         own->round_count >= transaction->batch_count_max || goes_alone(pass->router, transaction) ||
         !router_round_admits(pass->router, transaction)) {
         own->blocked = true;
@@ -562,7 +563,8 @@ static bool reads_join(struct pass *pass, struct router_transaction *first,
 
 /* ---- Forming batches ---- */
 
-/* Whether the transaction has waited for a round during its whole timeout, because of an overload. Waiters, receipts and long transactions have deadlines of their own. */
+/* Whether the transaction has waited for a round during its whole timeout, because of an overload.
+ * Waiters, receipts and long transactions have deadlines of their own. */
 static bool is_too_late(const struct router *router, const struct router_transaction *transaction)
 {
     return transaction->writes_to_shards && transaction->waiter == NULL &&
@@ -615,7 +617,9 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
     bool is_piece =
         transaction->is_cut || (transaction->is_pipelined && transaction->traits == ROUTER_WRITES &&
                                 transaction->call->connection->wait == ROUTER_WAIT_THROTTLE);
-    if (wants_round && plan.fits_round && (transaction->writes_to_shards || is_piece))
+    if (wants_round && plan.fits_round &&
+        (transaction->writes_to_shards || is_piece ||
+         (!plan.only_reads && router_pipeline_mixes(router, transaction))))
         return round_join(pass, transaction, own);
     if (plan.only_reads && !transaction->takes_turns)
         return reads_join(pass, transaction, own, plan.count);

@@ -54,12 +54,12 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
                          uint64_t *ret_detail)
 {
     uint64_t stamp = service->stamp.last;
+    bool is_stuck = shard_meets_stuck_lock(service->machine, request, NULL, stamp);
     const struct wire_request stored = shard_request_stored(service->machine, request);
-    if (shard_request_belongs_in_round(service->machine, &stored)) {
+    if (!is_stuck && shard_request_belongs_in_round(service->machine, &stored)) {
         *ret_detail = WIRE_BUSY_PART;
         return false;
     }
-    bool is_stuck = shard_meets_stuck_lock(service->machine, request, NULL, stamp);
     /* The reads of torc-admin have no last time. service_read_may_wait limits how long they wait. */
     bool has_last_time = request->flags != WIRE_REQUEST_STALE &&
                          (request->last_time != 0 || wire_request_writes(request));

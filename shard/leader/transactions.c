@@ -309,6 +309,23 @@ static bool is_overloaded(const struct shard_transactions *txns, const struct tx
            !shard_throttle_take(throttle, SHARD_WRITE_PART, part->encoded.size);
 }
 
+/* The commits of two routers on the same keys would keep waiting and giving way. In rounds they would not. */
+static bool meets_other_router(const struct shard_transactions *txns,
+                               const struct wire_request *part)
+{
+    const struct txn_locks *locks = txn_participant_locks(shard_machine_participant(txns->machine));
+    struct wire_op op;
+    for (size_t cursor = 0; part->avoids_parts && wire_op_next(part, &cursor, &op);) {
+        const struct txn_hold *hold =
+            wire_op_writes(op.type) ? txn_locks_holder(locks, op.key) : NULL;
+        if (hold != NULL && !hold->is_staged &&
+            (hold->age.client_high != part->client.high ||
+             hold->age.client_low != part->client.low))
+            return true;
+    }
+    return false;
+}
+
 /* Hands a part to the voter, as the value of its PREPARE entry. False: the part is malformed. */
 static bool receive_prepare(struct shard_transactions *txns, const struct txn_message *message)
 {
@@ -335,15 +352,16 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PACED);
         return true;
     }
-    const struct wire_request stored = shard_request_stored(txns->machine, &request);
-    if (shard_request_belongs_in_round(txns->machine, &stored)) {
-        refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PART);
-        return true;
-    }
     shard_gap_note(&txns->gap, txns->machine, &request, txns->leadership->stamp);
     /* The transaction would keep a place of its coordinator until its deadline. */
     if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_STUCK);
+        return true;
+    }
+    request = shard_request_stored(txns->machine, &request);
+    if (shard_request_belongs_in_round(txns->machine, &request) ||
+        meets_other_router(txns, &request)) {
+        refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_PART);
         return true;
     }
     struct txn_entry_prepare entry = {message->attempt, message->mark, message->age,
@@ -353,7 +371,6 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
     struct txn_lock_want *wants = base_alloc(txns->allocator, wants_size);
     uint8_t *value = base_alloc(txns->allocator, size);
     (void)txn_entry_prepare_write(&entry, value);
-    request = shard_request_stored(txns->machine, &request);
     struct txn_prepare prepare = {
         .attempt = message->attempt,
         .age = message->age,

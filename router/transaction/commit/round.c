@@ -25,9 +25,9 @@ enum {
     PATIENCE_US_MIN = 500000,
     PATIENCE_FACTOR = 4,
     ASKING_US = 1000, /* So often a round looks whether its ordering group has answered. */
-    /* A refused transaction on several keys tries further rounds for this share of the patience. Its two-phase commit
-     * would make the shards refuse others, whose commits would do the same, and the rounds would never come back. */
+    /* A refused transaction on several keys tries each further round for this share of the patience. */
     REFUSED_SHARE = 4,
+    REFUSED_PAUSE_US = 20000,
     USED_SHARE_PART = 3, /* See router_rounds_are_possible. */
     CUT_COUNT_MIN =
         16, /* Each cut halves the commands that a pipeline sends in vain, down to so many. */
@@ -87,6 +87,8 @@ struct router_rounds {
     struct router_round *first;
     uint64_t number_last;
     uint64_t slowest_us; /* From the beginning of a recent round to its decision. */
+    uint64_t
+        may_leave_us; /* From then on another refused transaction may take a two-phase commit. */
     uint32_t finished_orderer;
     struct base_builder finished; /* The numbers of the rounds that this group may forget. */
     struct base_builder value;    /* For the request or the results that are being put together. */
@@ -393,14 +395,33 @@ static void commits_send(struct router_round *round)
 
 /* ---- The prepare ---- */
 
-/* A command on one key then waits in its shard, where it passes later parts. It must not wait in the router too. */
+/* It goes without the later commands of its connection, whose keys its commit would lock too. A command on one key waits
+ * in its shard, where it passes later parts, and so must not wait in the router. */
 static void leave_rounds(struct router_transaction *transaction)
 {
     transaction->avoids_company = true;
-    if (transaction->round_op_count <= 1)
-        transaction->batch_count_max = 1;
+    transaction->batch_count_max = 1;
     if (transaction->round_op_count == 1)
         transaction->takes_turns = false;
+}
+
+/* A two-phase commit makes the shards refuse others. If those all took one too, the rounds would never come back. So only
+ * one leaves in each period of the patience, and the others try again after pauses, for half of their time. */
+static void refusal_of_several_keys_note(struct router_round *round,
+                                         struct router_transaction *transaction)
+{
+    const struct router *router = round->router;
+    struct router_rounds *rounds = rounds_of(router);
+    uint64_t waited_us = router->now_us - transaction->refused_us;
+    if (waited_us < round->patience_us / REFUSED_SHARE)
+        return;
+    if (router->now_us < rounds->may_leave_us &&
+        waited_us < (router_deadline_us(router) - router->now_us) / 2) {
+        transaction->round_at_us = router->now_us + REFUSED_PAUSE_US;
+        return;
+    }
+    rounds->may_leave_us = router->now_us + round->patience_us;
+    leave_rounds(transaction);
 }
 
 /* Chooses how a transaction goes on that was cut for its own operations. */
@@ -417,9 +438,9 @@ static void refusal_note(struct router_round *round, struct router_transaction *
     } else if (is_too_large && transaction->expects_small_values) {
         router_transaction_expect_large_values(transaction);
         round->batch->traits |= transaction->traits;
-    } else if (is_too_large || transaction->round_op_count == 0 ||
-               (!is_first && transaction->round_op_count == 1) ||
-               router->now_us - transaction->refused_us >= round->patience_us / REFUSED_SHARE) {
+    } else if (!is_too_large && transaction->round_op_count > 1) {
+        refusal_of_several_keys_note(round, transaction);
+    } else if (is_too_large || transaction->round_op_count == 0 || !is_first) {
         leave_rounds(transaction);
     }
 }

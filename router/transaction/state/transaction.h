@@ -112,7 +112,8 @@ struct router_transaction {
     /* In a round: the position of its first operation, their number, and whether they do not run. */
     uint16_t round_position, round_op_count;
     bool is_cut; /* Or it was sent back for meeting a round. Either way it wants the next one. */
-    uint64_t refused_us; /* When a round first left it out for its own keys. 0: none has. */
+    uint64_t refused_us;  /* When a round first left it out for its own keys. 0: none has. */
+    uint64_t round_at_us; /* It joins no round before then. */
     size_t batch_count_max;
     size_t first_window_count; /* The largest batch that the window allowed at first. */
     bool is_slow;              /* It runs alone, and others do not wait for it. */

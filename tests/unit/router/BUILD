@@ -254,6 +254,7 @@ cc_library(
         ],
     )
     for name in [
+        "transaction/commit/round_routers_test",
         "transaction/home/guests_test",
         "transaction/home/handover_test",
         "transaction/home/homes_test",

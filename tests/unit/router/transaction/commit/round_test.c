@@ -159,6 +159,34 @@ Test(round, commands_that_have_left_the_rounds_wait_side_by_side)
     cr_assert_eq(sent_count, 2);
 }
 
+/* The locks of many two-phase commits would make the shards refuse all further rounds. */
+Test(round, only_one_of_the_refused_transactions_leaves_the_rounds_and_it_goes_alone)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(2, "MSET $3 100 $2 100");
+    routed_run(10);
+    all->crowded_until_us = BASE_NEVER;
+    routed_send(0, "MSET $1 1 $2 1" THEN "MSET $1 2 $2 2");
+    routed_send(1, "MSET $1 3 $2 3" THEN "MSET $1 4 $2 4");
+    routed_run(200);
+    size_t left_count = 0;
+    for (const struct router_transaction *at = all->first; at != NULL; at = at->next)
+        left_count += at->avoids_company && at->batch_count_max == 1;
+    trio_disk_hold(routed.trio, 3, false);
+    cr_assert_eq(left_count, 1);
+    EXPECT_WITHIN(0, 300, "+OK\r\n+OK\r\n");
+    EXPECT_REPLY(1, "+OK\r\n+OK\r\n");
+}
+
+Test(round, a_pipeline_of_single_writes_and_reads_of_several_keys_is_one_round)
+{
+    routed_send(0, "SET $1 1" THEN "MGET $1 $2" THEN "SET $3 1");
+    EXPECT_WITHIN(0, 20, "+OK\r\n*2\r\n$1\r\n1\r\n$1\r\n0\r\n+OK\r\n");
+    cr_assert_eq(routed.router->stats.rounds, 1);
+}
+
 Test(round, a_shard_that_prepares_late_is_cut)
 {
     trio_disk_hold(routed.trio, 3, true);
@@ -323,7 +351,7 @@ Test(round, a_write_of_several_keys_in_one_shard_that_meets_a_round_goes_in_a_ro
     expect_round_for("DEL $2 {$2}other", ":1\r\n");
 }
 
-/* It reads too, so no crowd would have put it into a round. Shard 3 coordinates, and shard 2 has the part. */
+/* It reads too, so it makes no crowd. Shard 3 coordinates, and shard 2 has the part. */
 Test(round, a_two_phase_commit_that_meets_a_round_goes_in_a_round)
 {
     round_hold("MSET $2 1 $3 1");

@@ -2,14 +2,25 @@
 
 # Debian's shared liblzf leaves its hash table uninitialised, so its output may depend on what was on
 # the stack before. A core must be deterministic. So torc compiles the sources from Debian's package.
-# Each string then clears the table. That has 16 KiB here, since the usual 256 KiB cost more than a short string.
+# Each string then clears the table, whose 256 KiB cost more than a short string. So the compressor is compiled
+# a second time with a table of 16 KiB, for bytes that need not equal those of Redis.
 _LIBLZF_BUILD = """
+DEFINES = ["INIT_HTAB=1", "AVOID_ERRNO=1", "STRICT_ALIGN=1"]
+
+cc_library(
+    name = "small_table",
+    srcs = ["lzf_c.c", "lzfP.h"],
+    copts = ["-w"],
+    local_defines = DEFINES + ["HLOG=12", "lzf_compress=lzf_compress_with_small_table"],
+)
+
 cc_library(
     name = "lzf",
     srcs = ["lzf_c.c", "lzf_d.c", "lzfP.h"],
     copts = ["-w"],
-    local_defines = ["INIT_HTAB=1", "HLOG=12", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
+    local_defines = DEFINES,
     visibility = ["//visibility:public"],  # In another workspace, torc is not the main repository.
+    deps = [":small_table"],
 )
 """
 

@@ -183,14 +183,18 @@ static bool integer_write(struct base_builder *out, struct base_bytes string)
     return true;
 }
 
-static bool compressed_write(struct base_builder *out, struct base_bytes string)
+/* deps.bzl makes this second copy of lzf_compress. */
+unsigned lzf_compress_with_small_table(const void *in, unsigned size, void *out, unsigned capacity);
+
+static bool compressed_write(struct base_builder *out, struct base_bytes string, bool is_exact)
 {
     if (string.size <= COMPRESSED_MIN)
         return false;
     struct base_builder compressed = base_builder_empty(out->allocator);
     size_t capacity = string.size - SAVED_MIN;
     uint8_t *at = base_builder_grow(&compressed, capacity + 1); /* The compressor may pass it. */
-    size_t size = lzf_compress(string.data, (unsigned)string.size, at, (unsigned)capacity);
+    size_t size = (is_exact ? lzf_compress : lzf_compress_with_small_table)(
+        string.data, (unsigned)string.size, at, (unsigned)capacity);
     if (size > 0) {
         rdb_string_sizes_write(out,
                                (struct rdb_string_sizes){string.size, size, .is_compressed = true});
@@ -206,11 +210,21 @@ uint64_t rdb_string_work(size_t size)
     return size <= COMPRESSED_MIN ? size : TABLE_WORK + (uint64_t)BYTE_WORK * size;
 }
 
-void rdb_string_write(struct base_builder *out, struct base_bytes string)
+static void string_write(struct base_builder *out, struct base_bytes string, bool is_exact)
 {
     TORC_ASSERT(string.size <= UINT_MAX);
-    if (integer_write(out, string) || compressed_write(out, string))
+    if (integer_write(out, string) || compressed_write(out, string, is_exact))
         return;
     rdb_number_write(out, string.size);
     base_builder_append(out, string);
+}
+
+void rdb_string_write(struct base_builder *out, struct base_bytes string)
+{
+    string_write(out, string, false /* is_exact */);
+}
+
+void rdb_string_write_exact(struct base_builder *out, struct base_bytes string)
+{
+    string_write(out, string, true /* is_exact */);
 }

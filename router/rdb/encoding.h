@@ -88,8 +88,10 @@ void rdb_number_write(struct base_builder *out, uint64_t number);
 
 void rdb_string_sizes_write(struct base_builder *out, struct rdb_string_sizes sizes);
 
-/* Writes exactly the bytes that Redis 7.0 does. The string has less than 4 GiB. */
+/* The string has less than 4 GiB. */
 void rdb_string_write(struct base_builder *out, struct base_bytes string);
+/* Writes exactly the bytes that Redis 7.0 does, for payloads that programs may compare. It is slower. */
+void rdb_string_write_exact(struct base_builder *out, struct base_bytes string);
 
 /* The work of rdb_string_write, in the units of lib/collection/pace.h. */
 uint64_t rdb_string_work(size_t size);

@@ -12,5 +12,5 @@ bool rdb_library_next(struct rdb_input *input, struct base_builder *text)
 void rdb_library_write(struct base_builder *out, struct base_bytes text)
 {
     rdb_byte_write(out, RDB_LIBRARY_CODE);
-    rdb_string_write(out, text);
+    rdb_string_write_exact(out, text);
 }

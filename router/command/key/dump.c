@@ -31,7 +31,7 @@ void router_dump_write(struct base_bytes value, struct base_builder *out)
 {
     size_t begin = out->size;
     rdb_byte_write(out, RDB_FORM_STRING);
-    rdb_string_write(out, value);
+    rdb_string_write_exact(out, value);
     footer_write(out, begin, RDB_VERSION_WRITTEN, NULL);
 }
 

@@ -324,9 +324,7 @@ struct torc_call_options {
     size_t struct_size;
     uint32_t timeout_ms;               /* From now to the deadline. 0: that of the handle. At most
                                           50,000. If the nodes' setting request_time_max_ms is below
-                                          60 s, a call ends after 7/8 of that at the latest. A write that a
-                                          leader has taken may wait 5/4 of its timeout longer, for its
-                                          outcome. */
+                                          60 s, a call ends after 7/8 of that at the latest. */
     enum torc_consistency consistency; /* For requests that only read. Others are linearizable. */
     uint32_t staleness_ms;             /* For TORC_READ_STALE, at least 1; else 0. */
 };

@@ -124,6 +124,8 @@ struct router_courier_sink {
     /* Whether the answer to the call's write may have the only copy of some data. Such a write is not sent to a silent
      * leader. If it may have run, it waits for its outcome up to ROUTER_OUTCOME_WAIT_S beyond its deadline. May be NULL. */
     bool (*needs_outcome)(void *context, const void *call);
+    /* Other writes end at their deadline, even if their leader may yet answer: the caller has chosen that time. */
+    bool has_hard_deadlines;
     /* See router_courier_explain. A request of the call that was made at `began_us` has ended, and `done`
      * follows. `waits` adds up to the time since then; NULL: the request was fast. */
     void (*waited)(void *context, void *call, uint64_t began_us, const struct wire_waits *waits);

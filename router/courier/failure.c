@@ -185,7 +185,8 @@ static bool leader_may_yet_answer(const struct router_courier *courier,
                                   const struct router_request *request)
 {
     const struct router_group *group = request->group;
-    return group != NULL && group->leader != ROUTER_NO_LEADER &&
+    return !courier->sink.has_hard_deadlines && group != NULL &&
+           group->leader != ROUTER_NO_LEADER &&
            courier->now_us - group->answered_us <= request->timeout_us / 2 &&
            request->deadline_us <= request->first_sent_us + request->timeout_us;
 }

@@ -449,7 +449,8 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
                                                         .context = client,
                                                         .wake = on_wake,
                                                         .is_unwanted = on_is_unwanted,
-                                                        .needs_outcome = on_needs_outcome});
+                                                        .needs_outcome = on_needs_outcome,
+                                                        .has_hard_deadlines = true});
     client->relay = router_relay_new(client->courier);
     return client;
 }

@@ -64,13 +64,21 @@ void node_excuse_long_turn(struct node_core *node)
     }
 }
 
+/* A queue that has held the pulses of all peers gives them up in any order. The first late pulse therefore speaks for
+ * the others too. Otherwise a canvass could overtake the leader's heartbeats, and win. */
 void node_time_pulse(struct node_core *node, struct node_peer *peer, const Torc__Wire__Pulse *pulse)
 {
     uint32_t late_ms = shard_link_pulse_heard(&peer->link, pulse, node->now_ms);
+    uint32_t shared_ms = (uint32_t)base_earlier(late_ms, node->now_ms - node->pulse_heard_ms);
+    node->pulse_heard_ms = node->now_ms;
     if (late_ms < peer->link.interval_ms)
         return;
     tell_replicas(node, peer->id, late_ms);
     base_delay_note(&node->turn.delay, node->now_ms, late_ms);
+    for (size_t i = 0; i < node->peer_count && shared_ms >= peer->link.interval_ms; i++) {
+        if (node->peers[i].shares_group)
+            tell_replicas(node, node->peers[i].id, shared_ms);
+    }
 }
 
 void node_send_repeatable(struct node_core *node, uint32_t to, uint64_t topic, enum wire_type type,

@@ -243,6 +243,7 @@ struct node_core {
     uint64_t busy_ms; /* The longest time without a wait that the replicas have not heard of yet. */
     struct shard_stretch stretch;
     struct base_delay own_delay; /* The longest on this node's links. */
+    uint64_t pulse_heard_ms;     /* When the last pulse of any peer has arrived. */
     struct shard_clocks clocks;
     char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_clocks_explain, as of the last replies. */
 

@@ -108,6 +108,7 @@ void client_begin(struct sim *sim, struct sim_client *client, struct sim_task *t
     client->in_flight++;
     client->burst++;
     task->asked_us = sim->now_us;
+    task->is_in_write = wire_op_writes(task->op.type);
     task->timeout_us = task->stale_ms = task->request_size = 0;
     check_expiry_asked(sim, &sim->keys[task->key], task);
     recorder_begin(sim, task);

@@ -46,6 +46,7 @@ struct sim_task {
     uint64_t asked_us;
     uint64_t timeout_us;     /* 0: that of all requests. */
     uint32_t stale_ms;       /* The answer may be so old. 0: it must be fresh. */
+    bool is_in_write;        /* Its request has a write. */
     bool is_final;           /* One of the operations after the faults. */
     bool is_batched;         /* Its command may commit together with older transactions. */
     uint64_t unknown_before; /* Its router's count of unknown outcomes when it began. */

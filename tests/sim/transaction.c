@@ -107,6 +107,7 @@ static void send_request(struct sim *sim, struct sim_client *client,
         client_begin(sim, client, &first[i]);
         first[i].timeout_us = timeout_us;
         first[i].stale_ms = stale_ms;
+        first[i].is_in_write = !only_reads(transaction, false);
     }
     first->request_size = transaction->count;
     first->spans_groups = transaction->is_spread;

@@ -63,8 +63,9 @@
 /* From this one on, a command costs its answer: shards count the keys of each database, flush at one instant, filter
  * and index names, and let commands on a part of a string touch only that part. */
 #define CLUSTER_LEVEL_COSTS 23
-/* From this one on, transactions lock the patterns whose keys they list, routers hold leases on the users, pops wait
- * for their outcome, and a recorder can close its cluster. */
+/* From this one on, pipelines commit in rounds, shards run ranges and pops, and the scripts of a hot key meet on one
+ * router. Transactions lock the patterns whose keys they list, routers hold leases on the users, writes wait for their
+ * outcome after the deadline, and a recorder can close its cluster. */
 #define CLUSTER_LEVEL_SAFE 24
 
 /* A string literal with a level's number in it: CLUSTER_LEVEL_TEXT("zones need level ", PLACES, ""). The levels are

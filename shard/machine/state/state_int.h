@@ -66,6 +66,9 @@ struct shard_vnode_page {
     struct shard_vnode_state states[SHARD_PAGE_VNODES];
     struct shard_vnode_usage usages[SHARD_PAGE_VNODES];
     struct shard_vnode_counts counts[SHARD_PAGE_VNODES];
+    /* The clock when each vnode arrived. It has brought no record that had expired by then. A restart forgets all
+     * expired records anyway, so this is not stored. */
+    uint64_t arrivals[SHARD_PAGE_VNODES];
 };
 
 struct shard_traffic { /* All zero while the replica does not lead. */

@@ -146,8 +146,8 @@ static void clocks_take(struct shard_run *run, const struct move_entry *entry)
         machine->state.clock = clock;
     if (clock > run->entry_clock)
         run->entry_clock = clock;
-    /* The vnode has brought no record that had expired. */
-    shard_records_note_forgotten(&machine->records, machine->state.clock);
+    shard_vnode_page_to_change(machine, entry->vnode)->arrivals[entry->vnode % SHARD_PAGE_VNODES] =
+        machine->state.clock;
     uint64_t deleted =
         entry->deleted < machine->state.clock ? entry->deleted : machine->state.clock;
     if (deleted > vnode->deleted)

@@ -327,6 +327,42 @@ Test(machine_move, late_retries_stay_too_late_after_a_move)
     fixture_fini(&fixture);
 }
 
+static uint64_t late_detail(struct fixture *fixture, const char *key, uint64_t last_time)
+{
+    struct wire_op add = op_add(key, 1);
+    uint8_t bytes[256];
+    struct wire_request request;
+    size_t size = wire_request_begin(bytes, sizeof(bytes), fixture_client(), 900, last_time, 0);
+    size += wire_op_write(bytes + size, sizeof(bytes) - size, &add);
+    wire_request_end(bytes, size, 1);
+    cr_assert_eq(wire_request_read(base_bytes_of(bytes, size), &fixture->config.limits, &request),
+                 TORC_OK);
+    shard_outcomes_clear(fixture->outcomes);
+    cr_assert_eq(shard_machine_admit(fixture->machine, &request, fixture->stamp, fixture->outcomes),
+                 TORC_EXISTS);
+    return fixture_answer(fixture, 900).detail;
+}
+
+/* Vnodes arrive all the time during a rebalance. That must not make the outcomes of the others unknown. */
+Test(machine_move, only_a_vnode_that_arrives_lacks_expired_records)
+{
+    struct fixture fixture;
+    uint32_t vnode = vnode_of("{v}");
+    cr_assert_neq(vnode_of("{w}"), vnode);
+    init_without(&fixture, vnode);
+    uint64_t last_time = fixture.stamp + base_hlc_from_ms(1000);
+    struct move_entry chunk = entry_of(MOVE_ENTRY_CHUNK, vnode, copy_of(4, 3)),
+                      final = entry_of(MOVE_ENTRY_FINAL, vnode, copy_of(4, 3)),
+                      activate = entry_of(MOVE_ENTRY_ACTIVATE, vnode, copy_of(4, 3));
+    apply(&fixture, &chunk);
+    apply(&fixture, &final);
+    activate.clock = last_time + 1;
+    number_apply(&fixture, activate, 1);
+    cr_assert_eq(late_detail(&fixture, "{v}n", last_time), WIRE_LATE_FORGOTTEN);
+    cr_assert_eq(late_detail(&fixture, "{w}n", last_time), WIRE_LATE_NEVER_RAN);
+    fixture_fini(&fixture);
+}
+
 /* ---- The source ---- */
 
 /* From the seal on, the group answers "moved" and names the new owner, until it owns the vnode

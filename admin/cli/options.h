@@ -51,14 +51,15 @@ struct admin_option {
 /* Rows for the options that have no range. The compiler checks the type of their targets. */
 /* clang-format off */
 #define ADMIN_FLAG_OPTION(name, help, target)                                                      \
-    {name, ADMIN_OPTION_FLAG, NULL, help, _Generic(target, bool *: target, void *: target), 0, 0}
+    {name, ADMIN_OPTION_FLAG, NULL, help,                                                          \
+     _Generic(target, bool *: (target), void *: (target)), 0, 0}
 #define ADMIN_TEXT_OPTION(name, value, help, target)                                               \
     {name, ADMIN_OPTION_TEXT, value, help,                                                         \
-     _Generic(target, const char **: target, char **: target, void *: target), 0, 0}
+     _Generic(target, const char **: (target), char **: (target), void *: (target)), 0, 0}
 #define ADMIN_CLUSTER_OPTION(name, value, help, target)                                            \
-    {name, ADMIN_OPTION_CLUSTER, value, help, _Generic(target, const char **: target), 0, 0}
+    {name, ADMIN_OPTION_CLUSTER, value, help, _Generic(target, const char **: (target)), 0, 0}
 #define ADMIN_TEXTS_OPTION(name, value, help, target)                                              \
-    {name, ADMIN_OPTION_TEXTS, value, help, _Generic(target, struct admin_texts *: target), 0, 0}
+    {name, ADMIN_OPTION_TEXTS, value, help, _Generic(target, struct admin_texts *: (target)), 0, 0}
 /* clang-format on */
 
 /* For torc-setup, which takes only this option of the frame (admin/cli/frame.h). */

@@ -452,7 +452,7 @@ static bool may_guess(struct router_batch *batch)
         return false;
     /* The key exists, so it must not be guessed to be absent. */
     for (const struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
-        if (row->wanted == ROUTER_DEPTH_PAGES)
+        if (row->wanted == ROUTER_DEPTH_PAGES || router_row_is_partial(row))
             return false;
     }
     /* Tests that make tiny transactions long also let tiny scripts guess. */
@@ -520,9 +520,12 @@ static bool names_its_pages(const struct router_command *command)
 static bool may_guess_reply(struct router_batch *batch, const struct router_command *command,
                             const struct router_row *row)
 {
+    /* A field's page names the page of its expiry, so the next run would wait almost as often. */
+    bool pays_early = router_command_has(command, COLLECTION_BOUNDED) &&
+                      !router_command_has(command, COLLECTION_SETS_EXPIRY);
     return batch->count == 1 && batch->first->guessed_runs < PAGE_RUNS_MAX &&
            (router_pages_ahead_fails(row) || batch->prediction.guess_count >= GUESSES_MIN ||
-            (router_command_has(command, COLLECTION_BOUNDED) && guesses_early(batch)));
+            (pays_early && guesses_early(batch)));
 }
 
 /* Keeps a command for the next run. The value of a field names no page, and may be large. */
@@ -649,8 +652,8 @@ static void keys_remember(const struct router_workspace *space, struct base_buil
     }
 }
 
-/* Such a run ends at its first pause, since few scripts compute for so long between few lookups. And it does not count
- * as a run with guesses, since the right values may lead the script to many further keys. */
+/* Such a run ends after a whole slice without a guess, since few scripts compute for so long between few lookups. And it
+ * does not count as a run with guesses, since the right values may lead the script to many further keys. */
 static bool is_short_and_early(const struct router_batch *batch)
 {
     return batch->prediction.early != NULL && batch->prediction.guess_count < GUESSES_MIN;
@@ -665,11 +668,11 @@ bool router_predictor_ends_run(struct router_batch *batch, enum router_progress 
             readers_learn(batch);
         return false;
     }
-    bool is_endless =
-        progress == ROUTER_YIELDS &&
-        (is_short_and_early(batch) || ++batch->prediction.guessing_yields > YIELDS_MAX ||
-         (batch->prediction.guess_count > GUESSES_MAX &&
-          batch->prediction.guess_count > GUESSES_FOR_A_KEY * batch->read_count));
+    uint32_t yields_max = is_short_and_early(batch) ? 1 : YIELDS_MAX;
+    bool is_endless = progress == ROUTER_YIELDS &&
+                      (++batch->prediction.guessing_yields > yields_max ||
+                       (batch->prediction.guess_count > GUESSES_MAX &&
+                        batch->prediction.guess_count > GUESSES_FOR_A_KEY * batch->read_count));
     return progress == ROUTER_DONE || is_endless || batch->prediction.is_cut_short;
 }
 

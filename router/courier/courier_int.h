@@ -82,6 +82,7 @@ struct router_request {
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */
     bool in_doubt;
+    bool saves_time; /* Its last time lies well before its deadline (send.c). */
     /* Its deadline was put off so often, to wait for its outcome. Its last time has then passed. */
     uint8_t extension_count;
     /* Requests of one owner with one key_hash keep their order. */

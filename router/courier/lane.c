@@ -264,6 +264,8 @@ bool router_lane_is_too_late(const struct router_courier *courier,
     uint64_t waited_us = courier->now_us - since_us;
     uint64_t needed_us = 2 * (lane->answered_us - lane->answered_sent_us);
     needed_us = base_earlier(needed_us > waited_us / 3 ? needed_us : waited_us / 3, waited_us);
+    if (courier->sink.has_hard_deadlines && request->writes)
+        needed_us = waited_us; /* It gets no time after its deadline to learn its outcome. */
     /* An operation that has joined later gets half of its own time too. */
     needed_us = base_earlier(needed_us, courier->now_us - request->joined_us);
     return courier->now_us + needed_us > request->deadline_us;

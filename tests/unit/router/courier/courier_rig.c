@@ -86,8 +86,10 @@ void rig_start(struct rig *rig, struct rig_setup setup)
     *rig = (struct rig){.incarnations = {0, 1, 1, 1}, .allows_failures = setup.allows_failures};
     const struct base_allocator *allocator = counting_init(&rig->counting);
     rig->arena = wire_arena_new(allocator, 1 << 20);
-    rig->courier = router_courier_new(allocator, &config,
-                                      (struct router_courier_sink){.done = done, .context = rig});
+    rig->courier = router_courier_new(
+        allocator, &config,
+        (struct router_courier_sink){
+            .done = done, .context = rig, .has_hard_deadlines = setup.has_hard_deadlines});
     rig_turn(rig, 1000000);
     map_give(rig, setup);
     for (uint32_t shard = 1; shard <= setup.shard_count; shard++)

@@ -18,6 +18,7 @@ struct rig_setup {
     bool has_leases;
     bool leaders_are_learners; /* The map does not know yet that they vote. */
     bool allows_failures;      /* Otherwise every outcome must be an answer. */
+    bool has_hard_deadlines;
 };
 
 struct rig {

@@ -151,3 +151,19 @@ Test(lane, an_overloaded_leader_gets_no_repeats_and_nothing_too_late)
     cr_assert_geq(rig.answered_count, 35);
     cr_assert_eq(counters->overload_refusals, 200 - rig.answered_count);
 }
+
+Test(lane, a_write_with_a_hard_deadline_is_sent_only_in_the_first_half_of_its_time)
+{
+    rig_end(&rig);
+    rig_start(&rig, (struct rig_setup){
+                        .shard_count = 1, .allows_failures = true, .has_hard_deadlines = true});
+    const struct router_courier_counters *counters = router_courier_counters(rig.courier);
+    put(200, LARGE);
+    for (uint64_t ms = 0; router_courier_inflight(rig.courier) > 0; ms += 100) {
+        cr_assert(sent(100) == 0 || ms <= 2500, "a write was sent after %d ms", (int)ms);
+        if (rig.answered_count < counters->copies)
+            answer(WIRE_DONE, rig.answered_count + 1);
+    }
+    cr_assert_eq(counters->unknown, 0);
+    cr_assert_geq(rig.answered_count, 20);
+}

@@ -77,8 +77,7 @@ def faults(run: Run) -> str:
 def scaling(run: Run) -> str:
     smallest, largest = capacity.SIZES[0], capacity.SIZES[-1]
     words = {"plain SET": "SET", "GET": "pipelined GET", "two-shard MULTI": "a transaction over two shards",
-             "SET": "pipelined SET in the default, strict order",
-             "SET in the order keys": "pipelined SET in [the weaker order `keys`](docs/use/pipelines.md)"}
+             "SET": "pipelined SET", "SET, 3 routers, Zipf keys": "pipelined SET on skewed keys through three routers"}
     rows = [{**row, "": name} for case, name in words.items() for row in run.rows("the limit")
             if row[""] == f"torc, {case}"]
     times = [f"{float(row[f'times {smallest} nodes']):.1f} for {row['']}" for row in rows

@@ -108,6 +108,7 @@ enum router_command_flags {
     /* The router's own flags, which clients do not see. */
     ROUTER_FLAG_NOT_QUEUED = 1 << 12,   /* It runs at once after MULTI. */
     ROUTER_FLAG_AFTER_COMMIT = 1 << 13, /* If a script calls it, it runs after the commit. */
+    ROUTER_FLAG_BATCHED = 1 << 14,      /* It is LOCAL, but may join its pipeline's batch. */
     ROUTER_FLAG_MAY_WRITE = 1 << 24,    /* It runs commands, which may write. */
     ROUTER_FLAG_DROPS_CODE = 1 << 25,   /* It may delete stored code, so the audit log has it. */
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */

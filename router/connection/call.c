@@ -203,9 +203,13 @@ void router_call_finish(struct router *router, struct router_call *call)
 void router_call_discard(struct router *router, struct router_call *call)
 {
     struct router_connection *connection = call->connection;
-    TORC_ASSERT(router_is_closed(connection) && !call->finished);
+    work_free(router, call);
+    router_booking_end(&call->booking);
+    connection->commands_size -= call->finished ? 0 : call->command_size;
     call->pending = 0;
     call->finished = true;
+    base_builder_clear(&call->out);
+    router_call_held(call);
     calls_flush(router, connection);
     router_connection_touch(router, connection);
 }

@@ -73,7 +73,8 @@ struct router_call {
     uint64_t tracked_filter;   /* A Bloom filter of the keys that it reads for a tracking client. */
     struct base_builder words; /* For SLOWLOG, while that is on. */
     void *work;                /* Data of its type. Freed with work_free. */
-    /* Memory for a type whose calls must allocate nothing: a spare call keeps it. */
+    /* Memory for a type whose calls must allocate nothing: a spare call keeps it. A call that may be taken back has no
+     * such type, and keeps the bytes of its command here. */
     struct base_builder state;
     struct router_call *next; /* The next command of the connection; or the next spare call. */
     struct router_call *next_waiting; /* Among those that wait for one read of the cache. */
@@ -103,7 +104,7 @@ struct base_builder *router_call_out(struct router_call *call);
 void router_call_finish(struct router *router, struct router_call *call);
 /* Call it for a connection's oldest call when the client's input ends. */
 void router_call_note_departure(const struct router *router, struct router_call *call);
-/* Ends a call of a connection without a client. No statistic of commands counts it. */
+/* Ends a call without a reply, or drops the reply of one that has ended. No statistic of commands counts it. */
 void router_call_discard(struct router *router, struct router_call *call);
 /* Updates connection->held_size after call->out or call->pushes has changed. */
 void router_call_held(struct router_call *call);

@@ -233,7 +233,10 @@ struct router_connection {
     enum router_order noted_order;     /* They were noted for this order. */
 
     enum router_blocking blocking; /* Only router_blocking_set changes it. */
-    struct router_list receipts;   /* Its pops have them: router/transaction/receipts/keeper.h. */
+    /* Its last blocking command has found an element at once. So until then, further ones try in their pipeline's batch. */
+    uint64_t finds_until_us;
+    uint32_t may_block_count;    /* So many do that now, and may be taken back. */
+    struct router_list receipts; /* Its pops have them: router/transaction/receipts/keeper.h. */
     /* router/dispatch/order.c: the hash of the one key that its calls write, and whether its writes go as
      * transactions to keep their order. */
     uint64_t written_hash;
@@ -460,6 +463,9 @@ static inline bool router_input_has_room(const struct router_connection *connect
 }
 /* Runs the commands in the connection's input until one has to wait. */
 void router_input_run(struct router *router, struct router_connection *connection);
+/* Ends a call that counts in may_block_count, and all later ones, without replies. Their commands go back to the
+ * beginning of the input. None of them may have had an effect, or have a request under way. */
+void router_input_take_back(struct router *router, struct router_call *first);
 /* Has the connection go on with its commands in the next turn. */
 void router_input_resume_later(struct router *router, struct router_connection *connection);
 /* Called when a turn begins. Those connections go on. */

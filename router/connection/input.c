@@ -5,6 +5,8 @@
 #include "lib/base/word.h"
 #include "router/connection/connection.h"
 
+#include <string.h>
+
 #include "lib/base/assert.h"
 #include "router/connection/call.h"
 #include "router/connection/throttle.h"
@@ -111,6 +113,12 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         enum router_resp_status status = router_resp_read(&connection->resp, rest, &used);
         if (status == ROUTER_RESP_MORE)
             break;
+        if (status == ROUTER_RESP_ERROR && connection->may_block_count > 0) {
+            router_resp_restart(
+                &connection->resp); /* A connection that closes reads nothing again. */
+            connection->wait = ROUTER_WAIT_REPLIES;
+            break;
+        }
         if (status == ROUTER_RESP_ERROR) {
             protocol_error(router, connection);
             break;
@@ -132,6 +140,8 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         if (connection->waiting_us != 0)
             wait_end(router, connection);
         command_count(connection, used);
+        if (connection->may_block_count > 0 && connection->resp.arg_count > 0)
+            memcpy(base_builder_resize(&connection->last_call->state, used), rest.data, used);
         at += used;
     }
     return at;
@@ -141,6 +151,29 @@ static void input_run(struct router *router, struct router_connection *connectio
 {
     size_t used = commands_run(router, connection, base_builder_bytes(&connection->input));
     base_builder_consume(&connection->input, used);
+}
+
+void router_input_take_back(struct router *router, struct router_call *first)
+{
+    struct router_connection *connection = first->connection;
+    struct base_builder input = base_builder_empty(router->allocator);
+    for (struct router_call *call = first; call != NULL; call = call->next) {
+        base_builder_append(&input, base_builder_bytes(&call->state));
+        router->stats.commands -= call->state.size > 0; /* Else it was taken back before. */
+        call->state.size = 0;
+    }
+    /* The end of the connection's first call frees the ended ones behind it, so that call comes last. */
+    for (struct router_call *call = first->next; call != NULL; call = call->next)
+        router_call_discard(router, call);
+    router_call_discard(router, first);
+    if (!router_is_closed(connection)) {
+        base_builder_append(&input, base_builder_bytes(&connection->input));
+        base_builder_fini(&connection->input);
+        connection->input = input;
+        router_resp_restart(&connection->resp);
+    } else {
+        base_builder_fini(&input);
+    }
 }
 
 void router_input_resume_later(struct router *router, struct router_connection *connection)
@@ -177,7 +210,7 @@ void router_input_run(struct router *router, struct router_connection *connectio
     /* All complete commands were run. The rest is half a command that the client will not
      * complete. */
     if (connection->input_ended && connection->backlog.size == 0 &&
-        router_input_may_run(router, connection))
+        connection->may_block_count == 0 && router_input_may_run(router, connection))
         connection->state = ROUTER_CONNECTION_CLOSING;
 }
 

@@ -84,7 +84,10 @@ static enum router_begun begin(struct router *router, struct router_connection *
     enum router_begun begun;
     if (router_pubsub_intercepts(router, connection, command, &begun))
         return begun;
-    if (connection->first_call != NULL && waits_for_all(router, connection, command, walks))
+    bool joins_batch = connection->first_call != NULL &&
+                       router_order_runs_as_in_multi(router, connection, command);
+    if (connection->first_call != NULL && !joins_batch &&
+        waits_for_all(router, connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);
     if (connection->is_on_cluster_port && (command->refusal != NULL || walks) &&
         router_cluster_port_intercepts(router, connection, command, &begun))
@@ -105,7 +108,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
     }
     if (walks)
         return router_walk_begin(router, connection, command);
-    if (command->local != NULL)
+    if (command->local != NULL && !joins_batch)
         return router_configures_cluster(
                    &(struct router_words){command, resp->args, resp->arg_count})
                    ? router_configure_cluster_begin(router, connection, command)

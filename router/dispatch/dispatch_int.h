@@ -23,7 +23,7 @@ static inline bool router_command_is_exec(const struct router_command *command)
     return command->begin == router_exec_begin;
 }
 
-/* Begins a command on keys, a script or an EXEC. */
+/* Begins a command on keys, a script, an EXEC, or a LOCAL command that joins a batch. */
 router_begin_function router_key_begin;
 
 /* ---- way.c ---- */
@@ -32,6 +32,7 @@ enum router_way {
     ROUTER_WAY_OPERATION, /* Its one operation goes straight to the courier. */
     ROUTER_WAY_PIPELINED, /* It is a transaction only to keep its place in its pipeline. */
     ROUTER_WAY_TRANSACTION,
+    ROUTER_WAY_UNBLOCKED, /* It is a blocking command that tries in its pipeline's batch. */
 };
 
 /* Whether the connection's command is a list of operations that shards can run. Only such a command has a plan. */
@@ -46,6 +47,10 @@ enum router_way router_way_of(struct router *router, const struct router_connect
 /* Whether a command that could be a single operation must go as a transaction, to keep its place in its pipeline. */
 bool router_order_batches(const struct router *router, const struct router_connection *connection,
                           const struct router_command *command, const struct router_plan *plan);
+/* Whether a LOCAL or blocking command joins the batch of its pipeline, and so does not wait for the earlier commands. */
+bool router_order_runs_as_in_multi(struct router *router,
+                                   const struct router_connection *connection,
+                                   const struct router_command *command);
 /* Whether the connection's next write must go as a transaction, to stay behind its earlier ones. */
 bool router_order_joins(const struct router_connection *connection);
 /* The courier's sequence for a single operation that router_order_admit has let begin. `key` is as nodes store it. */

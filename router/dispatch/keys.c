@@ -165,6 +165,8 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
         return ROUTER_BEGUN_LATER;
     if (way == ROUTER_WAY_PIPELINED)
         return router_transaction_of_pipeline(router, connection, command);
+    if (way == ROUTER_WAY_UNBLOCKED)
+        return router_transaction_without_wait(router, connection, command);
     if (way == ROUTER_WAY_TRANSACTION)
         return router_transaction_of_command(router, connection, command);
     operation_begin(router, connection, command, &plan);

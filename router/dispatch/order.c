@@ -13,6 +13,10 @@
  *           command that adds to a list, set, sorted set or stream waits for the connection's earlier writes on other
  *           keys, and the rest of that pipeline's writes go as transactions. That also holds for `slots`.
  *
+ * In the strict order, some commands that would wait for all earlier ones join their batch instead, and run as in a MULTI:
+ * LOCAL commands with the flag BATCHED, and blocking commands. If a blocking command finds nothing there, the batch breaks
+ * up, and the connection reads that command and all later ones again (router_input_take_back).
+ *
  * A connection notes the keys that it has sent each way since it was last idle, as one bit for each hash. A command
  * with a key that the other way may have waits until the connection is idle again. In the strict order every command
  * counts as having all keys.
@@ -23,9 +27,11 @@
 #include "ring/token.h"
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
+#include "router/command/local/monitor.h"
 #include "router/command/slots.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/resp/empty_key.h"
+#include "router/transaction/scheduler.h"
 
 enum {
     /* Bytes of a connection's transactions past which its next one waits. */
@@ -38,10 +44,10 @@ enum {
 
 /* ---- The choice of the way ---- */
 
-/* Whether other commands of the connection are under way, or have arrived behind the present one. */
-static bool is_in_pipeline(const struct router *router, const struct router_connection *connection)
+/* Whether further commands have arrived behind the present one. */
+static bool is_followed(const struct router *router, const struct router_connection *connection)
 {
-    return connection->first_call != NULL || connection->backlog.size > 0 ||
+    return connection->backlog.size > 0 ||
            router->throttle.input_size > router->throttle.command_size;
 }
 
@@ -55,7 +61,7 @@ static bool may_be_stale(const struct router_connection *connection,
 bool router_order_batches(const struct router *router, const struct router_connection *connection,
                           const struct router_command *command, const struct router_plan *plan)
 {
-    if (!is_in_pipeline(router, connection))
+    if (connection->first_call == NULL && !is_followed(router, connection))
         return false;
     enum router_order order = router_order_of(router, connection);
     if (order == ROUTER_ORDER_KEYS || plan->size > BATCHED_SIZE_MAX ||
@@ -63,6 +69,27 @@ bool router_order_batches(const struct router *router, const struct router_conne
         return false;
     struct base_bytes key = connection->resp.args[plan->first_key];
     return order == ROUTER_ORDER_STRICT || ring_tag(key).size < key.size;
+}
+
+/* MONITOR would show the command twice. And CLIENT REPLY SKIP or CLIENT CACHING would be used up at its second run. */
+static bool may_be_taken_back(const struct router *router,
+                              const struct router_connection *connection)
+{
+    return !router_is_monitored(router) && connection->replies_skipped == 0 &&
+           !connection->tracker.has_opted;
+}
+
+bool router_order_runs_as_in_multi(struct router *router,
+                                   const struct router_connection *connection,
+                                   const struct router_command *command)
+{
+    if (router_order_of(router, connection) != ROUTER_ORDER_STRICT)
+        return false;
+    if (command->local != NULL)
+        return (command->flags & ROUTER_FLAG_BATCHED) != 0 && connection->first_call != NULL;
+    return router_command_blocks(command, connection->resp.args, connection->resp.arg_count) &&
+           is_followed(router, connection) && may_be_taken_back(router, connection) &&
+           router_transactions_expect_element(router, connection, command);
 }
 
 bool router_order_joins(const struct router_connection *connection)
@@ -123,7 +150,7 @@ static bool must_wait(struct router_connection *connection, const struct router_
     const struct router_resp *resp = &connection->resp;
     struct router_key_set *own = &connection->key_sets[is_transaction];
     const struct router_key_set *other = &connection->key_sets[!is_transaction];
-    bool hides_keys = command->first_key == 0 || /* EXEC and scripts. */
+    bool hides_keys = (command->first_key == 0 && command->local == NULL) || /* EXEC, scripts. */
                       router_command_has_key_patterns(command, resp->args, resp->arg_count);
     own->has_some = true;
     own->has_all |= hides_keys;
@@ -175,6 +202,8 @@ bool router_order_holds_local(const struct router *router,
                               const struct router_connection *connection,
                               const struct router_command *command)
 {
+    if (connection->may_block_count > 0) /* Its effect could not be taken back. */
+        return true;
     if (command->local == router_local_multi)
         return false;
     return (connection->key_sets[1].has_all && connection->transactions_size > 0) ||

@@ -25,6 +25,8 @@ bool router_way_has_plan(const struct router *router, const struct router_connec
 enum router_way router_way_of(struct router *router, const struct router_connection *connection,
                               const struct router_command *command, const struct router_plan *plan)
 {
+    if (plan == NULL && router_order_runs_as_in_multi(router, connection, command))
+        return command->local != NULL ? ROUTER_WAY_PIPELINED : ROUTER_WAY_UNBLOCKED;
     /* The router computes it: a script, an EXEC, or a command that no shard can run. */
     if (plan == NULL || command->computation != NULL || router_plan_needs_router(plan))
         return ROUTER_WAY_TRANSACTION;

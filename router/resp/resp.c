@@ -34,6 +34,16 @@ void router_resp_fini(struct router_resp *resp)
     base_builder_fini(&resp->words);
 }
 
+void router_resp_restart(struct router_resp *resp)
+{
+    resp->place_count = 0;
+    resp->at = 0;
+    resp->searched = 0;
+    resp->args_left = 0;
+    resp->bulk_left = -1;
+    resp->error = NULL;
+}
+
 static enum router_resp_status fail(struct router_resp *resp, const char *text)
 {
     resp->error = text;
@@ -67,11 +77,7 @@ static enum router_resp_status finish(struct router_resp *resp, const uint8_t *b
     for (size_t i = 0; i < resp->place_count; i++)
         resp->args[i] = base_bytes_of(base + resp->places[i].at, resp->places[i].size);
     resp->arg_count = resp->place_count;
-    resp->place_count = 0;
-    resp->at = 0;
-    resp->searched = 0;
-    resp->args_left = 0;
-    resp->bulk_left = -1;
+    router_resp_restart(resp);
     *ret_used = used;
     return ROUTER_RESP_COMMAND;
 }

@@ -68,10 +68,13 @@ void router_resp_fini(struct router_resp *resp);
 
 /*
  * Reads one command from the beginning of `input`. After COMMAND, *ret_used is its size: the next
- * call begins with the byte behind it. After ERROR no further call is allowed.
+ * call begins with the byte behind it. After ERROR only router_resp_restart is allowed.
  */
 enum router_resp_status router_resp_read(struct router_resp *resp, struct base_bytes input,
                                          size_t *ret_used);
+
+/* Forgets an incomplete or wrong command. The next call may get other bytes. */
+void router_resp_restart(struct router_resp *resp);
 
 /* After MORE: the number of bytes from the beginning of the command to the end of the present
  * argument. 0: unknown, since its length has not arrived. */

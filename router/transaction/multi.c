@@ -35,9 +35,9 @@ enum router_begun router_multi_queue(struct router *router, struct router_connec
         (void)router_database_read(router, resp->args[1], &multi->database);
     multi->count++;
     multi->writes |= (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
-    multi->runs_alone |=
-        command->code != NULL ||
-        (router_command_is_local(command) && (command->flags & ROUTER_FLAG_AFTER_COMMIT) == 0);
+    multi->runs_alone |= command->code != NULL ||
+                         (router_command_is_local(command) &&
+                          (command->flags & (ROUTER_FLAG_AFTER_COMMIT | ROUTER_FLAG_BATCHED)) == 0);
     router_reply_simple(router_reply_begin(router, connection), "QUEUED");
     return ROUTER_BEGUN_REPLIED;
 }

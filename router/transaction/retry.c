@@ -135,6 +135,17 @@ static void run_alone(struct router_batch *batch)
     batch->current->is_slow = true;
 }
 
+/* The later blocking commands probably want the same keys, and each of them would break up a further batch. */
+static void go_back(struct router_batch *batch)
+{
+    router_transactions_of(batch->router)->has_must_wait = true;
+    for (struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
+        at->must_wait = at->may_block;
+        if (at->must_wait)
+            at->call->connection->finds_until_us = 0;
+    }
+}
+
 /* ---- The table ---- */
 
 enum {
@@ -212,6 +223,9 @@ static const struct reason {
      * without a leader, or must take back its writes. Such a transaction of another router goes back. */
     [ROUTER_RETRY_SLOW] =
         {"slow", IN_THE_RUN, NULL, run_alone},
+    /* A blocking command without a waiter has found nothing, so the commands behind it must not take effect yet. */
+    [ROUTER_RETRY_MUST_WAIT] =
+        {"must_wait", IN_THE_RUN, NULL, go_back},
 };
 /* clang-format on */
 

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
+#include "ring/token.h"
 #include "router/command/key/call.h"
 #include "router/connection/throttle.h"
 #include "router/transaction/attempt.h"
@@ -13,6 +14,7 @@
 #include "router/transaction/home/returns.h"
 #include "router/transaction/pipeline.h"
 #include "router/transaction/receipts/keeper.h"
+#include "router/transaction/receipts/steps.h"
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/predictor.h"
@@ -168,6 +170,34 @@ enum router_begun router_transaction_of_pipeline(struct router *router,
 {
     command_begin(router, connection, command, ROUTER_OF_PIPELINE);
     return ROUTER_BEGUN_CALL;
+}
+
+enum router_begun router_transaction_without_wait(struct router *router,
+                                                  struct router_connection *connection,
+                                                  const struct router_command *command)
+{
+    command_begin(router, connection, command, ROUTER_OF_BLOCKING);
+    return ROUTER_BEGUN_CALL;
+}
+
+/* Only a waiter stores a receipt, or learns that a client of another router has waited for long. */
+bool router_transactions_expect_element(struct router *router,
+                                        const struct router_connection *connection,
+                                        const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    const struct router_map *map = router_courier_map(router->courier);
+    if (map == NULL || router->now_us >= connection->finds_until_us ||
+        router_receipts_are_on(router))
+        return false;
+    struct router_key_words keys = router_command_keys(command, resp->args, resp->arg_count);
+    for (size_t i = 0; i < keys.count; i++) {
+        struct base_bytes key =
+            router_key_in(router, connection->database, resp->args[router_key_word(keys, i)]);
+        if (router_waiters_may_want(router, ring_token(key, map->ring->vnode_bits)))
+            return false;
+    }
+    return true;
 }
 
 enum router_begun router_transaction_of_command(struct router *router,
@@ -690,8 +720,21 @@ static bool adds_to_crowd(const struct router_transaction *transaction)
         return false;
     const struct router_transaction *next =
         transaction->is_pipelined ? router_pipeline_next(transaction) : NULL;
-    return transaction->writes_to_shards ||
-           (next != NULL && next->claims[0].group != transaction->claims[0].group);
+    return transaction->writes_to_shards || (next != NULL && next->claim_count > 0 &&
+                                             next->claims[0].group != transaction->claims[0].group);
+}
+
+/* Hands the blocking commands that must wait back to their connections. That frees later transactions too. */
+static void waits_take_back(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    for (struct router_transaction *at = all->first, *before = NULL; at != NULL;
+         at = before != NULL ? before->next : all->first) {
+        if (at->must_wait)
+            router_input_take_back(router, at->call);
+        else
+            before = at;
+    }
 }
 
 static void form_batches(struct router *router)
@@ -702,6 +745,9 @@ static void form_batches(struct router *router)
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
     const struct router_transaction *noted = NULL;
     struct router_transaction *at, *next;
+    if (all->has_must_wait)
+        waits_take_back(router);
+    all->has_must_wait = false;
     router_withdrawals_end(router);
     all->changed = false;
     all->lapse_at_us = BASE_NEVER;

@@ -22,8 +22,14 @@ void router_transaction_of_exec(struct router *router, struct router_connection 
                                 const struct router_command *command);
 /* Begins a transaction of one command, which has been admitted. */
 router_begin_function router_transaction_of_command;
-/* The same for a single operation that must keep its place in a pipeline. */
+/* The same for a single operation or a LOCAL command that must keep its place in a pipeline. */
 router_begin_function router_transaction_of_pipeline;
+/* The same for a blocking command that must not wait, since later commands share its batch. */
+router_begin_function router_transaction_without_wait;
+/* Whether the connection's blocking command will probably find an element, which no other client waits for. */
+bool router_transactions_expect_element(struct router *router,
+                                        const struct router_connection *connection,
+                                        const struct router_command *command);
 
 /* Whether a batch may be reading the key, here or at its home. A plain write of a collection should then go as a transaction. */
 bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name);

@@ -431,6 +431,16 @@ static struct awaited *key_of(struct router *router, struct base_bytes name)
     return key;
 }
 
+bool router_waiters_may_want(const struct router *router, uint64_t token)
+{
+    struct base_hash_search search = base_hash_table_search(&waiters_of(router)->keys, token);
+    while (base_hash_search_next(&search)) {
+        if (((const struct awaited *)search.item.pointer)->first != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* The write has probably brought what the pops wait for, unless they have found another type there. A key without a
  * waiter keeps what was heard of it, since the write may be the router's own pop. */
 void router_waiters_wake(struct router *router, uint64_t token, uint64_t waited_ms)
@@ -591,6 +601,8 @@ void router_waiter_end(struct router *router, struct router_transaction *transac
     for (size_t i = 0; i < waiter->count; i++)
         interest_free(all, waiter->interests[i]);
     all->count--;
+    connection_of(waiter)->finds_until_us =
+        waiter->wait.has_waited ? 0 : router->now_us + LONG_WAIT_US;
     router_blocking_set(router, connection_of(waiter), ROUTER_UNBLOCKED);
     base_array_free(all->allocator, waiter->interests, &waiter->capacity,
                     sizeof(struct interest *));

@@ -37,6 +37,9 @@ struct router_waiters *router_waiters_new(const struct base_allocator *allocator
 /* No waiter may be left. */
 void router_waiters_free(struct router_waiters *all);
 
+/* Whether a client of this router waits for a key with this token. */
+bool router_waiters_may_want(const struct router *router, uint64_t token);
+
 /* Lets a new transaction wait. No other call of its connection may be under way. */
 void router_waiter_begin(struct router *router, struct router_transaction *transaction);
 

@@ -315,6 +315,9 @@ static enum router_progress transaction_run(struct router_batch *batch)
             error_look_for(transaction, batch->statement == 0 ? 0 : statement[-1].reply_end);
         batch->work++;
     }
+    if (transaction->may_block && batch->prediction.guess_count == 0 &&
+        router_transaction_found_nothing(transaction))
+        return router_batch_leave(batch, ROUTER_RETRY_MUST_WAIT);
     return ROUTER_DONE;
 }
 

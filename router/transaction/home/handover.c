@@ -40,11 +40,11 @@ static bool runs_anywhere(const struct router_command *command, bool in_exec)
 }
 
 /* A home lets no command wait, and keeps no receipts. But the workers of a busy queue mostly find a job at their first
- * try. A try that a shard runs needs no home. */
+ * try. A try that a shard runs needs no home. And a home would run the commands behind one that may block. */
 static bool may_try_elsewhere(const struct router_transaction *transaction)
 {
     const unsigned both = ROUTER_WRITES | ROUTER_COMPUTES;
-    return transaction->waiter == NULL ||
+    return (transaction->waiter == NULL && !transaction->may_block) ||
            ((transaction->traits & both) == both && transaction->receipt == NULL &&
             transaction->call->connection->blocking == ROUTER_TRIES);
 }

@@ -107,19 +107,11 @@ static bool has_result(const struct router_outcome *outcome, enum wire_result_ki
 
 /* ---- Outcomes ---- */
 
-/* This holds for any protocol. A BLMOVE that may not wait replies a null string, and the other commands a null array. */
-static bool is_null(struct base_bytes reply)
-{
-    return base_bytes_equal(reply, base_bytes_text("*-1\r\n")) ||
-           base_bytes_equal(reply, base_bytes_text("$-1\r\n")) ||
-           base_bytes_equal(reply, base_bytes_text("_\r\n"));
-}
-
 /* A blocking command that has found nothing at the home tries again here, where it can wait. */
 static void reply_take(struct router *router, struct router_transaction *transaction)
 {
     transaction->stays =
-        transaction->waiter != NULL && is_null(base_builder_bytes(&transaction->reply));
+        transaction->waiter != NULL && router_transaction_found_nothing(transaction);
     if (transaction->stays)
         return;
     router_waiter_end(router, transaction);

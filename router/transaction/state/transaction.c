@@ -207,7 +207,7 @@ static void takes_note(struct router_transaction *transaction)
         has_read |= (command->flags & ROUTER_FLAG_READONLY) != 0;
         if (router_command_takes(command))
             transaction->takes =
-                transaction->is_exec ||
+                transaction->is_exec || transaction->may_block ||
                 !router_command_blocks(command, statement->args, statement->arg_count);
         else if (command->script != ROUTER_NO_SCRIPT)
             has_script = true;
@@ -351,6 +351,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     router_transaction_park(router, transaction);
     TORC_ASSERT(transaction->call->connection->transactions_size >= transaction->counted_size);
     transaction->call->connection->transactions_size -= transaction->counted_size;
+    transaction->call->connection->may_block_count -= transaction->may_block;
     if (transaction->is_pipelined) {
         router->pipelined_count--;
         router->pipelined_size -= transaction->statements.bytes.size;
@@ -423,6 +424,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .watches = is_exec ? connection->watches : empty,
         .is_exec = is_exec,
         .is_pipelined = kind == ROUTER_OF_PIPELINE,
+        .may_block = kind == ROUTER_OF_BLOCKING,
         .user = acl_user_hold(connection->user),
         .deadline_us = router_deadline_us(router),
         .code_asked_us = router->now_us,
@@ -441,6 +443,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
     transaction->counted_size = sizeof(*transaction) + transaction->statements.bytes.capacity +
                                 transaction->statements.list_size + transaction->watches.capacity;
     connection->transactions_size += transaction->counted_size;
+    connection->may_block_count += transaction->may_block;
     router->stats.transactions += !transaction->is_pipelined;
     if (transaction->is_pipelined) {
         router->stats.pipelined++;
@@ -478,6 +481,15 @@ bool router_transaction_hands_out(const struct router_transaction *transaction)
            (transaction->takes || transaction->has_taken || transaction->reads_and_removes ||
             (transaction->script_has_removed && reply->size > 0 &&
              memchr(reply->data, '$', reply->size) != NULL));
+}
+
+/* This holds for any protocol. A BLMOVE that may not wait replies a null string, and the other commands a null array. */
+bool router_transaction_found_nothing(const struct router_transaction *transaction)
+{
+    struct base_bytes reply = base_builder_bytes(&transaction->reply);
+    return base_bytes_equal(reply, base_bytes_text("*-1\r\n")) ||
+           base_bytes_equal(reply, base_bytes_text("$-1\r\n")) ||
+           base_bytes_equal(reply, base_bytes_text("_\r\n"));
 }
 
 void router_transaction_decline(struct router_transaction *transaction)
@@ -608,6 +620,11 @@ void router_transaction_succeed(struct router *router, struct router_transaction
                                           connection->batched_reply_size / REPLY_SIZE_WEIGHT;
     connection->progress_us = router->now_us;
     transaction->call->has_failed = router_error_count_at(router, &transaction->reply, 0 /* at */);
+    if (transaction->is_pipelined && transaction->call->command->local != NULL) {
+        router_statement_run_local(router, connection, &transaction->statements.list[0],
+                                   &transaction->reply);
+        transaction->call->has_failed = transaction->reply.data[0] == '-';
+    }
     router_transaction_count_run(router, transaction);
     if (transaction->monitored.size > 0)
         router_monitor_send(router, base_builder_bytes(&transaction->monitored));

@@ -67,6 +67,7 @@ enum router_retry {
     ROUTER_RETRY_GUESSED,
     ROUTER_RETRY_SLOW_GUESS,
     ROUTER_RETRY_SLOW,
+    ROUTER_RETRY_MUST_WAIT,
     ROUTER_RETRY_COUNT,
 };
 
@@ -74,6 +75,7 @@ enum router_transaction_kind {
     ROUTER_OF_COMMAND,
     ROUTER_OF_EXEC,
     ROUTER_OF_PIPELINE, /* A single operation, which is a transaction only to keep its place (pipeline.h). */
+    ROUTER_OF_BLOCKING, /* A blocking command without a waiter. */
 };
 
 struct router_claim {
@@ -88,6 +90,8 @@ struct router_transaction {
     struct base_builder watches; /* Encoded CHECKs, or one guard (below). */
     bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec, is_pipelined;
+    /* It is ROUTER_OF_BLOCKING. With must_wait it goes back to its connection, to get a waiter. */
+    bool may_block, must_wait;
     bool
         expects_small_values; /* So it lacks ROUTER_RETURNS_VALUES, and shards refuse it if they are large. */
     bool has_ranges; /* Shards refuse it if one is beyond their budget. */
@@ -175,7 +179,8 @@ struct router_batch_list {
 struct router_transactions {
     struct router_transaction *first, *last; /* All, in the order of their arrival. */
     bool changed;                            /* A waiting one may be able to begin. */
-    uint64_t lapse_at_us;                    /* When claims lapse for which one waits. */
+    bool has_must_wait;
+    uint64_t lapse_at_us; /* When claims lapse for which one waits. */
     /* The batches that wait for no outcome. Held ones have committed, and their replies wait (catalog.h). */
     struct router_batch_list ready, yielded, held;
     struct router_claimed *claimed; /* scheduler.c */
@@ -265,6 +270,8 @@ size_t router_transaction_batch_max(const struct router_transaction *transaction
 void router_transaction_forget_run(struct router_transaction *transaction);
 /* Whether its reply may have the only copy of some data. */
 bool router_transaction_hands_out(const struct router_transaction *transaction);
+/* Whether the run of a blocking command has found nothing. */
+bool router_transaction_found_nothing(const struct router_transaction *transaction);
 /* Adds the run of a transaction that has taken effect to the statistics. */
 void router_transaction_count_run(struct router *router,
                                   const struct router_transaction *transaction);

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "lib/base/hex.h"
 #include "lib/base/word.h"
 #include "router/cache/cache.h"
 #include "router/command/handlers.h"
@@ -147,7 +148,8 @@ static const char *port_of(const char *address)
     return address + at;
 }
 
-static void write_server(const struct router *router, const char *mode, struct base_builder *text)
+static void write_server(const struct router *router, const char *mode, const char *run_id,
+                         struct base_builder *text)
 {
     const struct router_config *config = &router->config;
     uint64_t uptime_s = (router->now_us - router->started_us) / 1000000;
@@ -155,7 +157,7 @@ static void write_server(const struct router *router, const char *mode, struct b
     base_builder_format(text, "# Server\r\nredis_version:%s\r\n", router_redis_version(router));
     base_builder_format(text, "torc_version:%s\r\nredis_mode:%s\r\n", config->version, mode);
     base_builder_format(text, "process_id:%u\r\nrun_id:%s\r\n", (unsigned)config->process_id,
-                        config->run_id);
+                        run_id);
     base_builder_format(text, "resp_address:%s\r\ntcp_port:%s\r\nserver_time_usec:%llu\r\n",
                         config->resp_address, port_of(config->resp_address),
                         (unsigned long long)router_time_us(router));
@@ -171,9 +173,14 @@ static void write_server(const struct router *router, const char *mode, struct b
                             __GNUC_PATCHLEVEL__, config->platform->executable);
 }
 
+/* All routers of a cluster are one server here. Some clients refuse to work if their connections name different ones. */
 static void info_server(const struct router *router, struct base_builder *text)
 {
-    write_server(router, "standalone", text);
+    uint8_t bytes[20] = {0};
+    char run_id[2 * sizeof(bytes) + 1];
+    memcpy(bytes, router->config.courier.cluster.bytes, WIRE_ID_SIZE);
+    base_hex_write(bytes, sizeof(bytes), run_id);
+    write_server(router, "standalone", run_id, text);
 }
 
 static void info_clients(const struct router *router, struct base_builder *text)
@@ -405,7 +412,7 @@ static void write_section(const struct router *router, const struct router_conne
                           size_t i, struct base_builder *text)
 {
     if (connection->is_on_cluster_port && sections[i].write == info_server)
-        write_server(router, router_local_mode(connection), text);
+        write_server(router, router_local_mode(connection), router->config.run_id, text);
     else if (connection->is_on_cluster_port && sections[i].write == info_cluster)
         base_builder_text(text, "# Cluster\r\ncluster_enabled:1\r\n");
     else if (connection->is_on_cluster_port && sections[i].write == info_keyspace)

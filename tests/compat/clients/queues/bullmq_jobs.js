@@ -97,7 +97,7 @@ async function workersOfAllRouters() {
     const counts = new Map();
     for (let i = 0; i < 50; i++) {
         const redis = new Redis(connection);
-        const id = (await redis.info("server")).match(/run_id:(\w+)/)[1];
+        const id = (await redis.info("server")).match(/process_id:(\w+)/)[1];
         if (!counts.has(id)) counts.set(id, await new Queue("jobs", { connection: redis }).getWorkersCount());
         await redis.quit();
     }

@@ -55,7 +55,8 @@ class Torc(processes.Cluster):
         self.settings["memory"] = "1GiB"
         self.router_settings["memory"] = "4GiB"  # With less, the router lowers the limits of scripts.
         self.create()
-        wait_until(lambda: len({self.client().info("server")["run_id"] for _ in range(20)}) == 3, "all routers serve")
+        wait_until(lambda: len({self.client().info("server")["process_id"] for _ in range(20)}) == 3,
+                   "all routers serve")
 
     def start_router(self, seeds, stderr=None):
         settings = {"cluster": self.id, "seeds": seeds, "resp.listen": f"{self.net}.200:{self.port}",

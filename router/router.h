@@ -104,7 +104,7 @@ struct router_config {
     uint32_t crowd_count; /* Tests let so many connections form rounds. 0: as in the product. */
     const char *version;  /* The version of torc. The router borrows all texts for its life. */
     const char *redis_version; /* NULL or empty: ROUTER_REDIS_VERSION. */
-    const char *run_id;        /* 40 hexadecimal digits. */
+    const char *run_id;        /* For INFO on the cluster port: 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */
     /* The cluster port and the ordinary port, as clients reach them: "host:port". NULL: there is no cluster port. */
     const char *cluster_address, *master_address;
@@ -126,10 +126,10 @@ struct router_config {
     size_t setting_count;
 };
 
-enum { ROUTER_PEER_ADDRESS_SIZE = 64 }; /* With its NUL. */
+enum { ROUTER_PEER_ADDRESS_SIZE = 112 }; /* For the longest path of a Unix socket. */
 
 /* The two ends of a client's connection, for CLIENT LIST and KILL: "127.0.0.1:7379",
- * "[::1]:7379". */
+ * "[::1]:7379", or "/run/torc.sock:0" for a Unix socket. */
 struct router_peer {
     const char *address, *local; /* The client's end, and the router's. */
 };

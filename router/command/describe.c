@@ -25,6 +25,8 @@ void router_client_describe_flags(const struct router_connection *connection,
         base_builder_text(text, "A");
     else if (connection->state == ROUTER_CONNECTION_CLOSING)
         base_builder_text(text, "c");
+    if (connection->address[0] == '/')
+        base_builder_text(text, "U");
     if (connection->no_evict)
         base_builder_text(text, "e");
     if (connection->no_touch)

@@ -11,6 +11,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        ":unix_socket",
         "//lib/base:cgroup",
         "//lib/base:log",
         "//lib/base:settings",
@@ -36,6 +37,18 @@ cc_library(
     ],
 )
 
+# The file of a Unix socket.
+cc_library(
+    name = "unix_socket",
+    srcs = ["unix_socket.c"],
+    hdrs = ["unix_socket.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//lib/base",
+        "//lib/net:tcp",
+    ],
+)
+
 # The socket to which clients connect.
 cc_library(
     name = "listener",
@@ -43,6 +56,7 @@ cc_library(
     hdrs = ["listener.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":unix_socket",
         "//lib/base",
         "//lib/base:log",
         "//lib/base:uv",

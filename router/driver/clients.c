@@ -21,14 +21,15 @@ enum {
     PIECE_SIZE = 256 * 1024,
     TURN_SIZE = 1024 * 1024,
     KEEPALIVE_S = 300,
-    ADDRESS_SIZE = NET_TCP_ADDRESS_SIZE,
+    ADDRESS_SIZE = ROUTER_PEER_ADDRESS_SIZE,
     PLAIN_SIZE = READ_SIZE + TLS_RECORD_SIZE_MAX, /* The most that one read decrypts to. */
     /* Handshakes beyond clients_max, so that a full router can send its error through TLS. */
     HANDSHAKES_SPARE = 8,
 };
 
 struct client {
-    uv_tcp_t tcp;
+    uv_tcp_t tcp; /* libuv reads and writes a Unix socket through it too. */
+    bool is_unix;
     uv_write_t write;
     struct router_clients *owner;
     uint32_t connection;
@@ -54,28 +55,24 @@ struct router_clients {
     uint32_t connections_max;      /* Its length: the highest clients_max so far. */
     /* All clients share it, since the core takes the bytes at once. */
     uint8_t *read_buffer;
-    uint8_t *plain_buffer;      /* The same for decrypted bytes. */
-    char address[ADDRESS_SIZE]; /* The address on which it listens. */
+    uint8_t *plain_buffer;           /* The same for decrypted bytes. */
+    char address[ADDRESS_SIZE];      /* The address on which it listens. */
+    char unix_address[ADDRESS_SIZE]; /* "PATH:0", as Redis shows both ends of such a connection. */
     uint64_t turn;
     size_t turn_read; /* Bytes read from all clients in this turn. */
 };
 
-/* The router's end of a connection. Empty if the connection has ended already. */
-static void local_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
+/* `get` chooses the end of the connection. Empty if the connection has ended already. */
+static void end_address(const struct client *client,
+                        int (*get)(const uv_tcp_t *tcp, struct sockaddr *address, int *size),
+                        char text[ADDRESS_SIZE])
 {
     struct sockaddr_storage address;
     int size = sizeof(address);
     text[0] = '\0';
-    if (uv_tcp_getsockname(tcp, (struct sockaddr *)&address, &size) == 0)
-        net_tcp_address_write(&address, text);
-}
-
-static void peer_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
-{
-    struct sockaddr_storage address;
-    int size = sizeof(address);
-    text[0] = '\0';
-    if (uv_tcp_getpeername(tcp, (struct sockaddr *)&address, &size) == 0)
+    if (client->is_unix)
+        memcpy(text, client->owner->unix_address, ADDRESS_SIZE);
+    else if (get(&client->tcp, (struct sockaddr *)&address, &size) == 0)
         net_tcp_address_write(&address, text);
 }
 
@@ -153,7 +150,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 static void log_tls_failure(const struct client *client)
 {
     char address[ADDRESS_SIZE];
-    peer_address(&client->tcp, address);
+    end_address(client, uv_tcp_getpeername, address);
     base_log(BASE_LOG_WARN, "tls_failed", "client=%s why=\"%s\"", address,
              tls_stream_failure(client->tls));
 }
@@ -247,7 +244,7 @@ static bool has_memory_for_tls(const struct router_clients *clients)
 static struct base_bytes protection_error(const struct client *client)
 {
     char address[ADDRESS_SIZE];
-    peer_address(&client->tcp, address);
+    end_address(client, uv_tcp_getpeername, address);
     bool is_local =
         net_address_has_host(address, "127.0.0.1") || net_address_has_host(address, "::1");
     if (is_local || client->owner->config.insecure ||
@@ -267,8 +264,8 @@ static bool client_open(struct client *client)
 {
     char address[ADDRESS_SIZE], local[ADDRESS_SIZE];
     struct router_peer peer = {address, local};
-    peer_address(&client->tcp, address);
-    local_address(&client->tcp, local);
+    end_address(client, uv_tcp_getpeername, address);
+    end_address(client, uv_tcp_getsockname, local);
     return router_connection_opened(client->owner->router, &peer, &client->connection) == TORC_OK;
 }
 
@@ -285,8 +282,11 @@ static void client_add(void *context, int fd, struct tls_stream *tls, unsigned p
     client->tcp.data = client;
     int failed = uv_tcp_open(&client->tcp, fd);
     TORC_ASSERT(failed == 0);
-    uv_tcp_nodelay(&client->tcp, 1);
-    uv_tcp_keepalive(&client->tcp, 1, KEEPALIVE_S);
+    client->is_unix = port == ROUTER_PORT_UNIX;
+    if (!client->is_unix) {
+        uv_tcp_nodelay(&client->tcp, 1);
+        uv_tcp_keepalive(&client->tcp, 1, KEEPALIVE_S);
+    }
     clients->config.on_event(clients->config.context);
     struct base_bytes error = tls != NULL ? protection_error(client) : base_bytes_of(NULL, 0);
     if (error.size > 0 || (tls != NULL && !has_memory_for_tls(clients)) || !client_open(client)) {
@@ -306,7 +306,7 @@ static void client_add(void *context, int fd, struct tls_stream *tls, unsigned p
 
 static void accepted(struct router_clients *clients, int fd, enum router_port port)
 {
-    if (port != ROUTER_PORT_PLAIN && clients->handshakes != NULL)
+    if ((port == ROUTER_PORT_TLS || port == ROUTER_PORT_CLUSTER) && clients->handshakes != NULL)
         router_handshakes_add(clients->handshakes, fd, port);
     else
         client_add(clients, fd, NULL /* tls */, port);
@@ -326,6 +326,11 @@ static void on_tls_client(void *context, int fd)
 static void on_cluster_client(void *context, int fd)
 {
     accepted(context, fd, ROUTER_PORT_CLUSTER);
+}
+
+static void on_unix_client(void *context, int fd)
+{
+    accepted(context, fd, ROUTER_PORT_UNIX);
 }
 
 static struct base_bytes on_refusal(void *context)
@@ -424,7 +429,7 @@ static bool client_write(struct router_clients *clients, struct client *client,
 static void log_closed(const struct client *client, struct base_bytes why)
 {
     char address[ADDRESS_SIZE];
-    peer_address(&client->tcp, address);
+    end_address(client, uv_tcp_getpeername, address);
     base_log(BASE_LOG_WARN, "client_closed", "client=%s why=\"%.*s\"", address, (int)why.size,
              (const char *)why.data);
 }
@@ -499,14 +504,18 @@ static size_t handshakes_size_max(const struct router_clients *clients)
 static enum torc_status open_port(struct router_clients *clients, enum router_port port,
                                   const char *address, char text[ROUTER_CLIENTS_TEXT_SIZE])
 {
+    static void (*const on_client[ROUTER_PORT_COUNT])(void *context, int fd) = {
+        [ROUTER_PORT_PLAIN] = on_plain_client,
+        [ROUTER_PORT_TLS] = on_tls_client,
+        [ROUTER_PORT_CLUSTER] = on_cluster_client,
+        [ROUTER_PORT_UNIX] = on_unix_client};
     /* Cluster clients must reach the very router that an address names. */
     bool is_shared = clients->config.reuse_port && port != ROUTER_PORT_CLUSTER;
     struct router_listener_config listener = {.address = address,
                                               .reuse_port = is_shared,
-                                              .on_client =
-                                                  port == ROUTER_PORT_PLAIN ? on_plain_client
-                                                  : port == ROUTER_PORT_TLS ? on_tls_client
-                                                                            : on_cluster_client,
+                                              .is_unix = port == ROUTER_PORT_UNIX,
+                                              .mode = clients->config.unix_mode,
+                                              .on_client = on_client[port],
                                               .on_refusal = on_refusal,
                                               .context = clients};
     return router_listener_new(clients->loop, &listener, text, &clients->listeners[port]);
@@ -552,7 +561,8 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
     TORC_ASSERT(clients != NULL);
     clients->config = *config;
     clients->loop = loop;
-    bool has_plain = is_set(config->listen) || !is_set(config->tls_listen);
+    bool has_plain =
+        is_set(config->listen) || (!is_set(config->tls_listen) && !is_set(config->unix_path));
     enum torc_status status = TORC_OK;
     if (has_plain)
         status = open_port(clients, ROUTER_PORT_PLAIN, config->listen, text);
@@ -560,15 +570,17 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
         status = open_tls(clients, text);
     if (status == TORC_OK && is_set(config->cluster_listen))
         status = open_port(clients, ROUTER_PORT_CLUSTER, config->cluster_listen, text);
+    if (status == TORC_OK && is_set(config->unix_path))
+        status = open_port(clients, ROUTER_PORT_UNIX, config->unix_path, text);
     if (status != TORC_OK) {
         close_ports(clients);
         free(clients);
         return status;
     }
-    memcpy(clients->address,
-           router_listener_address(
-               clients->listeners[has_plain ? ROUTER_PORT_PLAIN : ROUTER_PORT_TLS]),
-           sizeof(clients->address));
+    const char *tcp = router_clients_port(clients, has_plain ? ROUTER_PORT_PLAIN : ROUTER_PORT_TLS);
+    snprintf(clients->unix_address, ADDRESS_SIZE, "%s:0",
+             router_clients_port(clients, ROUTER_PORT_UNIX));
+    snprintf(clients->address, ADDRESS_SIZE, "%s", is_set(tcp) ? tcp : clients->unix_address);
     clients->by_connection = calloc(config->clients_max, sizeof(struct client *));
     clients->connections_max = config->clients_max;
     clients->read_buffer = malloc(READ_SIZE);

@@ -20,11 +20,19 @@ struct router_clients; /* Opaque. */
 
 enum { ROUTER_CLIENTS_TEXT_SIZE = TLS_TEXT_SIZE };
 
-enum router_port { ROUTER_PORT_PLAIN, ROUTER_PORT_TLS, ROUTER_PORT_CLUSTER, ROUTER_PORT_COUNT };
+enum router_port {
+    ROUTER_PORT_PLAIN,
+    ROUTER_PORT_TLS,
+    ROUTER_PORT_CLUSTER,
+    ROUTER_PORT_UNIX,
+    ROUTER_PORT_COUNT
+};
 
 struct router_clients_config {
-    /* "127.0.0.1:7379". One of the two may be NULL or empty, and then has no port. */
+    /* "127.0.0.1:7379". Two of the three may be NULL or empty, and then have no port. */
     const char *listen, *tls_listen;
+    const char *unix_path; /* Its clients are served like those of `listen`. */
+    unsigned unix_mode;
     const char *cluster_listen;    /* May be NULL or empty. It has TLS if tls_listen is set. */
     bool reuse_port;               /* Other routers may listen on the first two too. */
     struct tls_context_config tls; /* Its texts are borrowed until router_clients_close. */
@@ -44,7 +52,7 @@ struct router_clients_config {
 enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients_config *config,
                                     char text[ROUTER_CLIENTS_TEXT_SIZE],
                                     struct router_clients **ret_clients) TORC_MUST_CHECK;
-/* "127.0.0.1:7379", with the real port: the plain one if there is one, else that of TLS. Valid until
+/* "127.0.0.1:7379", with the real port: the plain one if there is one, else that of TLS, else "PATH:0". Valid until
  * router_clients_free. */
 const char *router_clients_address(const struct router_clients *clients);
 /* The same for one of the ports, until router_clients_stop_accepting. "": there is no such port. */

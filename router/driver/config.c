@@ -13,6 +13,7 @@
 #include "lib/net/address.h"
 #include "ring/cluster/map.h"
 #include "router/courier/courier.h"
+#include "router/driver/unix_socket.h"
 #include "lib/wire/routers.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
@@ -46,6 +47,22 @@ static const char *check_listen(const char *text)
         return NULL;
     return colon != NULL && colon > text && colon[1] != '\0' ? NULL
                                                              : "an address such as 127.0.0.1:7379";
+}
+
+static const char *check_socket_path(const char *text)
+{
+    return text[0] == '\0' || router_unix_socket_path_fits(text)
+               ? NULL
+               : "an absolute path of at most 107 bytes without blanks, such as "
+                 "/run/torc-router/redis.sock";
+}
+
+static const char *check_socket_mode(const char *text)
+{
+    const char *digits = text + (text[0] == '0' && strlen(text) == 4);
+    return strlen(digits) == 3 && strspn(digits, "01234567") == 3
+               ? NULL
+               : "three octal digits, such as 660";
 }
 
 /* A manifest may join a pod's IPv6 address and a port without brackets, as Redis writes them in MOVED. These settings

@@ -463,16 +463,19 @@ static bool announce(struct host *host, char text[ROUTER_CLIENTS_TEXT_SIZE])
 
 static bool open_clients(struct host *host)
 {
-    struct router_clients_config config = {.listen = host->config->resp_listen,
-                                           .tls_listen = host->config->resp_tls_listen,
-                                           .cluster_listen = host->config->resp_cluster_listen,
-                                           .reuse_port = host->config->resp_reuse_port,
-                                           .tls = router_driver_tls(host->config),
-                                           .insecure = host->config->insecure,
-                                           .clients_max = host->config->clients_max,
-                                           .clients_size_max = host->config->clients_size_max,
-                                           .on_event = on_event,
-                                           .context = host};
+    struct router_clients_config config = {
+        .listen = host->config->resp_listen,
+        .tls_listen = host->config->resp_tls_listen,
+        .cluster_listen = host->config->resp_cluster_listen,
+        .unix_path = host->config->unix_socket,
+        .unix_mode = (unsigned)strtoul(host->config->unix_socket_mode, NULL, 8),
+        .reuse_port = host->config->resp_reuse_port,
+        .tls = router_driver_tls(host->config),
+        .insecure = host->config->insecure,
+        .clients_max = host->config->clients_max,
+        .clients_size_max = host->config->clients_size_max,
+        .on_event = on_event,
+        .context = host};
     char text[ROUTER_CLIENTS_TEXT_SIZE];
     if (!listen_allowed(host))
         return false;

@@ -10,6 +10,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "router/driver/unix_socket.h"
 
 enum {
     BACKLOG = 511,
@@ -20,7 +21,8 @@ enum {
 
 struct router_listener {
     struct router_listener_config config;
-    struct net_tcp_listener socket;
+    struct net_tcp_listener socket; /* A Unix socket uses only its descriptor. */
+    struct router_unix_socket unix_socket;
     int spare; /* Closed for a moment, to accept and refuse a client. -1: missing. */
     uv_poll_t poll;
     uv_timer_t retry;
@@ -50,7 +52,8 @@ static void log_shortage(struct router_listener *listener, int error)
     base_log(BASE_LOG_WARN, "clients_refused",
              "resp=%s count=%llu why=\"%s\" remedy=\"raise the limit of open files (ulimit -n, or "
              "LimitNOFILE= of the systemd unit), or lower clients_max\"",
-             listener->socket.address, (unsigned long long)listener->refused, strerror(error));
+             router_listener_address(listener), (unsigned long long)listener->refused,
+             strerror(error));
     listener->refused = 0;
     listener->logged_ms = now_ms;
 }
@@ -123,10 +126,13 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
                                      char text[ROUTER_LISTENER_TEXT_SIZE],
                                      struct router_listener **ret_listener)
 {
-    struct net_tcp_listener socket;
-    enum torc_status status = config->reuse_port
-                                  ? net_tcp_listen_shared(config->address, BACKLOG, text, &socket)
-                                  : net_tcp_listen(config->address, BACKLOG, text, &socket);
+    struct net_tcp_listener socket = {.fd = -1};
+    struct router_unix_socket unix_socket = {0};
+    enum torc_status status =
+        config->is_unix ? router_unix_socket_listen(config->address, config->mode, BACKLOG, text,
+                                                    &unix_socket, &socket.fd)
+        : config->reuse_port ? net_tcp_listen_shared(config->address, BACKLOG, text, &socket)
+                             : net_tcp_listen(config->address, BACKLOG, text, &socket);
     if (status != TORC_OK)
         return status;
     struct router_listener *listener = calloc(1, sizeof(*listener));
@@ -134,6 +140,7 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
     listener->config = *config;
     listener->config.address = NULL; /* It may be freed after this call. */
     listener->socket = socket;
+    listener->unix_socket = unix_socket;
     spare_open(listener);
     int failed = uv_poll_init(loop, &listener->poll, socket.fd);
     TORC_ASSERT(failed == 0);
@@ -147,7 +154,8 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
 
 const char *router_listener_address(const struct router_listener *listener)
 {
-    return listener->socket.address;
+    return listener->config.is_unix ? listener->unix_socket.address.sun_path
+                                    : listener->socket.address;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -161,6 +169,8 @@ void router_listener_close(struct router_listener *listener)
 {
     uv_close((uv_handle_t *)&listener->poll, on_closed);
     uv_close((uv_handle_t *)&listener->retry, on_closed);
+    if (listener->config.is_unix)
+        router_unix_socket_remove(&listener->unix_socket);
     close(listener->socket.fd);
     if (listener->spare >= 0)
         close(listener->spare);

@@ -23,7 +23,9 @@ enum { ROUTER_LISTENER_TEXT_SIZE = NET_TCP_TEXT_SIZE };
 
 struct router_listener_config {
     const char *address; /* "127.0.0.1:7379", "[::1]:7379". Port *: the system chooses one. */
-    bool reuse_port;     /* See net_tcp_listen_shared. */
+    bool is_unix;        /* The address is the path of a Unix socket, which gets `mode`. */
+    unsigned mode;
+    bool reuse_port; /* See net_tcp_listen_shared. */
     /* A client has connected. `fd` is its non-blocking socket, which on_client has to close. */
     void (*on_client)(void *context, int fd);
     /* Returns the error for a client for which there is no free descriptor. The listener sends it,
@@ -38,7 +40,7 @@ struct router_listener_config {
 enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listener_config *config,
                                      char text[ROUTER_LISTENER_TEXT_SIZE],
                                      struct router_listener **ret_listener) TORC_MUST_CHECK;
-/* "127.0.0.1:7379", with the real port. Valid until router_listener_close. */
+/* "127.0.0.1:7379", with the real port, or the path. Valid until router_listener_close. */
 const char *router_listener_address(const struct router_listener *listener);
 /* Closes the socket. The loop frees the listener when it runs next. */
 void router_listener_close(struct router_listener *listener);

@@ -39,10 +39,14 @@ static void check_listen(const struct base_settings *settings,
 {
     if (config->resp_listen[0] != '\0')
         check_address(settings, "resp.listen", config->resp_listen, config->insecure, flaws);
-    else if (config->resp_tls_listen[0] == '\0')
+    else if (config->resp_tls_listen[0] == '\0' && config->unix_socket[0] == '\0')
         base_settings_flaw(settings, flaws, "resp.listen", NULL,
                            "must be an address such as 127.0.0.1:7379, unless resp.tls_listen is "
-                           "set");
+                           "set, or unixsocket");
+    else if (config->resp_tls_listen[0] == '\0' && config->resp_cluster_listen[0] != '\0')
+        base_settings_flaw(
+            settings, flaws, "resp.cluster_listen", NULL,
+            "needs resp.listen or resp.tls_listen, to which it sends Sentinel clients");
     /* router/driver/clients.c checks each client of another machine. */
     if (config->resp_tls_listen[0] != '\0')
         check_address(settings, "resp.tls_listen", config->resp_tls_listen, true, flaws);

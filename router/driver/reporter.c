@@ -57,8 +57,10 @@ struct router_reporter *router_reporter_new(const struct router_driver_config *c
     report->id = wire_router_text_copy(config->id, reporter->id);
     report->zone = wire_router_text_copy(config->zone, reporter->zone);
     report->advertise = wire_router_text_copy(config->resp_advertise, reporter->advertise);
-    report->listen =
-        wire_router_text_copy(router_clients_port(clients, ROUTER_PORT_PLAIN), reporter->listen);
+    bool has_tcp = config->resp_listen[0] != '\0' || config->resp_tls_listen[0] != '\0';
+    report->listen = wire_router_text_copy(
+        router_clients_port(clients, has_tcp ? ROUTER_PORT_PLAIN : ROUTER_PORT_UNIX),
+        reporter->listen);
     report->tls_listen =
         wire_router_text_copy(router_clients_port(clients, ROUTER_PORT_TLS), reporter->tls_listen);
     report->host = wire_router_text_copy(host, reporter->host);

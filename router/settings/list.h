@@ -38,12 +38,19 @@
         .check = check_seed, .spell = net_address_spell_node)                                      \
     DRIVER(char *, resp_listen, "resp.listen", STRING, 0, 0, "127.0.0.1:7379",                     \
         "The address to which Redis clients connect without TLS. If the port is *, the system "    \
-        "chooses one. Empty: the router has only resp.tls_listen.",                                \
+        "chooses one. Empty: the router has only resp.tls_listen or unixsocket.",                  \
         .check = check_listen, .spell = net_address_spell)                                         \
     DRIVER(char *, resp_tls_listen, "resp.tls_listen", STRING, 0, 0, "",                           \
         "The address to which Redis clients connect with TLS. The host [::] is all addresses, "    \
         "and * all of IPv4. Empty: there is no such port.",                                        \
         .check = check_listen, .spell = net_address_spell)                                         \
+    DRIVER(char *, unix_socket, "unixsocket", STRING, 0, 0, "",                                    \
+        "The absolute path of a Unix socket to which Redis clients of this machine connect, "      \
+        "without TLS. Its directory must exist. Empty: there is no such socket.",                  \
+        .check = check_socket_path)                                                                \
+    DRIVER(char *, unix_socket_mode, "unixsocketperm", STRING, 0, 0, "600",                        \
+        "The mode of that socket, in octal. A client needs the right to write to it.",             \
+        .check = check_socket_mode)                                                                \
     DRIVER(char *, resp_advertise, "resp.advertise", STRING, 0, 0, "",                             \
         "The address that `torc-admin status` shows for this router, if clients reach it by a "    \
         "name, through NAT or through a load balancer. Empty: its TLS port, or else its plain "    \

@@ -169,6 +169,8 @@ static void open_published(struct monitor_endpoint *endpoint)
     unsigned first = net_address_port(config->own_address) + (unsigned)PORT_OFFSET;
     unsigned count = config->shares_port ? SHARED_PORTS : 1;
     net_address_host(config->public_address, host);
+    if (config->own_address[0] == '/') /* A router that has only a Unix socket. */
+        return;
     if (local[0] != '\0') {
         if (net_address_is_wildcard(local) || net_address_has_host(local, host))
             return;

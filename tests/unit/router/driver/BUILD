@@ -73,3 +73,8 @@ torc_unit_test(
         "//tests/unit/router:talk",
     ],
 )
+
+torc_unit_test(
+    name = "unix_socket_test",
+    deps = ["//router/driver:unix_socket"],
+)

@@ -72,6 +72,7 @@ install_for_quick_tests() {
 install_for_all_tests() {
     install_needed
     unpack_prometheus
+    unpack_nginx
     get_later_servers
     get_s3_server
     get_helm
@@ -162,15 +163,17 @@ bazel_build() {
     say "built in $((SECONDS - started)) s"
 }
 
-# unpack_from_debian PACKAGE FOLDER LOSS -- unpacks a package whose installation would start a server, now and at every
-# boot. If that does not work, says what is lost, and does not fail.
+# unpack_from_debian "PACKAGE..." FOLDER LOSS -- unpacks packages whose installation would start a server, now and at every
+# boot. The first one has a program of its name. If that does not work, says what is lost, and does not fail.
 unpack_from_debian() {
-    [[ ! -x $2/usr/bin/$1 ]] || return 0
+    local names name
+    read -ra names <<<"$1"
+    [[ ! -x $2/usr/bin/${names[0]} && ! -x $2/usr/sbin/${names[0]} ]] || return 0
     say "unpacking $1 into $2"
     local folder
     folder=$(mktemp -d tools/build/unpacked.XXXXXX)
-    if (cd "$folder" && apt-get -qq -o Acquire::Retries=3 download "$1" &&
-        dpkg-deb -x "$1"_*.deb files) >"$folder/log" 2>&1 </dev/null; then
+    if (cd "$folder" && apt-get -qq -o Acquire::Retries=3 download "${names[@]}" &&
+        for name in "${names[@]}"; do dpkg-deb -x "$name"_*.deb files || exit; done) >"$folder/log" 2>&1 </dev/null; then
         rm -rf "$2"
         mv "$folder/files" "$2"
     else
@@ -185,6 +188,12 @@ unpack_prometheus() {
     [[ $(dpkg-query -W -f '${db:Status-Status}' prometheus 2>/dev/null) != installed* ]] || return 0
     unpack_from_debian prometheus tools/build/unpacked \
         "the tests in tests/cluster/inspect/monitor will fail without Prometheus; run apt-get update, then ./dev deps"
+}
+
+# Its libraries are those of git and openssl.
+unpack_nginx() {
+    unpack_from_debian "nginx libnginx-mod-nchan libnginx-mod-stream" tools/build/unpacked-nginx \
+        "tests/compat/clients/nchan will be skipped without nginx; run apt-get update, then ./dev deps"
 }
 
 # later_server NAME -- prints the path that redis8 or valkey9 has once it is there. Debian has neither version.

@@ -373,7 +373,8 @@ class DevTest(unittest.TestCase):
         self.assertIn("--channel conda-forge seaweedfs=4.18", done.stdout)
 
     def test_deps_do_nothing_when_all_is_there(self):
-        for server in ("redis8/bin/redis-server", "valkey9/bin/valkey-server", "seaweedfs/bin/weed", "helm/bin/helm"):
+        for server in ("redis8/bin/redis-server", "valkey9/bin/valkey-server", "seaweedfs/bin/weed", "helm/bin/helm",
+                       "nginx/usr/sbin/nginx"):
             path = self.at("tools/build/unpacked-" + server)
             os.makedirs(os.path.dirname(path))
             os.symlink("/bin/true", path)
@@ -395,13 +396,14 @@ class DevTest(unittest.TestCase):
         self.assertIn("installing gcc\n", done.stdout)
         self.assertIn("installing chromium\n", self.run_in(["dev", "deps"], FAKE_MISSING="chromium").stdout)
 
-    def test_prometheus_is_unpacked_once_and_never_installed(self):
-        self.script("bin/dpkg-deb", '#!/bin/bash\ninstall -D /bin/true "$3/usr/bin/promtool"\n')
+    def test_servers_are_unpacked_once_and_never_installed(self):
+        self.script("bin/dpkg-deb", '#!/bin/bash\ninstall -D /bin/true "$3/usr/bin/promtool"\n'
+                                    'install -D /bin/true "$3/usr/sbin/nginx"\n')
         for _ in range(2):
             self.assertEqual(self.run_in(["dev", "deps"], FAKE_MISSING="prometheus").returncode, 0)
         with open(self.at("apt.log"), encoding="utf-8") as stream:
-            self.assertRegex(stream.read(), r"\Aapt-get .* download prometheus\n\Z")
-        self.assertEqual(sorted(os.listdir(self.at("tools/build"))), ["packages.txt", "unpacked"])
+            self.assertRegex(stream.read(), r"\Aapt-get .* download prometheus\napt-get .* download nginx .*\n\Z")
+        self.assertEqual(sorted(os.listdir(self.at("tools/build"))), ["packages.txt", "unpacked", "unpacked-nginx"])
 
     def test_deps_fail_when_apt_does(self):
         done = self.run_in(["dev", "deps"], FAKE_MISSING="gcc", FAKE_APT_STATUS="100")

@@ -73,7 +73,7 @@ struct router_platform {
     uint64_t memory_size;
 };
 
-enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
+enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20, ROUTER_NAME_SIZE = 256 };
 
 /* The range of client ids (ADR 124). No id is left of one that a client has cut to 32 bits, and Lua prints numbers
  * with 14 digits exactly. */
@@ -106,6 +106,8 @@ struct router_config {
     const char *redis_version; /* NULL or empty: ROUTER_REDIS_VERSION. */
     const char *run_id;        /* For INFO on the cluster port: 40 hexadecimal digits. */
     const char *resp_address;  /* Where clients connect, for INFO. */
+    /* Errors of other routers call it so, in fewer than ROUTER_NAME_SIZE bytes. NULL: its commands reach no other router. */
+    const char *name;
     /* The cluster port and the ordinary port, as clients reach them: "host:port". NULL: there is no cluster port. */
     const char *cluster_address, *master_address;
     bool cluster_port_has_tls;

@@ -114,6 +114,7 @@ enum router_command_flags {
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
                                            function calls router_local_begin_reply itself. */
+    ROUTER_FLAG_ALL_ROUTERS = 1 << 28,  /* On the ordinary port, every router runs it. */
     ROUTER_FLAG_LOGS_IN = 1 << 17,
     ROUTER_FLAG_MAY_LOG_IN = 1 << 18, /* It has the option AUTH. */
     ROUTER_FLAG_CONFIGURES =

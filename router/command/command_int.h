@@ -39,6 +39,7 @@ struct router_command_state {
     struct router_scripts *scripts;
     struct router_transactions *transactions; /* Only router/transaction looks into it. */
     struct router_users *users;               /* router/command/users/users.h */
+    struct router_routers *routers;           /* routers/routers.h. NULL: the router has no name. */
     struct base_builder key;                  /* For router_key_in. */
     struct base_prng prng;                    /* For RANDOMKEY. */
     bool scan_is_dense;                       /* One group had all of the last page of SCAN. */

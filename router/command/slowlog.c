@@ -112,7 +112,7 @@ void router_slowlog_add(struct router_slowlog *slowlog,
     struct router_slowlog_entry *entry =
         &slowlog->entries[(slowlog->first + slowlog->count++) % slowlog->entries_max];
     entry->id = slowlog->next_id++;
-    entry->unix_s = command->unix_s;
+    entry->unix_us = command->unix_us;
     entry->took_us = command->took_us;
     entry->waits = command->waits != NULL ? *command->waits : (struct wire_waits){0};
     base_builder_clear(&entry->text);
@@ -153,34 +153,21 @@ static void reply_causes(struct wire_waits waits, unsigned protocol, struct base
     }
 }
 
-/* `protocol` 0: without the causes. */
-static void reply_entries(const struct router_slowlog *slowlog, size_t count, unsigned protocol,
-                          struct base_builder *out)
+const struct router_slowlog_entry *router_slowlog_at(const struct router_slowlog *slowlog,
+                                                     size_t index)
 {
-    if (count > slowlog->count)
-        count = slowlog->count;
-    router_reply_array(out, count);
-    for (size_t i = 1; i <= count; i++) {
-        size_t at = (slowlog->first + slowlog->count - i) % slowlog->entries_max;
-        const struct router_slowlog_entry *entry = &slowlog->entries[at];
-        router_reply_array(out, protocol == 0 ? 6 : 9);
-        router_reply_integer(out, (int64_t)entry->id);
-        router_reply_integer(out, (int64_t)entry->unix_s);
-        router_reply_integer(out, (int64_t)entry->took_us);
-        base_builder_append(out, base_builder_bytes(&entry->text));
-        if (protocol != 0)
-            reply_causes(entry->waits, protocol, out);
-    }
+    TORC_ASSERT(index < slowlog->count);
+    return &slowlog->entries[(slowlog->first + slowlog->count - 1 - index) % slowlog->entries_max];
 }
 
-void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
+void router_slowlog_reply(const struct router_slowlog_entry *entry, unsigned protocol,
                           struct base_builder *out)
 {
-    reply_entries(slowlog, count, 0 /* protocol */, out);
-}
-
-void router_slowlog_reply_causes(const struct router_slowlog *slowlog, size_t count,
-                                 unsigned protocol, struct base_builder *out)
-{
-    reply_entries(slowlog, count, protocol, out);
+    router_reply_array(out, protocol == 0 ? 6 : 9);
+    router_reply_integer(out, (int64_t)entry->id);
+    router_reply_integer(out, (int64_t)(entry->unix_us / 1000000));
+    router_reply_integer(out, (int64_t)entry->took_us);
+    base_builder_append(out, base_builder_bytes(&entry->text));
+    if (protocol != 0)
+        reply_causes(entry->waits, protocol, out);
 }

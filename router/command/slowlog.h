@@ -16,7 +16,7 @@
 #include "lib/wire/waits.h"
 
 struct router_slowlog_entry {
-    uint64_t id, unix_s, took_us;
+    uint64_t id, unix_us, took_us;
     struct base_builder text; /* Words, address and name, as SLOWLOG GET replies them. */
     struct wire_waits waits;
 };
@@ -50,7 +50,7 @@ void router_slowlog_words(const struct base_bytes *args, size_t arg_count,
 void router_slowlog_words_add(struct base_builder *words, const char *text);
 
 struct router_slowlog_command {
-    uint64_t unix_s, took_us;
+    uint64_t unix_us, took_us;
     struct base_bytes words;   /* From router_slowlog_words. Empty: the command is not recorded. */
     struct base_bytes address; /* The address of the client, and its CLIENT SETNAME. */
     struct base_bytes name;
@@ -62,13 +62,13 @@ void router_slowlog_add(struct router_slowlog *slowlog,
                         const struct router_slowlog_command *command);
 /* Removes all entries. Their ids are not used again. */
 void router_slowlog_clear(struct router_slowlog *slowlog);
-/* Replies the newest `count` entries, the newest first. */
-void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
+/* The entry behind so many newer ones. It must exist. */
+const struct router_slowlog_entry *router_slowlog_at(const struct router_slowlog *slowlog,
+                                                     size_t index);
+/* Replies an entry. With a `protocol` other than 0 it has three more fields: its shard, its node, and a map from its
+ * causes to their microseconds, the longest first. */
+void router_slowlog_reply(const struct router_slowlog_entry *entry, unsigned protocol,
                           struct base_builder *out);
-/* The same, with three more fields in each entry: its shard, its node, and a map from its causes to their
- * microseconds, the longest first. */
-void router_slowlog_reply_causes(const struct router_slowlog *slowlog, size_t count,
-                                 unsigned protocol, struct base_builder *out);
 /* Aborts unless the causes of each entry add up to its time. */
 void router_slowlog_check(const struct router_slowlog *slowlog);
 

@@ -33,7 +33,7 @@ static void add_to_slowlog(struct router *router, const struct router_connection
                            const struct wire_waits *waits, bool is_notable)
 {
     struct router_slowlog_command ended = {
-        .unix_s = router->unix_us / 1000000,
+        .unix_us = router->unix_us,
         .took_us = took_us,
         .words = base_builder_bytes(words),
         .address = base_bytes_text(connection->address),

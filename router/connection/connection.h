@@ -49,6 +49,7 @@ enum router_wait {
     ROUTER_WAIT_TIME,     /* TIME waits for a read that brings the nodes' time. */
     ROUTER_WAIT_REPLIES,  /* It runs alone, so all earlier calls must end first. */
     ROUTER_WAIT_LOGIN,    /* A login has just failed, or the router is not sure of the users. */
+    ROUTER_WAIT_ROUTERS,  /* The router has not met all other routers yet. */
     ROUTER_WAIT_ROSTER, /* It needs the list of live routers, or would block a router that leaves. */
 };
 
@@ -300,7 +301,7 @@ struct router_dispatcher {
     void (*look)(struct router *router, struct router_connection *connection);
     /* Called when the answer of a shard has come only after the call's client gave up. */
     void (*late)(struct router *router, const struct router_call *call, uint32_t group);
-    /* Takes another router's message about transactions (remote.h). */
+    /* Takes another router's message of level 24 (remote.h). */
     void (*take)(struct router *router, const struct router_remote *message);
 };
 
@@ -319,6 +320,11 @@ struct router {
     enum router_pause pause;
     uint64_t pause_until_us;   /* BASE_NEVER: until CLIENT UNPAUSE. */
     struct router_list paused; /* Items: the connections that it holds back. */
+
+    /* Other routers: router/command/routers/routers.h. */
+    bool catches_up; /* It may have missed a CLIENT PAUSE or KILL, so no command runs. */
+    bool is_watched; /* Another router has monitors. They get watched_lines after the turn. */
+    struct base_builder watched_lines;
 
     /* Users: router/command/users/users.h. */
     bool is_guarded;   /* Users are stored, or may be. So commands are checked. */

@@ -40,7 +40,22 @@ uint64_t router_remote_owners(const struct router *router, uint64_t id)
                              block_name(id, name));
 }
 
+bool router_remote_are_counted(const struct router *router)
+{
+    return router_relay_knows_others(router->relay);
+}
+
+bool router_remote_awaits_count(const struct router *router)
+{
+    return router_relay_awaits_others(router->relay);
+}
+
 /* ---- Messages ---- */
+
+bool router_remote_has_room(const struct router *router)
+{
+    return router_relay_has_room(router->relay);
+}
 
 void router_remote_word_append(struct base_builder *words, struct base_bytes word)
 {
@@ -55,6 +70,31 @@ bool router_remote_word_next(struct base_bytes *rest, struct base_bytes *ret_wor
     *ret_word = base_bytes_of(rest->data + 4, base_get_le32(rest->data));
     *rest = base_bytes_of(ret_word->data + ret_word->size, rest->size - 4 - ret_word->size);
     return true;
+}
+
+void router_remote_words_append(struct base_builder *words, const struct base_bytes *args,
+                                size_t arg_count)
+{
+    for (size_t i = 0; i < arg_count; i++)
+        router_remote_word_append(words, args[i]);
+}
+
+size_t router_remote_words_size(const struct base_bytes *args, size_t arg_count)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < arg_count; i++)
+        size += 4 + args[i].size;
+    return size;
+}
+
+struct base_bytes *router_remote_args(struct base_bytes words, struct base_builder *memory,
+                                      size_t *ret_count)
+{
+    memory->size = 0;
+    for (struct base_bytes word; router_remote_word_next(&words, &word);)
+        base_builder_append(memory, base_bytes_of(&word, sizeof(word)));
+    *ret_count = memory->size / sizeof(struct base_bytes);
+    return (struct base_bytes *)(void *)memory->data;
 }
 
 void router_remote_send(struct router *router, struct router_remote message)

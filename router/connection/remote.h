@@ -31,6 +31,16 @@ enum router_remote_type {
      * outcome, and `value` the nodes' time. */
     ROUTER_REMOTE_HANDOVER,
     ROUTER_REMOTE_REPLIES, /* The answer, with the same `number`. */
+    /* router/command/routers, from level 24 on. The words of these two are the sender's name and its lasting commands. */
+    ROUTER_REMOTE_HELLO,
+    ROUTER_REMOTE_WELCOME, /* The answer, with the same `number`. */
+    ROUTER_REMOTE_GOODBYE, /* The sender stops. */
+    /* The words are a command for all routers. `from` is the client's version of RESP, and `value` the stamp. */
+    ROUTER_REMOTE_BROADCAST,
+    /* The answer, with the same `number`, has `value` bytes. The word has those from the offset `from` on. */
+    ROUTER_REMOTE_PART,
+    ROUTER_REMOTE_MONITORS, /* `value` is 1 while the sender has monitors, and then 0. */
+    ROUTER_REMOTE_LINES, /* The word, if any, is for those. `number` rises by 1 unless lines are missing. */
     ROUTER_REMOTE_TYPES,
 };
 
@@ -62,8 +72,21 @@ void router_remote_claim_ids(struct router *router);
 bool router_remote_is_own(const struct router *router, uint64_t id);
 /* The number of other routers that may have a client with this id. */
 uint64_t router_remote_owners(const struct router *router, uint64_t id);
+/* Whether that number comes from a node that still answers. */
+bool router_remote_are_counted(const struct router *router);
+/* Whether the router has just got its first map, and that number should come soon. */
+bool router_remote_awaits_count(const struct router *router);
+/* Whether the queue of messages is short. If not, senders that can wait should do so. */
+bool router_remote_has_room(const struct router *router);
 
 void router_remote_word_append(struct base_builder *words, struct base_bytes word);
+void router_remote_words_append(struct base_builder *words, const struct base_bytes *args,
+                                size_t arg_count);
+/* The bytes that router_remote_words_append would append. */
+size_t router_remote_words_size(const struct base_bytes *args, size_t arg_count);
+/* Returns the words as an array, which replaces the content of `memory`. */
+struct base_bytes *router_remote_args(struct base_bytes words, struct base_builder *memory,
+                                      size_t *ret_count);
 /* Takes the first word off *rest. False: no whole word is left. */
 bool router_remote_word_next(struct base_bytes *rest, struct base_bytes *ret_word);
 

@@ -11,7 +11,9 @@
 #include "router/command/local/monitor.h"
 #include "router/command/local/pubsub.h"
 #include "router/command/local/time.h"
+#include "router/command/routers/routers.h"
 #include "router/command/users/users.h"
+#include "router/connection/remote.h"
 #include "router/dispatch/commands.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/script/script.h"
@@ -70,11 +72,28 @@ static enum router_begun wait_for(struct router_connection *connection, enum rou
     return ROUTER_BEGUN_LATER;
 }
 
+static enum router_begun local_begin(struct router *router, struct router_connection *connection,
+                                     const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    if (router_configures_cluster(&(struct router_words){command, resp->args, resp->arg_count}))
+        return router_configure_cluster_begin(router, connection, command);
+    if (router_broadcast_is_needed(&(struct router_local){.router = router,
+                                                          .connection = connection,
+                                                          .command = command,
+                                                          .args = resp->args,
+                                                          .arg_count = resp->arg_count}))
+        return router_broadcast_begin(router, connection, command);
+    return router_local_begin(router, connection, command);
+}
+
 static enum router_begun begin(struct router *router, struct router_connection *connection,
                                const struct router_command *command)
 {
     const struct router_resp *resp = &connection->resp;
     bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
+    if (router->catches_up)
+        return router_routers_wait(router, connection);
     if (is_paused(router, connection, command))
         return wait_for(connection, ROUTER_WAIT_PAUSE);
     if (router_time_is_told_by(command) && router_time_asks(router))
@@ -109,10 +128,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
     if (walks)
         return router_walk_begin(router, connection, command);
     if (command->local != NULL && !joins_batch)
-        return router_configures_cluster(
-                   &(struct router_words){command, resp->args, resp->arg_count})
-                   ? router_configure_cluster_begin(router, connection, command)
-                   : router_local_begin(router, connection, command);
+        return local_begin(router, connection, command);
     if (command->begin != NULL && !router_command_is_exec(command))
         return command->begin(router, connection, command);
     return router_key_begin(router, connection, command);
@@ -223,9 +239,16 @@ static bool run(struct router *router, struct router_connection *connection)
     return true;
 }
 
+static void take(struct router *router, const struct router_remote *message)
+{
+    if (message->type >= ROUTER_REMOTE_HELLO)
+        router_routers_take(router, message);
+    else
+        router_transactions_take(router, message);
+}
+
 const struct router_dispatcher router_command_dispatcher = {
-    run, router_call_ended, router_transactions_look, router_command_note_late,
-    router_transactions_take};
+    run, router_call_ended, router_transactions_look, router_command_note_late, take};
 
 /* ---- State ---- */
 

@@ -12,6 +12,7 @@
 #include "router/cache/tracking.h"
 #include "router/command/cluster/port.h"
 #include "router/command/local/local.h"
+#include "router/command/routers/routers.h"
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
@@ -97,6 +98,7 @@ void router_init(struct router *router, const struct base_allocator *allocator,
     router->tracking = router_tracking_new(allocator, router_guard_may_read);
     router->forwarding = router_forwarding_new(allocator);
     router_users_init(router);
+    router_routers_init(router);
     router_cluster_port_init(router);
 }
 
@@ -122,6 +124,7 @@ void router_fini(struct router *router)
     router_tracking_free(router->tracking);
     router_cache_free(router->cache);
     router_feed_free(router->feed);
+    router_routers_fini(router);
     router_users_fini(router);
     router_cluster_port_fini(router);
     router_command_state_free(router->command_state);
@@ -176,6 +179,7 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
     router->turn_large_delayed = false;
     router_courier_turn(router->courier, now_us);
     router_users_begin_turn(router);
+    router_routers_begin_turn(router);
     if (router->cluster_port != NULL)
         router_roster_turn(router->roster, now_us, unix_us);
     if (router->pause != ROUTER_PAUSE_NOTHING && now_us >= router->pause_until_us)
@@ -207,6 +211,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_departures_look(router);
     router_transactions_resume(router);
     router_reports_resume(router);
+    router_routers_resume(router);
     if (router->cluster_port != NULL)
         router_cluster_port_resume(router);
     router_connections_settle(router);
@@ -216,6 +221,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     uint64_t reports_at_us = router_reports_turn(router);
     router_activity_sample(&router->command_state->activity, router);
     router_memory_evict(router);
+    uint64_t routers_at_us = router_routers_send(router);
     uint64_t pubsub_at_us = router_pubsub_send(router);
     uint64_t roster_at_us =
         router->cluster_port != NULL ? router_cluster_port_send(router) : BASE_NEVER;
@@ -230,6 +236,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     if (router->logins_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = router->logins_at_us;
     ret_ready->wake_at_us = base_earlier(ret_ready->wake_at_us, router->departures_at_us);
+    ret_ready->wake_at_us = base_earlier(ret_ready->wake_at_us, routers_at_us);
     if (router->throttle.is_on)
         ret_ready->wake_at_us =
             base_earlier(ret_ready->wake_at_us, router_throttle_wake_at_us(router));
@@ -264,6 +271,7 @@ void router_leave(struct router *router)
  * that tracks keys must read no more of them. */
 void router_drain(struct router *router, uint64_t finish_ms)
 {
+    router_routers_leave(router);
     router_tracking_forget(router); /* No invalidation goes out from now on. */
     router_relay_leave(router->relay);
     router->draining = true;

@@ -69,6 +69,7 @@ struct host {
     uint64_t number;      /* The number of the last message that was sent. */
     struct router_platform platform;
     char run_id[RUN_ID_SIZE];
+    char name[ROUTER_NAME_SIZE];
     struct router_announced announced;
     struct router_stored *stored;
     uint64_t map_version;
@@ -518,6 +519,12 @@ static void make_router(struct host *host)
         router.master_address = host->announced.master;
         router.cluster_port_has_tls = config->resp_tls_listen[0] != '\0';
     }
+    /* Many routers keep the default id, and listen on all addresses. */
+    char machine[64] = "";
+    (void)gethostname(machine, sizeof(machine) - 1);
+    (void)snprintf(host->name, sizeof(host->name), "%.64s (%.112s on %s)", config->id,
+                   router.resp_address, machine);
+    router.name = host->name;
     platform_read(&host->platform);
     router_stored_give(host->stored, &router);
     router.courier.has_key = config->keys != NULL;

@@ -25,7 +25,7 @@
 /* clang-format off */
 #define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
     DRIVER(char *, id, "id", STRING, 0, 0, "r1",                                                   \
-        "The name of this router in its own log, and in `torc-admin status`.")                     \
+        "The name of this router in its own log, in errors, and in `torc-admin status`.")          \
     DRIVER(char *, zone, "zone", STRING, 0, 0, "",                                                 \
         "The zone that `torc-admin status` shows for this router. Empty: the zone of a node on "   \
         "the same machine, if there is one.",                                                      \

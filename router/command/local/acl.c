@@ -231,7 +231,7 @@ static void reply_denial(struct router_local *local, const struct router_denial 
     router_reply_bulk_text(out, "timestamp-created");
     router_reply_integer(out, (int64_t)denial->first_unix_ms);
     router_reply_bulk_text(out, "timestamp-last-updated");
-    router_reply_integer(out, (int64_t)denial->last_unix_ms);
+    router_reply_integer(out, (int64_t)(denial->last_unix_us / 1000));
 }
 
 void router_local_acl_log(struct router_local *local)
@@ -247,10 +247,15 @@ void router_local_acl_log(struct router_local *local)
     } else if (local->arg_count == 3 && !base_number_read(local->args[2], &wanted)) {
         router_local_fail(local, "ERR value is not an integer or out of range");
     } else {
-        size_t count = wanted < 0 ? 0 : (size_t)wanted;
-        count = count < users->denial_count ? count : users->denial_count;
-        router_reply_array(local->out, count);
-        for (size_t i = 0; i < count; i++)
+        size_t limit = wanted < 0 ? 0 : (size_t)wanted;
+        /* A lower acllog-max-len removes entries only with the next denial, as in Redis. */
+        size_t kept =
+            users->denial_count > users->denials_max ? users->denial_count : users->denials_max;
+        size_t count =
+            router_local_log_begin(local, users->denial_count, base_earlier(limit, kept));
+        for (size_t i = 0; i < count; i++) {
+            router_local_log_entry(local, users->denials[i]->last_unix_us);
             reply_denial(local, users->denials[i]);
+        }
     }
 }

@@ -1,6 +1,6 @@
 /*
- * router/command/local/client -- CLIENT: lists, names, closes and pauses connections. Other routers do
- * their part of a command first (client_ids.h).
+ * router/command/local/client -- CLIENT: lists, names, closes and pauses connections. If a command
+ * names clients of other routers, those do their part first (client_ids.h).
  */
 #include "lib/base/number.h"
 #include "lib/base/word.h"
@@ -217,7 +217,7 @@ void router_local_client_kill(struct router_local *local)
         if (kill_chosen(local, &filters) > 0)
             router_local_ok(local);
         else
-            router_local_fail(local, "ERR No such client");
+            router_local_fail(local, ROUTER_NO_SUCH_CLIENT);
     }
     router_filters_fini(&filters);
 }
@@ -359,18 +359,11 @@ static uint64_t run_remote(struct router_local *local, struct base_builder *line
 uint64_t router_client_run_remote(struct router *router, struct base_bytes words,
                                   struct base_builder *lines)
 {
-    struct base_builder reply = base_builder_empty(router->allocator);
+    struct base_builder reply = base_builder_empty(router->allocator), memory = reply;
     struct router_local local = {.router = router, .out = &reply};
-    struct base_bytes *args = NULL;
-    size_t capacity = 0;
-    for (struct base_bytes word; router_remote_word_next(&words, &word);) {
-        args = base_array_reserve(router->allocator, args, &capacity, local.arg_count + 1,
-                                  sizeof(*args));
-        args[local.arg_count++] = word;
-    }
-    local.args = args;
+    local.args = router_remote_args(words, &memory, &local.arg_count);
     uint64_t count = local.arg_count >= 3 ? run_remote(&local, lines) : 0;
-    base_array_free(router->allocator, args, &capacity, sizeof(*args));
+    base_builder_fini(&memory);
     base_builder_fini(&reply);
     return count;
 }

@@ -275,7 +275,9 @@ static bool passes(const struct router_local *local, const struct router_filters
                    const struct router_connection *connection)
 {
     if (router_is_closed(connection) || is_among(&filters->named[1], connection) ||
-        (filters->skips_self && connection == local->connection))
+        (filters->skips_self && connection == local->connection) ||
+        (local->part != NULL &&
+         local->router->now_us - connection->opened_us < local->part->age_us))
         return false;
     for (enum router_filter_kind kind = ROUTER_FILTER_TYPE; kind < ROUTER_FILTER_SKIPME; kind++) {
         for (int negated = 0; negated < 2; negated++) {

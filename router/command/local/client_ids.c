@@ -44,6 +44,11 @@ static struct ids ids_of(const struct base_bytes *args, size_t arg_count)
     return (struct ids){0};
 }
 
+bool router_client_ids_are_named(const struct base_bytes *args, size_t arg_count)
+{
+    return ids_of(args, arg_count).end != 0;
+}
+
 /* 0: the word is no id, or names a client of this router. */
 static uint64_t foreign_id(const struct router *router, struct base_bytes word)
 {

@@ -9,6 +9,8 @@
 
 #include "router/connection/remote.h"
 
+/* Whether the command names clients by their ids, so that only their routers need to run it. */
+bool router_client_ids_are_named(const struct base_bytes *args, size_t arg_count);
 /* Call it before a LOCAL command runs, with its words in connection->resp. True: the connection now waits. */
 bool router_client_ids_wait(struct router *router, struct router_connection *connection);
 /* The error for a command whose ids this router cannot answer for, or NULL. */

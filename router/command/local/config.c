@@ -17,6 +17,7 @@
 enum {
     CONFIG_SAVE,
     CONFIG_APPENDONLY,
+    CONFIG_APPENDFSYNC,
     CONFIG_DATABASES,
     CONFIG_MAXMEMORY,
     CONFIG_MAXMEMORY_POLICY,
@@ -30,6 +31,8 @@ enum {
     CONFIG_TRACKED_KEYS,
     CONFIG_COUNT,
 };
+
+_Static_assert((int)CONFIG_COUNT == ROUTER_CONFIG_COUNT, "local.h has the number");
 
 /* The range of each setting that the router's core reads. */
 struct range {
@@ -50,6 +53,7 @@ static const struct {
 } changeable[CONFIG_COUNT] = {
     {"save", "", "') - every write is on disk before its answer", NULL},
     {"appendonly", "yes", "') - every write is on disk before its answer", NULL},
+    {"appendfsync", "always", "') - every write is on disk before its answer", NULL},
     {"databases", NULL, NULL, &ranges.databases},
     {"maxmemory", "0", "') - data lies on the disks of the nodes", NULL},
     {"maxmemory-policy", "noeviction", "') - no key is evicted", NULL},
@@ -72,9 +76,19 @@ static size_t find_changeable(struct base_bytes name)
     return which;
 }
 
-/* Returns the value as text. The text may be in `memory`. */
-static const char *changeable_value(const struct router *router, size_t which,
-                                    char memory[BASE_NUMBER_SIZE_MAX + 1])
+size_t router_config_find(struct base_bytes name)
+{
+    size_t which = find_changeable(name);
+    return which == CONFIG_SCRIPT_TIME_OLD_NAME ? CONFIG_SCRIPT_TIME : which;
+}
+
+const char *router_config_name(size_t which)
+{
+    return changeable[which].name;
+}
+
+const char *router_config_value(const struct router *router, size_t which,
+                                char memory[BASE_NUMBER_SIZE_MAX + 1])
 {
     if (changeable[which].fixed != NULL)
         return changeable[which].fixed;
@@ -91,6 +105,10 @@ static const char *changeable_value(const struct router *router, size_t which,
     memory[base_number_write(values[which], memory)] = '\0';
     return memory;
 }
+
+/* The parameters that show what INFO does, and that CONFIG SET cannot change. */
+enum { FACT_MAXCLIENTS, FACT_PORT, FACT_CLUSTER_ENABLED, FACT_COUNT };
+static const char fact_names[FACT_COUNT][16] = {"maxclients", "port", "cluster-enabled"};
 
 static bool is_pattern(struct base_bytes word)
 {
@@ -132,8 +150,15 @@ static size_t config_write(const struct router_local *local, struct base_builder
     router_keyspace_text(local->router, events);
     count += config_matches(local, ROUTER_KEYSPACE_SETTING, events, out);
     for (size_t i = 0; i < CONFIG_COUNT; i++)
-        count += config_matches(local, changeable[i].name, changeable_value(local->router, i, text),
-                                out);
+        count += config_matches(local, changeable[i].name,
+                                router_config_value(local->router, i, text), out);
+    text[base_number_write(config->clients_max, text)] = '\0';
+    const char *const facts[FACT_COUNT] = {
+        [FACT_MAXCLIENTS] = text,
+        [FACT_PORT] = router_info_port_of(config->resp_address),
+        [FACT_CLUSTER_ENABLED] = local->connection->is_on_cluster_port ? "yes" : "no"};
+    for (size_t i = 0; i < FACT_COUNT; i++)
+        count += config_matches(local, fact_names[i], facts[i], out);
     for (size_t i = 0; i < config->setting_count; i++) {
         const struct router_setting *setting = &config->settings[i];
         if (find_changeable(base_bytes_text(setting->name)) == CONFIG_COUNT)
@@ -174,8 +199,9 @@ static bool check_name(struct router_local *local, struct base_bytes name, struc
         change->wanted[which] = true;
         return fits;
     }
-    for (size_t i = 0; i < config->setting_count; i++) {
-        if (base_word_is(name, config->settings[i].name)) {
+    for (size_t i = 0; i < FACT_COUNT + config->setting_count; i++) {
+        if (base_word_is(name,
+                         i < FACT_COUNT ? fact_names[i] : config->settings[i - FACT_COUNT].name)) {
             set_fail(local, name, "') - can't set immutable config");
             return false;
         }

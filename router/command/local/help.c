@@ -56,7 +56,7 @@ static const char *const client[] = {
     "    TYPE (NORMAL|PUBSUB), USER, NAME, LIB-NAME, LIB-VER, DB, FLAGS and CAPA, each also with",
     "    NOT- before it; MAXAGE and IDLE <seconds>. This connection stays without SKIPME NO.",
     "LIST [<filter> <value> ...]",
-    "    Show a line for each connection of this router that passes the filters of KILL.",
+    "    Show a line for each connection that passes the filters of KILL.",
     "UNPAUSE",
     "    End a PAUSE early.",
     "PAUSE <milliseconds> [WRITE|ALL]",
@@ -243,7 +243,7 @@ static const char *const script[] = {
 
 static const char *const slowlog[] = {
     "GET [<count>] [WITHCAUSES]",
-    "    Show the 10 newest slow commands of this router, or <count>; -1 shows all.",
+    "    Show the 10 newest slow commands, or <count>; -1 shows all.",
     "    Each has its number, Unix time, microseconds, words, client's address and name.",
     "    WITHCAUSES adds its shard, its node, and the microseconds that it waited for each cause.",
     "LEN",

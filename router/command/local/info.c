@@ -139,8 +139,7 @@ static void write_counters(const struct router *router, const char *section,
     }
 }
 
-/* "7379" of "127.0.0.1:7379" */
-static const char *port_of(const char *address)
+const char *router_info_port_of(const char *address)
 {
     size_t at = strlen(address);
     while (at > 0 && address[at - 1] != ':')
@@ -159,7 +158,7 @@ static void write_server(const struct router *router, const char *mode, const ch
     base_builder_format(text, "process_id:%u\r\nrun_id:%s\r\n", (unsigned)config->process_id,
                         run_id);
     base_builder_format(text, "resp_address:%s\r\ntcp_port:%s\r\nserver_time_usec:%llu\r\n",
-                        config->resp_address, port_of(config->resp_address),
+                        config->resp_address, router_info_port_of(config->resp_address),
                         (unsigned long long)router_time_us(router));
     write_rows(gauge_rows, 0, GAUGE_AT(clients), &gauges, text);
     /* Redis shows these zeros too if it was not built from its git repository. */

@@ -15,10 +15,17 @@ void router_local_ok(struct router_local *local)
     router_reply_simple(local->out, "OK");
 }
 
+/* The error of a part counts only if it becomes the client's reply. */
+static void fail(struct router_local *local, struct base_bytes text)
+{
+    if (local->part == NULL)
+        router_error_count(local->router, text);
+    router_reply_error_bytes(local->out, text);
+}
+
 void router_local_fail(struct router_local *local, const char *text)
 {
-    router_error_count(local->router, base_bytes_text(text));
-    router_reply_error(local->out, text);
+    fail(local, base_bytes_text(text));
 }
 
 void router_local_fail_word(struct router_local *local, const char *before, struct base_bytes word,
@@ -29,8 +36,7 @@ void router_local_fail_word(struct router_local *local, const char *before, stru
     base_builder_text(text, before);
     base_builder_append(text, router_command_shown(word, word.size));
     base_builder_text(text, after);
-    router_error_count(local->router, base_builder_bytes(text));
-    router_reply_error_bytes(local->out, base_builder_bytes(text));
+    fail(local, base_builder_bytes(text));
 }
 
 void router_local_fail_arity(struct router_local *local)
@@ -92,15 +98,28 @@ static size_t words_size(const struct router_resp *resp)
     return size;
 }
 
-void router_local_run(struct router_local *local)
+size_t router_local_log_begin(struct router_local *local, size_t count, size_t limit)
+{
+    if (local->part != NULL)
+        local->part->limit = limit;
+    count = count < limit ? count : limit;
+    router_reply_array(local->out, count);
+    return count;
+}
+
+void router_local_log_entry(struct router_local *local, uint64_t unix_us)
+{
+    const struct router_mark mark = {unix_us, local->out->size};
+    if (local->part != NULL)
+        base_builder_append(&local->part->marks, base_bytes_of(&mark, sizeof(mark)));
+}
+
+void router_local_audit(const struct router_local *local, bool has_failed)
 {
     const struct router_command *command = local->command;
-    struct router *router = local->router;
-    uint64_t errors = router->stats.errors;
-    (command->local != NULL ? command->local : command->on_cluster_port)(local);
+    const struct router *router = local->router;
     if ((command->flags & ROUTER_FLAG_ADMIN) == 0 || !router_users_are_stored(router))
         return;
-    bool has_failed = router->stats.errors > errors;
     /* Only the name of a parameter that exists is sure to be no secret. */
     bool has_object = (command->flags & ROUTER_FLAG_CONFIGURES) != 0 && !has_failed;
     router_audit(router, local->connection,
@@ -108,6 +127,14 @@ void router_local_run(struct router_local *local)
                                        .action = command->name,
                                        .object = has_object ? local->args[2] : base_bytes_text(""),
                                        .outcome = has_failed ? "error" : "ok"});
+}
+
+void router_local_run(struct router_local *local)
+{
+    const struct router_command *command = local->command;
+    uint64_t errors = local->router->stats.errors;
+    (command->local != NULL ? command->local : command->on_cluster_port)(local);
+    router_local_audit(local, local->router->stats.errors > errors);
 }
 
 static void run(struct router *router, struct router_connection *connection,

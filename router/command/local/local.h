@@ -14,6 +14,7 @@
 
 #include "lib/base/builder.h"
 #include "lib/base/bytes.h"
+#include "lib/base/number.h"
 #include "router/command/command_int.h"
 #include "router/command/local/key_count.h"
 #include "router/resp/reply.h"
@@ -32,6 +33,24 @@ static inline bool router_replies_are_early(const struct router *router)
     return router_version_is_early(router_redis_version(router));
 }
 
+/* A router that finds nothing to kill has not failed, as long as another one finds something. */
+#define ROUTER_NO_SUCH_CLIENT "ERR No such client"
+#define ROUTER_NOT_BUSY       "NOTBUSY No scripts in execution right now."
+
+/* Where an entry of a log begins in the reply. */
+struct router_mark {
+    uint64_t unix_us;
+    size_t offset;
+};
+
+/* A command for all routers describes its reply here, so that the replies of all routers can be merged. */
+struct router_part {
+    struct base_builder marks; /* A struct router_mark for each entry, the newest first. */
+    uint64_t limit;            /* The most entries of the merged list, or the highest sum. */
+    uint64_t next_id; /* Not 0: entries begin with an id, and this router has given out so many. */
+    uint64_t age_us;  /* Given to the command: it spares the clients that are younger. */
+};
+
 struct router_local {
     struct router *router;
     struct router_connection *connection;
@@ -39,6 +58,7 @@ struct router_local {
     const struct base_bytes *args;
     size_t arg_count;
     struct base_builder *out;
+    struct router_part *part; /* NULL: `out` gets the whole reply. */
 };
 
 /* Runs a LOCAL command. connection->resp has its words. */
@@ -46,6 +66,12 @@ router_begin_function router_local_begin;
 
 /* Calls the command's function, and audits an administrative command. */
 void router_local_run(struct router_local *local);
+void router_local_audit(const struct router_local *local, bool has_failed);
+
+/* Writes the head of a log that has `count` entries, of which the client gets at most `limit`. Returns how many to
+ * write. Call router_local_log_entry before each. */
+size_t router_local_log_begin(struct router_local *local, size_t count, size_t limit);
+void router_local_log_entry(struct router_local *local, uint64_t unix_us);
 
 void router_local_ok(struct router_local *local);
 void router_local_fail(struct router_local *local, const char *text);
@@ -78,10 +104,23 @@ bool router_login(struct router_local *local, struct base_bytes name, struct bas
 /* Forgets the queued commands and the watched keys. In multi.c. */
 void router_multi_discard(struct router_connection *connection);
 
+/* ---- The parameters of CONFIG SET, by number: config.c ---- */
+
+enum { ROUTER_CONFIG_COUNT = 14 };
+
+/* Both names of a parameter give the same number. ROUTER_CONFIG_COUNT: there is no such parameter. */
+size_t router_config_find(struct base_bytes name);
+const char *router_config_name(size_t which);
+/* The text may be in `memory`. */
+const char *router_config_value(const struct router *router, size_t which,
+                                char memory[BASE_NUMBER_SIZE_MAX + 1]);
+
 /* ---- INFO: info.c ---- */
 
 /* Lists the router's counters in the order of INFO, for the manual. NULL: there are no more. */
 const struct base_counter *router_info_counter(size_t index, const char **ret_section);
+/* "7379" of "127.0.0.1:7379" */
+const char *router_info_port_of(const char *address);
 /* The sections that the words ask for, as bits. */
 uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 /* Whether the section with the number of keys is among them. */

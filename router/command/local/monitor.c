@@ -11,6 +11,13 @@ enum {
     KEPT_SIZE_MAX = 64 << 10, /* The lines of the scripts in one transaction. */
 };
 
+void router_monitor_begin(struct router *router, struct router_connection *connection)
+{
+    if (!connection->is_monitor)
+        router_list_append(&router->monitors, &connection->in_monitors, connection);
+    connection->is_monitor = true;
+}
+
 void router_local_monitor(struct router_local *local)
 {
     struct router_connection *connection = local->connection;
@@ -19,9 +26,7 @@ void router_local_monitor(struct router_local *local)
         router_local_fail(local, "ERR MONITOR is not allowed inside a transaction");
         return;
     }
-    if (!connection->is_monitor)
-        router_list_append(&local->router->monitors, &connection->in_monitors, connection);
-    connection->is_monitor = true;
+    router_monitor_begin(local->router, connection);
     router_local_ok(local);
 }
 
@@ -86,15 +91,39 @@ static void line_append(const struct router *router, const struct router_monitor
 
 /* ---- Delivering ---- */
 
-void router_monitor_send(struct router *router, struct base_bytes lines)
+static void deliver(struct router *router, struct base_bytes lines, bool is_remote)
 {
     for (const struct router_link *at = router->monitors.first; at != NULL; at = at->next) {
         struct router_connection *monitor = at->item;
-        if (!router_push_fits(router, monitor, lines.size))
+        if ((is_remote && monitor->is_on_cluster_port) ||
+            !router_push_fits(router, monitor, lines.size))
             continue;
         base_builder_append(&monitor->output, lines);
         router_memory_count(router, monitor);
     }
+}
+
+void router_monitor_send(struct router *router, struct base_bytes lines)
+{
+    deliver(router, lines, false /* is_remote */);
+    if (router->is_watched && router->watched_lines.size < ROUTER_WATCHED_SIZE_MAX)
+        base_builder_append(&router->watched_lines, lines);
+}
+
+void router_monitor_send_remote(struct router *router, struct base_bytes lines)
+{
+    deliver(router, lines, true /* is_remote */);
+}
+
+void router_monitor_tell_gap(struct router *router, const char *router_name)
+{
+    struct base_builder text = base_builder_empty(router->allocator), line = text;
+    base_builder_format(&text, "... (some commands of router %s are not shown)", router_name);
+    const struct base_bytes notice = base_builder_bytes(&text);
+    line_append(router, &(struct router_monitored){.args = &notice, .arg_count = 1}, "torc", &line);
+    router_monitor_send_remote(router, base_builder_bytes(&line));
+    base_builder_fini(&line);
+    base_builder_fini(&text);
 }
 
 void router_monitor_show(struct router *router, const struct router_connection *connection,

@@ -11,10 +11,24 @@ enum { GET_COUNT_PRESET = 10 };
 
 /* ---- SLOWLOG ---- */
 
+/* `wanted` -1: all entries. */
+static void entries_reply(struct router_local *local, int64_t wanted, bool with_causes)
+{
+    const struct router_slowlog *slowlog = &local->router->command_state->slowlog;
+    size_t count = router_local_log_begin(local, slowlog->count,
+                                          base_earlier((uint64_t)wanted, slowlog->entries_max));
+    if (local->part != NULL)
+        local->part->next_id = slowlog->next_id;
+    for (size_t i = 0; i < count; i++) {
+        const struct router_slowlog_entry *entry = router_slowlog_at(slowlog, i);
+        router_local_log_entry(local, entry->unix_us);
+        router_slowlog_reply(entry, with_causes ? local->connection->protocol : 0, local->out);
+    }
+}
+
 void router_local_slowlog_get(struct router_local *local)
 {
     int64_t count = GET_COUNT_PRESET;
-    const struct router_slowlog *slowlog = &local->router->command_state->slowlog;
     bool with_causes =
         local->arg_count > 2 && base_word_is(local->args[local->arg_count - 1], "withcauses");
     size_t arg_count = local->arg_count - with_causes;
@@ -22,16 +36,16 @@ void router_local_slowlog_get(struct router_local *local)
         router_local_fail_subcommand(local, "SLOWLOG");
     else if (arg_count == 3 && (!base_number_read(local->args[2], &count) || count < -1))
         router_local_fail(local, "ERR count should be greater than or equal to -1");
-    else if (with_causes)
-        router_slowlog_reply_causes(slowlog, count == -1 ? SIZE_MAX : (size_t)count,
-                                    local->connection->protocol, local->out);
     else
-        router_slowlog_reply(slowlog, count == -1 ? SIZE_MAX : (size_t)count, local->out);
+        entries_reply(local, count, with_causes);
 }
 
 void router_local_slowlog_len(struct router_local *local)
 {
-    router_reply_integer(local->out, (int64_t)local->router->command_state->slowlog.count);
+    const struct router_slowlog *slowlog = &local->router->command_state->slowlog;
+    if (local->part != NULL)
+        local->part->limit = slowlog->entries_max;
+    router_reply_integer(local->out, (int64_t)slowlog->count);
 }
 
 void router_local_slowlog_reset(struct router_local *local)
@@ -61,19 +75,18 @@ void router_local_commandlog_get(struct router_local *local)
     if (!base_number_read(local->args[2], &count) || count < -1)
         router_local_fail(local, "ERR count should be greater than or equal to -1");
     else if (type_read(local, &is_slow))
-        router_slowlog_reply(&local->router->command_state->slowlog,
-                             !is_slow      ? 0
-                             : count == -1 ? SIZE_MAX
-                                           : (size_t)count,
-                             local->out);
+        entries_reply(local, is_slow ? count : 0, false /* with_causes */);
 }
 
 void router_local_commandlog_len(struct router_local *local)
 {
     bool is_slow;
-    if (type_read(local, &is_slow))
-        router_reply_integer(local->out,
-                             is_slow ? (int64_t)local->router->command_state->slowlog.count : 0);
+    if (!type_read(local, &is_slow))
+        return;
+    if (is_slow)
+        router_local_slowlog_len(local);
+    else
+        router_reply_integer(local->out, 0);
 }
 
 void router_local_commandlog_reset(struct router_local *local)

@@ -72,7 +72,7 @@ void router_denials_add(struct router *router, const struct router_connection *c
     users->denials[0] = denial;
     denial->count++;
     denial->last_us = router->now_us;
-    denial->last_unix_ms = router->unix_us / 1000;
+    denial->last_unix_us = router->unix_us;
     router_client_describe(router, connection, &client);
     denial->client.size = 0;
     base_builder_append(&denial->client,

@@ -168,7 +168,7 @@ bool router_change_is_of(const struct router *router, const struct router_connec
 /* An entry of ACL LOG. */
 struct router_denial {
     uint64_t count, last_us;
-    uint64_t id, first_unix_ms, last_unix_ms;
+    uint64_t id, first_unix_ms, last_unix_us;
     const char *reason;
     enum router_context context;
     struct base_builder object, user, client;

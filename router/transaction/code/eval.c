@@ -419,7 +419,7 @@ static void slow_kill(struct router_local *local, bool kills_functions)
     if (any)
         router_local_ok(local);
     else
-        router_local_fail(local, "NOTBUSY No scripts in execution right now.");
+        router_local_fail(local, ROUTER_NOT_BUSY);
 }
 
 void router_local_script_kill(struct router_local *local)

@@ -9,6 +9,7 @@
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
+#include "router/command/routers/routers.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/state/events.h"
@@ -35,11 +36,14 @@ bool router_statement_plan(struct router *router, const struct router_statement 
 void router_statement_run_local(struct router *router, struct router_connection *connection,
                                 const struct router_statement *statement, struct base_builder *out)
 {
-    struct router_local local = {router,          connection,           statement->command,
-                                 statement->args, statement->arg_count, out};
+    struct router_local local = {
+        router, connection, statement->command, statement->args, statement->arg_count,
+        out,    NULL /* part */};
     bool is_served = connection->is_on_cluster_port && statement->command->on_cluster_port != NULL;
     if (statement->command->refusal != NULL && !is_served)
         router_local_fail(&local, statement->command->refusal);
+    else if (router_broadcast_is_needed(&local))
+        router_broadcast_run_at_once(&local);
     else
         router_local_run(&local);
 }

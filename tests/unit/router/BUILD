@@ -419,6 +419,7 @@ cc_library(
     for name in [
         "cache/forwarding_test",
         "command/local/client_ids_test",
+        "command/routers/routers_test",
         "connection/remote_test",
         "courier/relay_counts_test",
     ]

@@ -58,7 +58,7 @@ static void arrive(const struct packet *packet, struct base_bytes payload)
 {
     bool delivers = packet->body.step == STEP(DELIVER);
     if (with_relays.is_dead[packet->node] || with_relays.is_cut_off[packet->router] ||
-        (delivers && with_relays.loses_batches) ||
+        with_relays.is_stalled[packet->router] || (delivers && with_relays.loses_batches) ||
         (packet->body.step == STEP(LISTENING) && with_relays.loses_listenings[packet->node]))
         return;
     with_relays.delivered[packet->router] += delivers ? payload.size : 0;
@@ -122,6 +122,8 @@ void with_relays_run(uint64_t ms)
         base_builder_fini(&arrived);
         with_relays.now_ms++;
         for (size_t i = 0; i < WITH_RELAYS_ROUTERS; i++) {
+            if (with_relays.is_stalled[i])
+                continue;
             router_turn(with_relays.routers[i], with_relays.now_ms * 1000,
                         with_relays.now_ms * 1000);
             turn_end(i);
@@ -187,23 +189,36 @@ void with_relays_restart_node(size_t node)
     with_relays.nodes[node].serves_at_ms = with_relays.now_ms + SHARD_RELAY_WARM_UP_MS;
 }
 
-static void router_start(size_t index)
+static void router_start(size_t index, size_t number)
 {
+    static const char *const names[] = {"r0", "r1", "r2"};
     struct router_config config = small_config();
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
-    config.courier.client.low = index;
-    config.client_id_before = (index + 1) * UINT64_C(10000000000000);
+    config.courier.client.low = number;
+    config.name = with_relays.has_names ? names[index] : NULL;
+    config.client_id_before = (number + 1) * UINT64_C(10000000000000);
     config.client_output_pause = config.client_output_max = 32 << 20;
     config.clients_size_max = 1 << 30;
     with_relays.routers[index] = router_new(allocator, &config, with_relays.now_ms * 1000);
     simple_map_init(&map, WITH_RELAYS_NODES, 1 /* shard */, 4 /* vnode bits */);
     map.groups[0].replica_count = map.groups[1].replica_count = 3;
     memmove(map.groups[1].replicas, map.groups[1].replicas + 3, 3 * sizeof(*map.groups->replicas));
+    if (with_relays.feature_level != 0)
+        map.feature_level = with_relays.feature_level;
     reply.map = simple_map_message(&map);
     router_gets(index, 0, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
     torc__wire__map__free_unpacked(reply.map, NULL);
     cluster_map_fini(&map);
+}
+
+void with_relays_restart_router(size_t router)
+{
+    static size_t number = WITH_RELAYS_ROUTERS;
+    router_free(with_relays.routers[router]);
+    router_start(router, number++);
+    for (size_t i = router; i < WITH_RELAYS_CLIENTS; i += WITH_RELAYS_ROUTERS)
+        cr_assert_eq(small_open(with_relays.routers[router]), i / WITH_RELAYS_ROUTERS);
 }
 
 void with_relays_begin(void)
@@ -214,7 +229,7 @@ void with_relays_begin(void)
     for (size_t i = 0; i < WITH_RELAYS_NODES; i++)
         node_start(i);
     for (size_t i = 0; i < WITH_RELAYS_ROUTERS; i++)
-        router_start(i);
+        router_start(i, i);
     for (size_t i = 0; i < WITH_RELAYS_CLIENTS; i++) {
         replies[i] = base_builder_empty(allocator);
         cr_assert_eq(small_open(with_relays.routers[i % WITH_RELAYS_ROUTERS]),

@@ -21,6 +21,10 @@ struct with_relays {
     size_t message_size;                   /* The bytes of all payloads. */
     bool is_closed[WITH_RELAYS_CLIENTS];
     uint64_t now_ms;
+    bool is_stalled[WITH_RELAYS_ROUTERS]; /* It has no turns, and gets nothing. */
+    /* For routers that start afterwards. */
+    bool has_names;         /* They are r0, r1 and r2. */
+    uint32_t feature_level; /* 0: the highest. */
 };
 
 extern struct with_relays with_relays;
@@ -29,6 +33,8 @@ extern struct with_relays with_relays;
 void with_relays_begin(void);
 void with_relays_end(void);
 void with_relays_restart_node(size_t node);
+/* As after a crash. Its clients connect again. */
+void with_relays_restart_router(size_t router);
 
 void with_relays_run(uint64_t ms);
 /* Sends a line, and runs no turn. */

@@ -21,7 +21,7 @@ class Router:
         self.at, self.ask = at, Client(at)
 
     def blocked(self, *which):
-        return self.ask("CLIENT", "LIST", *which).count(" flags=b ")
+        return self.ask("CLIENT", "LIST", *(which or ("LADDR", "%s:%d" % self.at))).count(" flags=b ")
 
     def wait_blocked(self, count, *which):
         deadline = time.monotonic() + 60

@@ -92,23 +92,11 @@ async function checkPriorities() {
     await queue.obliterate();
 }
 
-// getWorkers reads CLIENT LIST, which shows one router (docs/use/differences.md). So many connections reach all three.
-async function workersOfAllRouters() {
-    const counts = new Map();
-    for (let i = 0; i < 50; i++) {
-        const redis = new Redis(connection);
-        const id = (await redis.info("server")).match(/process_id:(\w+)/)[1];
-        if (!counts.has(id)) counts.set(id, await new Queue("jobs", { connection: redis }).getWorkersCount());
-        await redis.quit();
-    }
-    return [...counts.values()].reduce((a, b) => a + b);
-}
-
 async function inspect() {
     const queue = new Queue("jobs", { connection });
     while ((await queue.count()) + (await queue.getActiveCount()) > 0) await sleep(100);
     assert.equal(await queue.getFailedCount(), 0);
-    assert.equal(await workersOfAllRouters(), WORKERS);
+    assert.equal(await queue.getWorkersCount(), WORKERS);
     const completed = await queue.getCompletedCount();
     let cleaned = 0;
     // One call is one transaction, whose locks would hold up the workers.

@@ -15,9 +15,18 @@ static void expect(struct base_builder *out, const char *text)
     out->size = 0;
 }
 
+static void newest_reply(const struct router_slowlog *slowlog, size_t count,
+                         struct base_builder *out)
+{
+    count = count < slowlog->count ? count : slowlog->count;
+    base_builder_format(out, "*%zu\r\n", count);
+    for (size_t i = 0; i < count; i++)
+        router_slowlog_reply(router_slowlog_at(slowlog, i), 0 /* protocol */, out);
+}
+
 static void add(struct router_slowlog *slowlog, uint64_t took_us)
 {
-    struct router_slowlog_command command = {.unix_s = 100,
+    struct router_slowlog_command command = {.unix_us = 100999999,
                                              .took_us = took_us,
                                              .words = base_bytes_text("*1\r\n$1\r\na\r\n"),
                                              .address = base_bytes_text("h:1"),
@@ -34,17 +43,17 @@ Test(router_slowlog, keeps_the_newest_slow_commands)
     router_slowlog_init(&slowlog, out.allocator, 10, 2);
     cr_assert(router_slowlog_on(&slowlog));
     add(&slowlog, 9);
-    router_slowlog_reply(&slowlog, 5, &out);
+    newest_reply(&slowlog, 5, &out);
     expect(&out, "*0\r\n");
     for (uint64_t took_us = 10; took_us < 13; took_us++)
         add(&slowlog, took_us);
-    router_slowlog_reply(&slowlog, SIZE_MAX, &out);
+    newest_reply(&slowlog, SIZE_MAX, &out);
     expect(&out, "*2\r\n"
                  "*6\r\n:2\r\n:100\r\n:12\r\n*1\r\n$1\r\na\r\n$3\r\nh:1\r\n$2\r\nme\r\n"
                  "*6\r\n:1\r\n:100\r\n:11\r\n*1\r\n$1\r\na\r\n$3\r\nh:1\r\n$2\r\nme\r\n");
     router_slowlog_clear(&slowlog);
     add(&slowlog, 20);
-    router_slowlog_reply(&slowlog, 1, &out);
+    newest_reply(&slowlog, 1, &out);
     expect(&out, "*1\r\n*6\r\n:3\r\n:100\r\n:20\r\n*1\r\n$1\r\na\r\n$3\r\nh:1\r\n$2\r\nme\r\n");
     router_slowlog_fini(&slowlog);
     base_builder_fini(&out);
@@ -118,14 +127,14 @@ Test(router_slowlog, its_size_can_change)
         add(&slowlog, i);
     router_slowlog_resize(&slowlog, 2);
     cr_assert_eq(slowlog.count, 2);
-    router_slowlog_reply(&slowlog, 1, &out);
+    newest_reply(&slowlog, 1, &out);
     cr_assert_eq(strncmp((const char *)out.data, "*1\r\n*6\r\n:4\r\n", 12), 0);
     router_slowlog_resize(&slowlog, 4);
     add(&slowlog, 9);
     add(&slowlog, 9);
     cr_assert_eq(slowlog.count, 4);
     out.size = 0;
-    router_slowlog_reply(&slowlog, 1, &out);
+    newest_reply(&slowlog, 1, &out);
     cr_assert_eq(strncmp((const char *)out.data, "*1\r\n*6\r\n:6\r\n", 12), 0);
     router_slowlog_resize(&slowlog, 0);
     cr_assert_eq(slowlog.count, 0);

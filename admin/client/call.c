@@ -29,6 +29,7 @@ struct admin_caller {
     uint32_t proxy; /* Not 0: the client is connected to this node instead. */
     const struct admin_question *question; /* The one that waits for its answer. */
     uint64_t asked_ms;
+    const ProtobufCMessage *answer; /* The body of the last one, which the client owns. */
 };
 
 static void (*on_denied)(const char *text);
@@ -99,10 +100,26 @@ static enum torc_status caller_connect(struct admin_caller *caller, const char *
     return TORC_OK;
 }
 
+static enum wire_type answer_type_of(enum wire_type type)
+{
+    static const enum wire_type types[] = {
+        [WIRE_TYPE_REQUEST] = WIRE_TYPE_REPLY,
+        [WIRE_TYPE_MAP_REQUEST] = WIRE_TYPE_MAP,
+        [WIRE_TYPE_INIT] = WIRE_TYPE_RESULT,
+        [WIRE_TYPE_PLACE] = WIRE_TYPE_RESULT,
+        [WIRE_TYPE_STATUS_REQUEST] = WIRE_TYPE_STATUS,
+        [WIRE_TYPE_BACKUP] = WIRE_TYPE_BACKUP_REPLY,
+        [WIRE_TYPE_ACCESS_REQUEST] = WIRE_TYPE_ACCESS,
+        [WIRE_TYPE_RECOVER] = WIRE_TYPE_RECOVER_REPLY,
+        [WIRE_TYPE_DIAGNOSE] = WIRE_TYPE_DIAGNOSTICS,
+    };
+    TORC_ASSERT(type < sizeof(types) / sizeof(types[0]) && types[type] != 0);
+    return types[type];
+}
+
 /* Asks again whenever the path changes. The first proxy that is found gets the whole timeout anew, since the node
  * has just answered through it. */
-static enum torc_status caller_call(struct admin_caller *caller, struct wire_envelope *ret_answer,
-                                    const ProtobufCMessage **ret_body)
+static enum torc_status caller_call(struct admin_caller *caller, struct wire_envelope *ret_answer)
 {
     const struct admin_question *question = caller->question;
     caller->asked_ms = admin_now_ms();
@@ -115,8 +132,9 @@ static enum torc_status caller_call(struct admin_caller *caller, struct wire_env
         net_client_expect(caller->client, question->node);
         net_client_forward_to(caller->client, path.node);
         status = net_client_call(caller->client, question->type, question->body, question->payload,
-                                 question->answer_type, (uint32_t)(deadline_ms - caller->asked_ms),
-                                 ret_answer, ret_body);
+                                 answer_type_of(question->type),
+                                 (uint32_t)(deadline_ms - caller->asked_ms), ret_answer,
+                                 &caller->answer);
         if (status != TORC_TIMEOUT)
             return status;
         caller->asked_ms = admin_now_ms();
@@ -135,9 +153,11 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   struct wire_envelope *ret_answer)
 {
     static const Torc__Wire__Result no_result = TORC__WIRE__RESULT__INIT;
-    const ProtobufCMessage *body = &no_result.base;
+    struct wire_envelope own;
+    ret_answer = ret_answer != NULL ? ret_answer : &own;
+    caller->answer = &no_result.base;
     caller->question = question;
-    enum torc_status status = caller_call(caller, ret_answer, &body);
+    enum torc_status status = caller_call(caller, ret_answer);
     caller->question = NULL;
     if (status == TORC_OK && caller->proxy == 0 && ret_answer->node != 0)
         admin_proxies_heard(question->address, &ret_answer->cluster);
@@ -145,8 +165,25 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
     bool is_optional = question->type == WIRE_TYPE_ACCESS_REQUEST && !question->needs_users &&
                        !((const Torc__Wire__AccessRequest *)question->body)->wants_keys;
     if (status == TORC_DENIED && on_denied != NULL && !is_optional)
-        on_denied(((const Torc__Wire__Result *)body)->text);
+        on_denied(admin_caller_result(caller)->text);
     return status;
+}
+
+const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller)
+{
+    TORC_ASSERT(caller->answer->descriptor == &torc__wire__result__descriptor);
+    return (const Torc__Wire__Result *)caller->answer;
+}
+
+enum torc_status admin_caller_place(struct admin_caller *caller, const char *address, uint32_t node,
+                                    const Torc__Wire__Place *place, unsigned timeout_ms)
+{
+    const struct admin_question question = {.address = address,
+                                            .node = node,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place->base,
+                                            .timeout_ms = timeout_ms};
+    return admin_caller_ask(caller, &question, NULL);
 }
 
 enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
@@ -158,18 +195,13 @@ enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *a
     const struct admin_question question = {.address = address,
                                             .type = WIRE_TYPE_MAP_REQUEST,
                                             .body = &request.base,
-                                            .answer_type = WIRE_TYPE_MAP,
                                             .timeout_ms = timeout_ms};
     struct wire_envelope answer;
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status != TORC_OK)
         return status;
-    Torc__Wire__MapReply *reply =
-        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
-    if (reply == NULL)
-        return TORC_MALFORMED;
-    *ret_reply = reply;
-    return TORC_OK;
+    *ret_reply = torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
+    return *ret_reply != NULL ? TORC_OK : TORC_MALFORMED;
 }
 
 enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char *address,
@@ -181,7 +213,6 @@ enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char
                                             .node = node,
                                             .type = WIRE_TYPE_STATUS_REQUEST,
                                             .body = &request->base,
-                                            .answer_type = WIRE_TYPE_STATUS,
                                             .timeout_ms = timeout_ms};
     struct wire_envelope own, *answer = ret_answer != NULL ? ret_answer : &own;
     enum torc_status status = admin_caller_ask(caller, &question, answer);
@@ -200,7 +231,6 @@ enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const
     const struct admin_question question = {.address = address,
                                             .type = WIRE_TYPE_DIAGNOSE,
                                             .body = &request.base,
-                                            .answer_type = WIRE_TYPE_DIAGNOSTICS,
                                             .timeout_ms = timeout_ms};
     struct wire_envelope answer;
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
@@ -300,28 +330,18 @@ static struct place_answer node_ask(struct admin_caller *caller,
                                     const Torc__Wire__Place *place, uint64_t rest_ms)
 {
     struct place_answer answer = {.status = TORC_TIMEOUT};
-    struct wire_envelope envelope;
-    struct admin_question question = {.address = node->address,
-                                      .node = node->id,
-                                      .type = WIRE_TYPE_PLACE,
-                                      .body = &place->base,
-                                      .answer_type = WIRE_TYPE_RESULT,
-                                      .timeout_ms = rest_ms < PLACE_ASK_MS ? (unsigned)rest_ms
-                                                                           : PLACE_ASK_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, &envelope);
-    Torc__Wire__Result *result = NULL;
-    if (status == TORC_OK)
-        result = torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
-    if (result == NULL) {
-        ADMIN_STORE(answer.text, "%s",
-                    admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status));
+    enum torc_status status =
+        admin_caller_place(caller, node->address, node->id, place,
+                           rest_ms < PLACE_ASK_MS ? (unsigned)rest_ms : PLACE_ASK_MS);
+    if (status != TORC_OK) {
+        ADMIN_STORE(answer.text, "%s", admin_caller_failure(caller, status));
         return answer;
     }
+    const Torc__Wire__Result *result = admin_caller_result(caller);
     answer.status = (enum torc_status)result->status;
     answer.leader_node = result->leader_node;
     ADMIN_STORE(answer.text, "%s",
                 result->text[0] != '\0' ? result->text : torc_status_text(answer.status));
-    torc__wire__result__free_unpacked(result, NULL);
     return answer;
 }
 

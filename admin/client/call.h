@@ -32,20 +32,26 @@ struct admin_question {
     enum wire_type type;
     const ProtobufCMessage *body;
     struct base_bytes payload;
-    enum wire_type answer_type; /* Type of the expected answer. */
     unsigned timeout_ms;
     bool needs_users; /* A denied request for the users ends the command, as other denials do. */
 };
 
 /*
  * Sends the question and waits for the answer. *ret_answer borrows its bytes from `caller` until
- * the next question. TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered.
+ * the next question, and may be NULL. TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered.
  * TORC_MALFORMED, TORC_TOO_LARGE: the answer cannot be decoded. TORC_INVALID: the address is not
  * valid. If only another node reaches the node, the question goes through that proxy (admin/client/proxies.h).
  */
 enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,
                                   struct wire_envelope *ret_answer) TORC_MUST_CHECK;
+
+/* Returns the answer to a Place, an Init or a Backup, after TORC_OK. It is valid until the next question. */
+const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller);
+/* Asks one node for this, once. Returns as admin_caller_ask does. */
+enum torc_status admin_caller_place(struct admin_caller *caller, const char *address, uint32_t node,
+                                    const Torc__Wire__Place *place,
+                                    unsigned timeout_ms) TORC_MUST_CHECK;
 
 /*
  * Asks the node at the address for its map, and for what the node knows beside it. The reply lacks

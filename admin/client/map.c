@@ -51,6 +51,15 @@ const struct cluster_map_node *admin_map_node(const struct cluster_map *map, uin
     return map == NULL ? NULL : cluster_map_find_node(map, id);
 }
 
+const struct cluster_map_node *admin_map_node_at(const struct cluster_map *map, const char *address)
+{
+    for (size_t i = 0; map != NULL && i < map->node_count; i++) {
+        if (strcmp(map->nodes[i].address, address) == 0)
+            return &map->nodes[i];
+    }
+    return NULL;
+}
+
 const struct cluster_map_group *admin_map_group(const struct cluster_map *map, uint32_t id)
 {
     return map == NULL ? NULL : cluster_map_find_group(map, id);

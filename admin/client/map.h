@@ -27,8 +27,10 @@ static inline uint32_t admin_map_vnode_count(const struct cluster_map *map)
     return UINT32_C(1) << map->vnode_bits;
 }
 
-/* The functions below allow a NULL map, which has nothing. These two return NULL if the map lacks the id. */
+/* The functions below allow a NULL map, which has nothing. These three return NULL if the map lacks it. */
 const struct cluster_map_node *admin_map_node(const struct cluster_map *map, uint32_t id);
+const struct cluster_map_node *admin_map_node_at(const struct cluster_map *map,
+                                                 const char *address);
 const struct cluster_map_group *admin_map_group(const struct cluster_map *map, uint32_t id);
 uint32_t admin_map_replicas_on(const struct cluster_map *map, uint32_t node);
 /* Counts the vnodes that should move. */

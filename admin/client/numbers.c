@@ -74,29 +74,21 @@ static bool try_to_give(struct admin_caller *caller, const struct cluster_map_no
     give.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage.bytes};
     give.node = node->id;
     init.give_number = &give;
-    const struct admin_question question = {.address = node->address,
-                                            .type = WIRE_TYPE_INIT,
-                                            .body = &init.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
-                                            .timeout_ms = ASK_MS};
+    const struct admin_question question = {
+        .address = node->address, .type = WIRE_TYPE_INIT, .body = &init.base, .timeout_ms = ASK_MS};
     struct wire_envelope answer;
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    Torc__Wire__Result *result =
-        status != TORC_OK ? NULL
-                          : torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
-    if (result == NULL) {
-        admin_store(ret_failure, FAILURE_SIZE, "it %s",
-                    status == TORC_OK ? "gives an answer that cannot be read"
-                                      : admin_caller_failure(caller, status));
+    if (status != TORC_OK) {
+        admin_store(ret_failure, FAILURE_SIZE, "it %s", admin_caller_failure(caller, status));
         return status != TORC_TIMEOUT;
     }
+    const Torc__Wire__Result *result = admin_caller_result(caller);
     bool is_refused = result->status != TORC_OK, has_number = answer.node == node->id;
     const char *refusal = result->text[0] != '\0' ? result->text : "it refuses";
     admin_store(ret_failure, FAILURE_SIZE, "%s",
                 is_refused   ? refusal
                 : has_number ? ""
                              : "it has not started again in time");
-    torc__wire__result__free_unpacked(result, NULL);
     return is_refused || has_number;
 }
 

@@ -42,7 +42,6 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
                                       .type = WIRE_TYPE_REQUEST,
                                       .body = &request.base,
                                       .payload = base_bytes_of(bytes, size),
-                                      .answer_type = WIRE_TYPE_REPLY,
                                       .timeout_ms = READ_TIMEOUT_MS};
     struct wire_envelope envelope;
     enum torc_status status = admin_caller_ask(caller, &question, &envelope);

@@ -174,16 +174,6 @@ static bool births_ask(struct admin_caller *caller, struct admin_status *status,
     return admin_births_part(status);
 }
 
-static const struct cluster_map_node *map_node_at(const struct cluster_map *map,
-                                                  const char *address)
-{
-    for (size_t i = 0; map != NULL && i < map->node_count; i++) {
-        if (strcmp(map->nodes[i].address, address) == 0)
-            return &map->nodes[i];
-    }
-    return NULL;
-}
-
 /* Adds the nodes of the map that are not in the list yet, and asks them. Returns the result of
  * births_ask. */
 static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *status)
@@ -207,7 +197,7 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
 static bool answers_at_its_address(const struct cluster_map *map,
                                    const struct admin_status_node *node)
 {
-    const struct cluster_map_node *known = map_node_at(map, node->address);
+    const struct cluster_map_node *known = admin_map_node_at(map, node->address);
     return node->reply != NULL && known != NULL && known->id == node->reply->node;
 }
 
@@ -218,7 +208,7 @@ static void hidden_nodes_ask(struct admin_status *status)
     size_t first = status->count;
     for (size_t i = 0; i < first && status->count < ADMIN_TARGET_NODES_MAX; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        const struct cluster_map_node *known = map_node_at(status->map, node->address);
+        const struct cluster_map_node *known = admin_map_node_at(status->map, node->address);
         if (node->reply != NULL && known != NULL && known->id != node->reply->node)
             status->nodes[status->count++] =
                 (struct admin_status_node){.address = node->address, .id = known->id};
@@ -236,7 +226,7 @@ static bool has_left(const struct cluster_map *map, const struct admin_status_no
     if (known != NULL)
         return is_from_before && known->lost;
     return map != NULL && cluster_map_had_node(map, id) &&
-           (is_from_before || map_node_at(map, node->address) == NULL);
+           (is_from_before || admin_map_node_at(map, node->address) == NULL);
 }
 
 /* Removes nodes that have left the cluster. Also removes a node that is listed twice, because it was also
@@ -321,7 +311,7 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         admin_ask_each(&ret_status->cluster, ret_status->count, node_ask_again, ret_status);
     for (size_t i = 0; i < ret_status->count; i++) {
         struct admin_status_node *node = &ret_status->nodes[i];
-        const struct cluster_map_node *known = map_node_at(ret_status->map, node->address);
+        const struct cluster_map_node *known = admin_map_node_at(ret_status->map, node->address);
         if (known != NULL)
             node->id = known->id;
         if (known != NULL && known->lost)

@@ -17,22 +17,13 @@ static enum torc_status tell(struct admin_caller *caller, const char *address, u
                              Torc__Wire__AnnounceAddresses *message)
 {
     Torc__Wire__Place place = ADMIN_PLACE(ANNOUNCE_ADDRESSES, announce_addresses, message);
-    const struct admin_question question = {.address = address,
-                                            .node = node,
-                                            .type = WIRE_TYPE_PLACE,
-                                            .body = &place.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
-                                            .timeout_ms = ASK_TRIES * ASK_MS};
     struct admin_wait wait = admin_wait_for(STORE_MS, PAUSE_MS);
     for (;;) {
-        struct wire_envelope answer;
-        enum torc_status status = admin_caller_ask(caller, &question, &answer);
+        enum torc_status status =
+            admin_caller_place(caller, address, node, &place, ASK_TRIES * ASK_MS);
         if (status != TORC_OK)
             return status;
-        Torc__Wire__Result *result =
-            torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
-        status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
-        torc__wire__result__free_unpacked(result, NULL);
+        status = (enum torc_status)admin_caller_result(caller)->status;
         if (status != TORC_BUSY || !admin_wait_next(&wait))
             return status;
     }

@@ -40,7 +40,7 @@ void admin_joiner_inherit_zone(const struct cluster_map *map, uint32_t replaces,
 static uint32_t replaced_by(const struct admin_joiners *joiners, const struct cluster_map *map,
                             const struct cluster_map_node *node)
 {
-    const struct cluster_map_node *owner = admin_newcomer_owner(map, node->address);
+    const struct cluster_map_node *owner = admin_map_node_at(map, node->address);
     return admin_newcomer_may_replace(joiners->leavers, owner) ? owner->id : joiners->replaces;
 }
 
@@ -91,7 +91,7 @@ int admin_joiners_find(struct admin_joiners *joiners, struct admin_view *view)
 /* `replaces` may have the address. */
 static int check_address(const struct cluster_map *map, const char *address, uint32_t replaces)
 {
-    const struct cluster_map_node *owner = admin_newcomer_owner(map, address);
+    const struct cluster_map_node *owner = admin_map_node_at(map, address);
     if (owner != NULL && owner->id != replaces)
         return admin_fail("that is the address of node %u; `torc-admin replace %u --with %s` "
                           "puts the new node in its place",

@@ -33,15 +33,9 @@ static void tell(const struct admin_view *view, const struct cluster_map_node *n
                  Torc__Wire__TransferLeaders *transfer)
 {
     Torc__Wire__Place place = ADMIN_PLACE(TRANSFER_LEADERS, transfer_leaders, transfer);
-    const struct admin_question question = {.address = node->address,
-                                            .node = node->id,
-                                            .type = WIRE_TYPE_PLACE,
-                                            .body = &place.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
     struct admin_caller *caller = admin_caller_new(&view->map.cluster);
-    struct wire_envelope answer;
-    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
+    if (admin_caller_place(caller, node->address, node->id, &place, ADMIN_STATUS_TIMEOUT_MS) !=
+        TORC_OK)
         fprintf(stderr, "node %u does not answer\n", node->id);
     admin_caller_free(caller);
 }

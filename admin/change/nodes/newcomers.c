@@ -7,16 +7,6 @@
 #include "admin/client/status.h"
 #include "admin/client/target.h"
 
-const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *map,
-                                                    const char *address)
-{
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (strcmp(map->nodes[i].address, address) == 0)
-            return &map->nodes[i];
-    }
-    return NULL;
-}
-
 bool admin_newcomer_may_replace(const struct cluster_order *leavers,
                                 const struct cluster_map_node *owner)
 {
@@ -50,7 +40,7 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
 {
     const Torc__Wire__StatusReply *reply = found->reply;
     const char *failure = failure_of(map, found);
-    const struct cluster_map_node *owner = admin_newcomer_owner(map, found->reached);
+    const struct cluster_map_node *owner = admin_map_node_at(map, found->reached);
     struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     if (check_way(found) != 0)
         return 1;
@@ -87,7 +77,7 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
 static bool comes_along(const struct cluster_map *map, const struct cluster_order *leavers,
                         const struct admin_found *found)
 {
-    const struct cluster_map_node *owner = admin_newcomer_owner(map, found->reached);
+    const struct cluster_map_node *owner = admin_map_node_at(map, found->reached);
     if (failure_of(map, found) != NULL)
         return owner == NULL;
     const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);

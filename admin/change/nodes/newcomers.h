@@ -24,9 +24,6 @@ int admin_newcomers_check(const struct cluster_map *map, const struct cluster_or
 int admin_moved_find(const struct cluster_map *map, const char *address,
                      const struct cluster_map_node *moved, struct cluster_map_node *ret_node);
 
-/* The node of the map that has this address, or NULL. */
-const struct cluster_map_node *admin_newcomer_owner(const struct cluster_map *map,
-                                                    const char *address);
 /* Whether a new node may take the address of `owner`. Both arguments may be NULL. */
 bool admin_newcomer_may_replace(const struct cluster_order *leavers,
                                 const struct cluster_map_node *owner);

@@ -21,11 +21,6 @@ enum {
 
 /* ---- Choosing ---- */
 
-static bool is_same(struct base_bytes a, struct base_bytes b)
-{
-    return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
-}
-
 static void name_write(struct base_bytes key, char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     struct base_bytes tag = ring_tag(key);
@@ -48,7 +43,7 @@ bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, ui
         struct base_bytes tag = ring_tag(keys[i].name);
         uint64_t weight = 0, members = 0;
         for (size_t j = i; j < count; j++) {
-            if (is_same(ring_tag(keys[j].name), tag)) {
+            if (base_bytes_equal(ring_tag(keys[j].name), tag)) {
                 weight += keys[j].weight;
                 members++;
             }

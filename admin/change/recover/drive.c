@@ -36,14 +36,6 @@ static void post(void *context, uint32_t node, enum wire_type type, const Protob
     TORC_ASSERT(letter->body != NULL);
 }
 
-static enum wire_type answer_type_of(enum wire_type type)
-{
-    return type == WIRE_TYPE_RECOVER       ? WIRE_TYPE_RECOVER_REPLY
-           : type == WIRE_TYPE_PLACE       ? WIRE_TYPE_RESULT
-           : type == WIRE_TYPE_MAP_REQUEST ? WIRE_TYPE_MAP
-                                           : WIRE_TYPE_ACCESS;
-}
-
 static void deliver(struct admin_caller *caller, size_t index, void *context)
 {
     const struct admin_recover_driver *driver = context;
@@ -56,7 +48,6 @@ static void deliver(struct admin_caller *caller, size_t index, void *context)
         .node = letter->type == WIRE_TYPE_MAP_REQUEST ? 0 : node->id,
         .type = letter->type,
         .body = letter->body,
-        .answer_type = answer_type_of(letter->type),
         .timeout_ms = ASK_MS};
     struct wire_envelope *answer = &letter->answer;
     letter->is_answered = admin_caller_ask(caller, &question, answer) == TORC_OK;

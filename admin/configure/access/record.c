@@ -14,7 +14,6 @@ static bool ask(struct admin_caller *caller, const struct admin_access_node *nod
                                             .node = node->id,
                                             .type = WIRE_TYPE_ACCESS_REQUEST,
                                             .body = &request->base,
-                                            .answer_type = WIRE_TYPE_ACCESS,
                                             .timeout_ms = ASK_MS,
                                             .needs_users = true};
     return admin_caller_ask(caller, &question, ret_answer) == TORC_OK;

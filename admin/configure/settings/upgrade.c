@@ -162,26 +162,16 @@ static Torc__Wire__Place place_of(struct raising *raising)
 static enum torc_status node_mark(struct raising *raising, const struct cluster_map_node *node)
 {
     const Torc__Wire__Place place = place_of(raising);
-    struct wire_envelope answer;
-    struct admin_question question = {.address = node->address,
-                                      .node = node->id,
-                                      .type = WIRE_TYPE_PLACE,
-                                      .body = &place.base,
-                                      .answer_type = WIRE_TYPE_RESULT,
-                                      .timeout_ms = ASK_MS};
-    enum torc_status status = admin_caller_ask(raising->caller, &question, &answer);
-    Torc__Wire__Result *result = NULL;
-    if (status == TORC_OK)
-        result = torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
-    if (status == TORC_OK)
-        status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
+    enum torc_status status =
+        admin_caller_place(raising->caller, node->address, node->id, &place, ASK_MS);
+    const char *refusal = "";
+    if (status == TORC_OK) {
+        refusal = admin_caller_result(raising->caller)->text;
+        status = (enum torc_status)admin_caller_result(raising->caller)->status;
+    }
     if (status != TORC_OK)
         admin_store(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
-                    result != NULL && result->text[0] != '\0'
-                        ? result->text
-                        : admin_caller_failure(raising->caller, status));
-    if (result != NULL)
-        torc__wire__result__free_unpacked(result, NULL);
+                    refusal[0] != '\0' ? refusal : admin_caller_failure(raising->caller, status));
     return status;
 }
 

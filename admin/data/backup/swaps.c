@@ -12,20 +12,14 @@ static bool ask(const struct admin_view *view, struct admin_caller *caller, uint
 {
     Torc__Wire__VnodeRowsRequest rows = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    struct wire_envelope answer;
+    Torc__Wire__StatusReply *reply;
     rows.group = view->map.owners[0];
     request.vnode_rows = &rows;
-    const struct admin_question question = {
-        .address = admin_status_leader(&view->status, rows.group).address,
-        .type = WIRE_TYPE_STATUS_REQUEST,
-        .body = &request.base,
-        .answer_type = WIRE_TYPE_STATUS,
-        .timeout_ms = TIMEOUT_MS};
-    if (question.address == NULL || admin_caller_ask(caller, &question, &answer) != TORC_OK)
+    const char *address = admin_status_leader(&view->status, rows.group).address;
+    if (address == NULL || admin_caller_ask_status(caller, address, 0 /* any node */, &request,
+                                                   TIMEOUT_MS, NULL, &reply) != TORC_OK)
         return false;
-    Torc__Wire__StatusReply *reply =
-        torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
-    bool has_rows = reply != NULL && reply->vnode_rows != NULL;
+    bool has_rows = reply->vnode_rows != NULL;
     if (has_rows)
         *ret_unix_ms = 0;
     for (size_t i = 0; has_rows && i < reply->vnode_rows->n_rows; i++) {

@@ -72,6 +72,16 @@ bool admin_source_reply_next(struct admin_source_reply *array, struct admin_sour
     return true;
 }
 
+struct admin_source_reply admin_source_reply_field(struct admin_source_reply map, const char *field)
+{
+    struct admin_source_reply name, value;
+    while (admin_source_reply_next(&map, &name) && admin_source_reply_next(&map, &value)) {
+        if (base_slice_is(name.text, field))
+            return value;
+    }
+    return (struct admin_source_reply){.type = ADMIN_SOURCE_NULL};
+}
+
 /* ---- INFO ---- */
 
 bool admin_source_info_next(struct base_bytes *info, struct base_bytes *ret_name,

@@ -41,6 +41,9 @@ enum router_token_result admin_source_reply_read(struct admin_source_scan *scan,
 
 /* Takes the first item off an array. False: none is left, or the reply is no array. */
 bool admin_source_reply_next(struct admin_source_reply *array, struct admin_source_reply *ret_item);
+/* Returns a field of an array of names and values. A missing one is ADMIN_SOURCE_NULL, and has no text. */
+struct admin_source_reply admin_source_reply_field(struct admin_source_reply map,
+                                                   const char *field);
 
 /* ---- INFO, whose lines are "name:value" ---- */
 

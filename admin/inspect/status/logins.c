@@ -68,7 +68,6 @@ static bool ask(const struct admin_status *status, const char *address, bool *re
     const struct admin_question question = {.address = address,
                                             .type = WIRE_TYPE_ACCESS_REQUEST,
                                             .body = &request.base,
-                                            .answer_type = WIRE_TYPE_ACCESS,
                                             .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
     struct wire_envelope answer;
     struct access_record record;

@@ -60,19 +60,16 @@ static struct base_bytes ask(struct comparison *run, struct replica *replica,
         .address = replica->address,
         .type = WIRE_TYPE_BACKUP,
         .body = &request.base,
-        .answer_type = WIRE_TYPE_BACKUP_REPLY,
         .timeout_ms = step == TORC__WIRE__BACKUP__STEP__SUM ? SUM_TIMEOUT_MS : STEP_TIMEOUT_MS};
     struct wire_envelope answer = {0};
-    Torc__Wire__Result *result = NULL;
+    const Torc__Wire__Result *result = NULL;
     if (admin_caller_ask(replica->caller, &question, &answer) == TORC_OK &&
         answer.node == replica->node)
-        result = torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+        result = admin_caller_result(replica->caller);
     if (result == NULL || result->id != request.id)
         fail(replica, TORC_TIMEOUT, "does not answer");
     else
         fail(replica, (enum torc_status)result->status, result->text);
-    if (result != NULL)
-        torc__wire__result__free_unpacked(result, NULL);
     return answer.payload;
 }
 

@@ -71,24 +71,18 @@ static struct answer ask(struct renewal *renewal, const struct cluster_map_node 
     wanted.token = token;
     wanted.birth = renewal->birth;
     init.renewal = &wanted;
-    struct admin_question question = {.address = node->address,
-                                      .type = WIRE_TYPE_INIT,
-                                      .body = &init.base,
-                                      .answer_type = WIRE_TYPE_RESULT,
-                                      .timeout_ms = ASK_MS};
+    struct admin_question question = {
+        .address = node->address, .type = WIRE_TYPE_INIT, .body = &init.base, .timeout_ms = ASK_MS};
     answer.status = admin_caller_ask(renewal->caller, &question, &envelope);
     if (answer.status != TORC_OK)
         return answer;
-    Torc__Wire__Result *result =
-        torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
+    const Torc__Wire__Result *result = admin_caller_result(renewal->caller);
     answer.node = envelope.node;
     answer.storage = envelope.storage;
-    if (result == NULL || result->renewal == NULL)
+    if (result->renewal == NULL)
         answer.status = TORC_INVALID; /* A damaged node. */
     else
         answer_read(result, wants_map, &answer);
-    if (result != NULL)
-        torc__wire__result__free_unpacked(result, NULL);
     return answer;
 }
 

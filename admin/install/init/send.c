@@ -21,32 +21,24 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
                       const Torc__Wire__Init *first, bool *ret_final, char *ret_reason,
                       size_t reason_size)
 {
-    struct wire_envelope answer;
     struct admin_question question = {.address = node->address,
                                       .type = WIRE_TYPE_INIT,
                                       .body = &first->base,
-                                      .answer_type = WIRE_TYPE_RESULT,
                                       .timeout_ms = TRY_MS};
     *ret_final = false;
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    enum torc_status status = admin_caller_ask(caller, &question, NULL);
     if (status != TORC_OK) {
         admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
                     admin_caller_failure(caller, status));
         return false;
     }
-    Torc__Wire__Result *result =
-        torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
-    bool good = result != NULL && result->status == TORC_OK;
+    const Torc__Wire__Result *result = admin_caller_result(caller);
+    bool good = result->status == TORC_OK;
     if (!good) {
-        const char *text = result == NULL            ? "its answer cannot be read"
-                           : result->text[0] != '\0' ? result->text
-                                                     : torc_status_text(result->status);
-        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address, text);
-        *ret_final =
-            result != NULL && result->status != TORC_BUSY && result->status != TORC_TIMEOUT;
+        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
+                    result->text[0] != '\0' ? result->text : torc_status_text(result->status));
+        *ret_final = result->status != TORC_BUSY && result->status != TORC_TIMEOUT;
     }
-    if (result != NULL)
-        torc__wire__result__free_unpacked(result, NULL);
     return good;
 }
 

@@ -28,22 +28,11 @@ static int difference_report(struct finish *finish, const char *difference)
 
 /* ---- Functions ---- */
 
-/* Returns a field of one item of FUNCTION LIST. */
-static struct base_bytes library_field(struct admin_source_reply library, const char *field)
-{
-    struct admin_source_reply name, value;
-    while (admin_source_reply_next(&library, &name) && admin_source_reply_next(&library, &value)) {
-        if (base_slice_is(name.text, field))
-            return value.text;
-    }
-    return base_bytes_text("");
-}
-
 static bool has_library(struct admin_source_reply libraries, struct base_bytes code)
 {
     struct admin_source_reply library;
     while (admin_source_reply_next(&libraries, &library)) {
-        if (base_bytes_equal(library_field(library, "library_code"), code))
+        if (base_bytes_equal(admin_source_reply_field(library, "library_code").text, code))
             return true;
     }
     return false;
@@ -68,13 +57,13 @@ static int functions_compare(struct finish *finish)
         if (code != 0 || (code = libraries_list(&finish->primaries[i], &others)) != 0)
             return code;
         while (admin_source_reply_next(&others, &library)) {
-            if (!has_library(taken, library_field(library, "library_code")))
-                return admin_fail("the library \"%s\" of %s is missing or different on %s, whose "
-                                  "functions the cluster has. Give both servers the same library "
-                                  "with FUNCTION LOAD REPLACE, and run this command again. " CLOSED,
-                                  admin_source_show(library_field(library, "library_name")).text,
-                                  finish->primaries[i].source.name,
-                                  finish->primaries[0].source.name);
+            if (!has_library(taken, admin_source_reply_field(library, "library_code").text))
+                return admin_fail(
+                    "the library \"%s\" of %s is missing or different on %s, whose "
+                    "functions the cluster has. Give both servers the same library "
+                    "with FUNCTION LOAD REPLACE, and run this command again. " CLOSED,
+                    admin_source_show(admin_source_reply_field(library, "library_name").text).text,
+                    finish->primaries[i].source.name, finish->primaries[0].source.name);
         }
     }
     return 0;

@@ -181,17 +181,6 @@ static void items_keep(struct admin_key_copy *copy, struct admin_source_reply ar
     copy->items = copy->later_items = array;
 }
 
-/* A missing field is NULL. */
-static struct admin_source_reply field_of(struct admin_source_reply map, const char *field)
-{
-    struct admin_source_reply name, value;
-    while (admin_source_reply_next(&map, &name) && admin_source_reply_next(&map, &value)) {
-        if (base_slice_is(name.text, field))
-            return value;
-    }
-    return (struct admin_source_reply){.type = ADMIN_SOURCE_NULL};
-}
-
 /* Returns whether the page is full, and chooses the size of the next one. */
 static bool page_measure(struct admin_key_copy *copy, struct admin_source_reply page,
                          uint64_t count)
@@ -357,7 +346,7 @@ static enum step group_next(struct admin_key_copy *copy, struct base_builder *ou
     cursor_set(copy, "0", base_bytes_text(""));
     if (!admin_source_reply_next(&copy->later_items, &group))
         return STREAM_ENTRIES;
-    copy->group = field_of(group, "name").text;
+    copy->group = admin_source_reply_field(group, "name").text;
     command_write(copy, out, "XGROUP CREATE key group 0");
     return GROUP_CONSUMERS;
 }
@@ -377,7 +366,7 @@ static enum step consumers_take(struct admin_key_copy *copy, struct admin_source
     struct admin_source_reply consumer;
     while (admin_source_reply_next(&consumers, &consumer))
         command_write(copy, out, "XGROUP CREATECONSUMER key group ?",
-                      field_of(consumer, "name").text);
+                      admin_source_reply_field(consumer, "name").text);
     return GROUP_PENDING;
 }
 
@@ -450,8 +439,8 @@ static enum step head_take(struct admin_key_copy *copy, struct admin_source_repl
                            struct base_builder *out)
 {
     char text[BASE_NUMBER_SIZE_MAX];
-    const struct base_bytes last = field_of(head, "last-generated-id").text;
-    const struct admin_source_reply added = field_of(head, "entries-added");
+    const struct base_bytes last = admin_source_reply_field(head, "last-generated-id").text;
+    const struct admin_source_reply added = admin_source_reply_field(head, "entries-added");
     const bool has_counts = added.type == ADMIN_SOURCE_INTEGER;
     const uint64_t count = has_counts ? (uint64_t)added.number : copy->index;
     struct base_bytes top = base_builder_bytes(&copy->cursor);
@@ -459,13 +448,15 @@ static enum step head_take(struct admin_key_copy *copy, struct admin_source_repl
     (void)base_slice_skip(&top, "(");
     if (id_is_below(last, top) || count < copy->index)
         return abandon(copy, out);
-    command_write(
-        copy, out, "XSETID key ? ENTRIESADDED ? MAXDELETEDID ?", last, number_word(count, text),
-        has_counts ? field_of(head, "max-deleted-entry-id").text : base_bytes_text("0-0"));
+    command_write(copy, out, "XSETID key ? ENTRIESADDED ? MAXDELETEDID ?", last,
+                  number_word(count, text),
+                  has_counts ? admin_source_reply_field(head, "max-deleted-entry-id").text
+                             : base_bytes_text("0-0"));
     while (admin_source_reply_next(&groups, &group)) {
-        const struct admin_source_reply read = field_of(group, "entries-read");
-        command_write(copy, out, "XGROUP SETID key ? ? ENTRIESREAD ?", field_of(group, "name").text,
-                      field_of(group, "last-delivered-id").text,
+        const struct admin_source_reply read = admin_source_reply_field(group, "entries-read");
+        command_write(copy, out, "XGROUP SETID key ? ? ENTRIESREAD ?",
+                      admin_source_reply_field(group, "name").text,
+                      admin_source_reply_field(group, "last-delivered-id").text,
                       read.type == ADMIN_SOURCE_INTEGER ? number_word((uint64_t)read.number, text)
                                                         : base_bytes_text("-1"));
     }

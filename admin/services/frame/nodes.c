@@ -48,11 +48,9 @@ static void send_to(struct admin_caller *caller, size_t index, void *context)
                                             .node = node->id,
                                             .type = WIRE_TYPE_BACKUP,
                                             .body = &sending->step.base,
-                                            .answer_type = WIRE_TYPE_BACKUP_REPLY,
                                             .timeout_ms = REPORT_TIMEOUT_MS};
-    struct wire_envelope answer;
     if (cluster_node_has_address(node))
-        (void)!admin_caller_ask(caller, &question, &answer);
+        (void)!admin_caller_ask(caller, &question, NULL);
 }
 
 void admin_service_report_send(const struct cluster_map *map, const Torc__Wire__ToolReport *report)

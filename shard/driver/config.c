@@ -1,5 +1,6 @@
 #include "shard/driver/config.h"
 
+#include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -192,4 +193,12 @@ struct base_settings *shard_driver_settings(struct shard_driver_config *config)
     config->segment_size = SHARD_DRIVER_SEGMENT_SIZE;
     config->table = settings;
     return settings;
+}
+
+bool shard_driver_refuse(const struct shard_driver_config *config, const char *text)
+{
+    char quoted[2048];
+    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
+             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
+    return false;
 }

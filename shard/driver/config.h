@@ -53,4 +53,7 @@ void shard_driver_log_memory(const struct shard_driver_config *config);
 /* Writes the presets into *config, and keeps the sizes that follow from `memory` up to date. Free the settings with base_settings_free. */
 struct base_settings *shard_driver_settings(struct shard_driver_config *config);
 
+/* Logs why the node does not start. Returns false. */
+bool shard_driver_refuse(const struct shard_driver_config *config, const char *text);
+
 #endif /* TORC_SHARD_DRIVER_CONFIG_H */

@@ -15,14 +15,6 @@
 
 /* ---- The number ---- */
 
-static bool refuse(const struct shard_driver_config *config, const char *text)
-{
-    char quoted[2 * STORE_DIRECTORY_TEXT_SIZE];
-    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
-             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
-    return false;
-}
-
 bool shard_identity_will_format(const struct shard_driver_config *config)
 {
     return config->format_if_empty && store_directory_is_empty(config->dir);
@@ -36,7 +28,7 @@ bool shard_identity_load(struct shard_driver_config *config)
         struct store_directory_format_options options = {.segment_size = SHARD_DRIVER_SEGMENT_SIZE};
         memcpy(options.cluster_id, config->cluster, STORE_ID_SIZE);
         if (!shard_format_directory(config->dir, options, &superblock, text))
-            return refuse(config, text);
+            return shard_driver_refuse(config, text);
         base_log(BASE_LOG_INFO, "formatted",
                  "node=0 dir=\"%s\" why=\"the directory was empty, and format_if_empty is set\"",
                  config->dir);
@@ -44,7 +36,7 @@ bool shard_identity_load(struct shard_driver_config *config)
     const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
     if (store_directory_inspect(config->dir, &expectation, &superblock, text, sizeof(text)) !=
         TORC_OK)
-        return refuse(config, text);
+        return shard_driver_refuse(config, text);
     config->may_change_node = config->node == 0;
     config->node = superblock.node;
     return true;
@@ -57,7 +49,7 @@ bool shard_identity_store(struct shard_driver_config *config, struct store_direc
     TORC_ASSERT(config->may_change_node && number != 0);
     superblock->node = number;
     if (store_superblock_update(store_directory_device(directory), superblock) != TORC_OK)
-        return refuse(config, "the superblock cannot be written");
+        return shard_driver_refuse(config, "the superblock cannot be written");
     base_log(BASE_LOG_INFO, "numbered", "node=%" PRIu32 " before=%" PRIu64, number, config->node);
     config->node = number;
     return true;
@@ -70,7 +62,7 @@ bool shard_identity_skip_incarnations(const struct shard_driver_config *config,
     TORC_ASSERT(taken >= superblock->incarnation);
     superblock->incarnation = taken;
     if (store_superblock_update(store_directory_device(directory), superblock) != TORC_OK)
-        return refuse(config, "the superblock cannot be written");
+        return shard_driver_refuse(config, "the superblock cannot be written");
     base_log(BASE_LOG_WARN, "incarnation_taken", "node=%" PRIu64 " incarnation=%" PRIu32,
              config->node, taken);
     return true;

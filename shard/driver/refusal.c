@@ -304,13 +304,6 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
 
 /* ---- Life ---- */
 
-static void refuse(const struct shard_driver_config *config, const char *text)
-{
-    char quoted[2 * STORE_DIRECTORY_TEXT_SIZE];
-    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
-             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
-}
-
 static void on_signal(uv_signal_t *signal, int number)
 {
     struct refusal *refusal = signal->data;
@@ -377,7 +370,7 @@ static void serve(struct refusal *refusal)
     signal_open(refusal, &refusal->terminate, SIGTERM);
     signal_open(refusal, &refusal->interrupt, SIGINT);
     char *why = base_wording_for_operators(refusal->trouble);
-    refuse(refusal->config, why);
+    shard_driver_refuse(refusal->config, why);
     free(why);
     base_log(BASE_LOG_INFO, "started", "node=%u incarnation=%u listen=%s state=refused",
              refusal->superblock->node, refusal->superblock->incarnation,
@@ -470,7 +463,7 @@ int shard_refusal_run(const struct shard_driver_config *config)
     struct store_directory *directory;
     if (store_directory_open(config->dir, &expectation, base_allocator_system(), &directory, text,
                              sizeof(text)) != TORC_OK) {
-        refuse(config, text);
+        shard_driver_refuse(config, text);
         return 1;
     }
     bool is_retired = !store_damage_read(config->dir, note) &&
@@ -489,8 +482,9 @@ int shard_refusal_run(const struct shard_driver_config *config)
     bool good =
         store_superblock_update(store_directory_device(directory), refusal.superblock) == TORC_OK;
     if (!good)
-        refuse(config, "its superblock cannot be written: check the disk, and that the data "
-                       "directory can be written to, then start the node again");
+        shard_driver_refuse(config,
+                            "its superblock cannot be written: check the disk, and that the data "
+                            "directory can be written to, then start the node again");
     access_record_init(&refusal.access, base_allocator_system());
     shard_access_file_read(config, &refusal.access);
     good = good && run(&refusal);

@@ -23,13 +23,6 @@ static void refuse_unwritable(const struct shard_driver_config *config)
              config->node, config->dir, strerror(errno));
 }
 
-static void refuse(const struct shard_driver_config *config, const char *text)
-{
-    char quoted[2 * STORE_DIRECTORY_TEXT_SIZE];
-    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
-             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
-}
-
 bool shard_renewal_note(const struct shard_driver_config *config,
                         const struct shard_renewal *renewal)
 {
@@ -56,7 +49,7 @@ static enum torc_status reset(const struct shard_driver_config *config,
          !store_note_remove(config->dir, SHARD_STORED_FILE) || !store_renewal_remove(config->dir)))
         status = TORC_IO;
     if (status != TORC_OK && error.text[0] != '\0')
-        refuse(config, error.text);
+        shard_driver_refuse(config, error.text);
     else if (status != TORC_OK)
         refuse_unwritable(config);
     return status;
@@ -71,7 +64,7 @@ static bool open_and_reset(const struct shard_driver_config *config)
     char text[STORE_DIRECTORY_TEXT_SIZE];
     if (store_directory_open(config->dir, &expectation, base_allocator_system(), &directory, text,
                              sizeof(text)) != TORC_OK) {
-        refuse(config, text);
+        shard_driver_refuse(config, text);
         return false;
     }
     enum torc_status status = reset(config, directory);
@@ -89,9 +82,9 @@ bool shard_renewal_finish(const struct shard_driver_config *config)
     struct store_renewal note;
     enum torc_status status = store_renewal_read(config->dir, &note);
     if (status == TORC_DAMAGED || status == TORC_IO) {
-        refuse(config,
-               "the file " STORE_RENEWAL_FILE " does not read back, so it is not known "
-               "whether `torc-admin init` has made the cluster anew: format a new directory");
+        shard_driver_refuse(
+            config, "the file " STORE_RENEWAL_FILE " does not read back, so it is not known "
+                    "whether `torc-admin init` has made the cluster anew: format a new directory");
         return false;
     }
     if (status != TORC_OK)

@@ -46,13 +46,6 @@ enum {
 _Static_assert((int)STORE_CACHE_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
                "the row cache tells groups apart");
 
-static void refuse(const struct shard_driver_config *config, const char *text)
-{
-    char quoted[STORE_DIRECTORY_TEXT_SIZE * 2];
-    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
-             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
-}
-
 static bool open_directory(struct host_storage *storage, const struct shard_driver_config *config)
 {
     const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
@@ -61,7 +54,7 @@ static bool open_directory(struct host_storage *storage, const struct shard_driv
         store_directory_open(config->dir, &expectation, base_allocator_system(),
                              &storage->directory, text, sizeof(text));
     if (status != TORC_OK) {
-        refuse(config, text);
+        shard_driver_refuse(config, text);
         return false;
     }
     storage->superblock = store_directory_superblock(storage->directory);
@@ -88,7 +81,7 @@ static bool check_log_size(const struct host_storage *storage,
              " bytes and %d times flush_bytes",
              config->log_size_max, least, SHARD_LOG_SEGMENTS_MIN, storage->superblock->segment_size,
              SHARD_LOG_FLUSHES_MIN);
-    refuse(config, text);
+    shard_driver_refuse(config, text);
     return false;
 }
 
@@ -194,7 +187,7 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
         shard_refusal_begin(config, "state/CURRENT is missing");
     storage->full = status == TORC_FULL;
     if (status != TORC_OK) {
-        refuse(config, text);
+        shard_driver_refuse(config, text);
         return false;
     }
     /* The rest of this part is for rows that walks read ahead. */
@@ -291,12 +284,13 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
     }
     storage->full = status == TORC_FULL;
     if (storage->full) {
-        refuse(config, "the disk has no room for a new segment of the log: free the size of one, "
-                       "and a thirty-second of the disk");
+        shard_driver_refuse(
+            config, "the disk has no room for a new segment of the log: free the size of one, "
+                    "and a thirty-second of the disk");
         return false;
     }
     if (status != TORC_OK) {
-        refuse(config, torc_status_text(status));
+        shard_driver_refuse(config, torc_status_text(status));
         return false;
     }
     struct store_log_stats stats;
@@ -317,7 +311,7 @@ static bool raise_incarnation(struct host_storage *storage,
     enum torc_status status =
         store_superblock_update(store_directory_device(storage->directory), storage->superblock);
     if (status != TORC_OK)
-        refuse(config, "the superblock cannot be written");
+        shard_driver_refuse(config, "the superblock cannot be written");
     return status == TORC_OK;
 }
 
@@ -327,7 +321,7 @@ static bool start_thread(struct host_storage *storage, const struct shard_driver
         store_thread_start(storage->log, store_directory_device(storage->directory),
                            storage->superblock, STORAGE_REQUESTS_MAX, &storage->thread);
     if (status != TORC_OK)
-        refuse(config, "the storage thread could not be started");
+        shard_driver_refuse(config, "the storage thread could not be started");
     return status == TORC_OK;
 }
 

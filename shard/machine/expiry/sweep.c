@@ -14,14 +14,6 @@
 
 enum { SWEEP_LETTER = 'y', SWEEP_HEAD_SIZE = 16 };
 
-static struct base_bytes sweep_key(const struct shard_machine *machine,
-                                   uint8_t at[SHARD_KEY_STATE_SIZE])
-{
-    uint8_t end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(at, end, machine->config.group, SWEEP_LETTER);
-    return base_bytes_of(at, SHARD_KEY_STATE_SIZE);
-}
-
 static void sweep_put(struct shard_run *run)
 {
     struct shard_machine *machine = run->machine;
@@ -31,7 +23,8 @@ static void sweep_put(struct shard_run *run)
     base_put_le64(at, SHARD_STATE_VERSION);
     base_put_le64(at + 8, machine->sweep_clock);
     memcpy(at + SWEEP_HEAD_SIZE, from.data, from.size);
-    shard_run_put(run, sweep_key(machine, key), base_bytes_of(at, SWEEP_HEAD_SIZE + from.size));
+    shard_run_put(run, shard_state_row_key(machine, SWEEP_LETTER, key),
+                  base_bytes_of(at, SWEEP_HEAD_SIZE + from.size));
 }
 
 static enum torc_status sweep_load(struct shard_machine *machine, struct base_bytes row)
@@ -54,20 +47,13 @@ static enum torc_status sweep_load(struct shard_machine *machine, struct base_by
 
 enum torc_status shard_sweep_open(struct shard_machine *machine)
 {
-    uint8_t key[SHARD_KEY_STATE_SIZE];
-    struct store_value row;
-    enum torc_status status = store_kv_get(machine->kv, NULL, sweep_key(machine, key), &row);
-    if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? TORC_OK : status;
-    status = sweep_load(machine, row.bytes);
-    store_value_release(&row);
-    return status;
+    return shard_state_row_load(machine, SWEEP_LETTER, sweep_load);
 }
 
 void shard_sweep_name(struct shard_needs *needs)
 {
     uint8_t key[SHARD_KEY_STATE_SIZE];
-    shard_needs_row(needs, sweep_key(needs->machine, key));
+    shard_needs_row(needs, shard_state_row_key(needs->machine, SWEEP_LETTER, key));
 }
 
 void shard_sweep_begin(struct shard_run *run)
@@ -109,7 +95,7 @@ enum torc_status shard_sweep_run(struct shard_run *run, const struct wire_op *op
     }
     if (op->b == SHARD_SWEEP_END && cursor == op->value.size) {
         machine->queues[SHARD_REMOVAL_SWEEP].next_ms = 0;
-        shard_run_delete(run, sweep_key(machine, key));
+        shard_run_delete(run, shard_state_row_key(machine, SWEEP_LETTER, key));
     } else {
         sweep_put(run);
     }

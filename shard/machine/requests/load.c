@@ -8,14 +8,7 @@
 #include "shard/machine/state/counts_int.h"
 #include "shard/machine/state/settings.h"
 
-/* The position is stored behind the u8 format. */
-static struct base_bytes position_key(const struct shard_machine *machine,
-                                      uint8_t key[SHARD_KEY_STATE_SIZE])
-{
-    uint8_t end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(key, end, machine->config.group, 'z');
-    return base_bytes_of(key, SHARD_KEY_STATE_SIZE);
-}
+enum { POSITION_LETTER = 'z' }; /* The position is stored behind the u8 format. */
 
 static uint64_t row_count(const struct shard_machine *machine, uint32_t vnode)
 {
@@ -179,7 +172,8 @@ static void position_put(struct shard_run *run, struct base_bytes position)
     struct base_builder *value = &run->machine->value;
     *base_builder_resize(value, 1) = SHARD_STATE_VERSION;
     base_builder_append(value, position);
-    shard_run_put(run, position_key(run->machine, key), base_builder_bytes(value));
+    shard_run_put(run, shard_state_row_key(run->machine, POSITION_LETTER, key),
+                  base_builder_bytes(value));
 }
 
 /* Takes items, and notes in `result` how far it has come. The first item always runs, so the loader makes progress
@@ -218,7 +212,8 @@ static enum torc_status position_answer(struct shard_run *run)
     uint8_t key[SHARD_KEY_STATE_SIZE];
     struct wire_result result = {.kind = WIRE_RESULT_BYTES};
     struct store_value row = {0};
-    enum torc_status status = shard_run_get(run, position_key(run->machine, key), &row);
+    enum torc_status status =
+        shard_run_get(run, shard_state_row_key(run->machine, POSITION_LETTER, key), &row);
     if (status != TORC_OK && status != TORC_NOT_FOUND)
         return status;
     if (status == TORC_OK && row.bytes.size > 0 && row.bytes.data[0] == SHARD_STATE_VERSION)
@@ -261,7 +256,7 @@ void shard_load_settings_changed(struct shard_run *run, const struct shard_setti
     /* Clients may change rows from now on, so a later loader must not continue from the position. */
     uint8_t key[SHARD_KEY_STATE_SIZE];
     if (!is_standby)
-        shard_run_delete(run, position_key(machine, key));
+        shard_run_delete(run, shard_state_row_key(machine, POSITION_LETTER, key));
 }
 
 /* ---- Naming ---- */
@@ -304,7 +299,7 @@ void shard_load_name(struct shard_needs *needs, const struct wire_op *op)
     const struct shard_machine *machine = needs->machine;
     uint8_t key[SHARD_KEY_STATE_SIZE];
     struct shard_load_item item;
-    shard_needs_row(needs, position_key(machine, key));
+    shard_needs_row(needs, shard_state_row_key(machine, POSITION_LETTER, key));
     if (op_check(machine, op) != SHARD_LOAD_GOES_ON)
         return;
     for (size_t cursor = 0, i = 0;

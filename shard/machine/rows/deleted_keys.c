@@ -244,17 +244,5 @@ static enum torc_status page_load(struct shard_machine *machine, struct base_byt
 
 enum torc_status shard_deleted_keys_open(struct shard_machine *machine)
 {
-    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(first, end, machine->config.group, PAGE_LETTER);
-    struct store_iterator *iterator = store_kv_iterate(
-        machine->kv, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
-    struct base_bytes key, page;
-    enum torc_status status;
-    while ((status = store_iterator_next(iterator, &key, &page)) == TORC_OK) {
-        status = page_load(machine, key, page);
-        if (status != TORC_OK)
-            break;
-    }
-    store_iterator_free(iterator);
-    return status == TORC_NOT_FOUND ? TORC_OK : status;
+    return shard_state_rows_load(machine, PAGE_LETTER, page_load);
 }

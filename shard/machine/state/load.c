@@ -10,6 +10,29 @@ enum torc_status shard_state_version_check(struct base_bytes value, size_t size_
     return value.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
 }
 
+struct base_bytes shard_state_row_key(const struct shard_machine *machine, char letter,
+                                      uint8_t at[SHARD_KEY_STATE_SIZE])
+{
+    uint8_t end[SHARD_KEY_STATE_SIZE];
+    shard_key_letter_write(at, end, machine->config.group, letter);
+    return base_bytes_of(at, SHARD_KEY_STATE_SIZE);
+}
+
+enum torc_status shard_state_row_load(struct shard_machine *machine, char letter,
+                                      enum torc_status (*load)(struct shard_machine *machine,
+                                                               struct base_bytes value))
+{
+    uint8_t key[SHARD_KEY_STATE_SIZE];
+    struct store_value row;
+    enum torc_status status =
+        store_kv_get(machine->kv, NULL, shard_state_row_key(machine, letter, key), &row);
+    if (status != TORC_OK)
+        return status == TORC_NOT_FOUND ? TORC_OK : status;
+    status = load(machine, row.bytes);
+    store_value_release(&row);
+    return status;
+}
+
 enum torc_status shard_state_rows_load(struct shard_machine *machine, char letter,
                                        enum torc_status (*load)(struct shard_machine *machine,
                                                                 struct base_bytes key,

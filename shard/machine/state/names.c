@@ -14,14 +14,6 @@ enum {
 
 /* ---- The group's row ---- */
 
-static struct base_bytes indexes_key(const struct shard_machine *machine,
-                                     uint8_t at[SHARD_KEY_STATE_SIZE])
-{
-    uint8_t end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(at, end, machine->config.group, SHARD_INDEXES_LETTER);
-    return base_bytes_of(at, SHARD_KEY_STATE_SIZE);
-}
-
 static void names_make(struct shard_machine *machine)
 {
     machine->names = base_alloc_zero(machine->allocator, sizeof(*machine->names));
@@ -43,7 +35,8 @@ enum torc_status shard_names_open(struct shard_machine *machine)
 {
     uint8_t key[SHARD_KEY_STATE_SIZE];
     struct store_value row;
-    enum torc_status status = store_kv_get(machine->kv, NULL, indexes_key(machine, key), &row);
+    enum torc_status status = store_kv_get(
+        machine->kv, NULL, shard_state_row_key(machine, SHARD_INDEXES_LETTER, key), &row);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? TORC_OK : status;
     names_make(machine);
@@ -58,11 +51,11 @@ static void indexes_store(struct shard_run *run)
     const struct shard_indexes *indexes = &run->machine->names->stored;
     uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_INDEXES_SIZE_MAX];
     if (indexes->definitions.count > 0 || indexes->removal != 0) {
-        shard_run_put(run, indexes_key(run->machine, key),
+        shard_run_put(run, shard_state_row_key(run->machine, SHARD_INDEXES_LETTER, key),
                       base_bytes_of(value, shard_indexes_write(value, indexes)));
         return;
     }
-    shard_run_delete(run, indexes_key(run->machine, key));
+    shard_run_delete(run, shard_state_row_key(run->machine, SHARD_INDEXES_LETTER, key));
     shard_names_close(run->machine);
 }
 
@@ -254,7 +247,7 @@ void shard_names_name(struct shard_needs *needs, const struct wire_op *op)
 {
     uint8_t key[SHARD_KEY_STATE_SIZE];
     struct step step = {.machine = needs->machine};
-    shard_needs_row(needs, indexes_key(needs->machine, key));
+    shard_needs_row(needs, shard_state_row_key(needs->machine, SHARD_INDEXES_LETTER, key));
     if (op->type != WIRE_OP_INDEX_STEP || !step_is_due(needs->machine, op) ||
         !shard_needs_merge(needs, &step.merge))
         return;

@@ -95,21 +95,5 @@ static enum torc_status vnode_load(struct shard_machine *machine, struct base_by
 
 enum torc_status shard_vnodes_open(struct shard_machine *machine)
 {
-    uint8_t first[SHARD_KEY_VNODE_SIZE];
-    uint8_t end[SHARD_KEY_VNODE_SIZE];
-    shard_key_vnode_write(first, machine->config.group, 0);
-    shard_key_vnode_write(end, machine->config.group, 0);
-    end[SHARD_KEY_STATE_SIZE - 1]++; /* The letter. */
-    struct store_iterator *iterator =
-        store_kv_iterate(machine->kv, NULL, base_bytes_of(first, SHARD_KEY_STATE_SIZE),
-                         base_bytes_of(end, SHARD_KEY_STATE_SIZE));
-    struct base_bytes key, value;
-    enum torc_status status;
-    while ((status = store_iterator_next(iterator, &key, &value)) == TORC_OK) {
-        status = vnode_load(machine, key, value);
-        if (status != TORC_OK)
-            break;
-    }
-    store_iterator_free(iterator);
-    return status == TORC_NOT_FOUND ? TORC_OK : status;
+    return shard_state_rows_load(machine, 'v', vnode_load);
 }

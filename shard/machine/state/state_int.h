@@ -576,6 +576,14 @@ shard_run_function shard_settings_run;
 /* Checks the size and the first byte of a row. TORC_OK, TORC_DAMAGED, TORC_NEWER. */
 enum torc_status shard_state_version_check(struct base_bytes value,
                                            size_t size_min) TORC_MUST_CHECK;
+/* Returns the key of the group's one row with this letter. */
+struct base_bytes shard_state_row_key(const struct shard_machine *machine, char letter,
+                                      uint8_t at[SHARD_KEY_STATE_SIZE]);
+/* Calls `load` with the value of that row, unless it is absent. */
+enum torc_status
+shard_state_row_load(struct shard_machine *machine, char letter,
+                     enum torc_status (*load)(struct shard_machine *machine,
+                                              struct base_bytes value)) TORC_MUST_CHECK;
 /* Calls `load` for each of the group's own rows with this letter, until it fails. */
 enum torc_status
 shard_state_rows_load(struct shard_machine *machine, char letter,

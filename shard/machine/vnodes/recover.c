@@ -9,13 +9,7 @@ enum { ROW_HEAD_SIZE = 16, FLAG_WAITS = 1, FLAG_FORCED = 2, CLOCK_SIZE = 8 };
 
 /* ---- The row ---- */
 
-static struct base_bytes row_key(const struct shard_machine *machine,
-                                 uint8_t key[SHARD_KEY_STATE_SIZE])
-{
-    uint8_t end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(key, end, machine->config.group, 'x');
-    return base_bytes_of(key, SHARD_KEY_STATE_SIZE);
-}
+enum { LOSS_LETTER = 'x' };
 
 /* Replaces the list by an uninitialised one. */
 static void listed_resize(struct shard_machine *machine, uint32_t count)
@@ -61,20 +55,14 @@ static void row_put(struct shard_run *run)
     base_put_le64(row + 8, loss->time_ms);
     for (uint32_t i = 0; i < loss->listed_count; i++)
         base_put_le32(row + ROW_HEAD_SIZE + 4 * (size_t)i, loss->listed[i]);
-    shard_run_put(run, row_key(run->machine, key), base_bytes_of(row, size));
+    shard_run_put(run, shard_state_row_key(run->machine, LOSS_LETTER, key),
+                  base_bytes_of(row, size));
     base_free(run->machine->allocator, row, size);
 }
 
 enum torc_status shard_loss_open(struct shard_machine *machine)
 {
-    uint8_t key[SHARD_KEY_STATE_SIZE];
-    struct store_value value;
-    enum torc_status status = store_kv_get(machine->kv, NULL, row_key(machine, key), &value);
-    if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? TORC_OK : status;
-    status = row_read(machine, value.bytes);
-    store_value_release(&value);
-    return status;
+    return shard_state_row_load(machine, LOSS_LETTER, row_read);
 }
 
 void shard_loss_close(struct shard_machine *machine)

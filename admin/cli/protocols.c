@@ -19,8 +19,8 @@ const char *admin_commit_name(uint32_t commit)
                                                   : "unknown";
 }
 
-static bool find(const char *name, const char *(*name_of)(uint32_t), uint32_t first, uint32_t last,
-                 uint32_t *ret_number)
+bool admin_name_find(const char *name, const char *(*name_of)(uint32_t), uint32_t first,
+                     uint32_t last, uint32_t *ret_number)
 {
     for (uint32_t number = first; number <= last; number++) {
         if (strcmp(name, name_of(number)) == 0) {
@@ -33,14 +33,14 @@ static bool find(const char *name, const char *(*name_of)(uint32_t), uint32_t fi
 
 bool admin_consensus_find(const char *name, uint32_t *ret_consensus)
 {
-    return find(name, admin_consensus_name, CLUSTER_CONSENSUS_PAXOS, CLUSTER_CONSENSUS_RAFT,
-                ret_consensus);
+    return admin_name_find(name, admin_consensus_name, CLUSTER_CONSENSUS_PAXOS,
+                           CLUSTER_CONSENSUS_RAFT, ret_consensus);
 }
 
 bool admin_commit_find(const char *name, uint32_t *ret_commit)
 {
-    return find(name, admin_commit_name, CLUSTER_COMMIT_TWO_PHASE, CLUSTER_COMMIT_THREE_PHASE,
-                ret_commit);
+    return admin_name_find(name, admin_commit_name, CLUSTER_COMMIT_TWO_PHASE,
+                           CLUSTER_COMMIT_THREE_PHASE, ret_commit);
 }
 
 int admin_consensus_option(const char *given, uint32_t *ret_consensus)

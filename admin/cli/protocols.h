@@ -37,6 +37,10 @@ struct admin_protocol_options {
     "this cluster uses three-phase commit, which is experimental: it is unsafe under network "     \
     "partitions, and costs each transaction an extra round. Keep no data in it that matters"
 
+/* Finds the number from `first` to `last` that has this name. */
+bool admin_name_find(const char *name, const char *(*name_of)(uint32_t), uint32_t first,
+                     uint32_t last, uint32_t *ret_number);
+
 /* Read the options. Return 0, or 2 after they have printed what is wrong. A consensus that was not
  * given is 0. */
 int admin_consensus_option(const char *given, uint32_t *ret_consensus);

@@ -68,3 +68,16 @@ struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
         return admin_text("%s", unknown);
     return date;
 }
+
+void admin_store_printable(char *field, size_t field_size, const char *text)
+{
+    size_t size = 0;
+    for (; size + 1 < field_size && text[size] != '\0'; size++)
+        field[size] = (char)(text[size] >= ' ' && text[size] <= '~' ? text[size] : '?');
+    field[size] = '\0';
+}
+
+const char *admin_list_gap(size_t index, size_t count)
+{
+    return index == 0 ? " " : index + 1 == count ? " and " : ", ";
+}

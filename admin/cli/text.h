@@ -36,6 +36,8 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 #define ADMIN_STORE(array, ...)  admin_store(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_APPEND(array, ...) admin_append(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_ARRAY_SIZE(array)  _Generic(&(array), char(*)[] : sizeof(array))
+/* Stores a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
+void admin_store_printable(char *field, size_t field_size, const char *text);
 
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \
@@ -54,6 +56,8 @@ struct admin_text admin_path(const char *dir, const char *name);
 struct admin_text admin_count(uint64_t count);
 /* Returns "1 key", or "1,234 keys" for the `noun` "key". */
 struct admin_text admin_counted(uint64_t count, const char *noun);
+/* Returns the text before an item of a list such as "nodes 1, 2 and 3". */
+const char *admin_list_gap(size_t index, size_t count);
 /* Returns 1572864 as "1.5 MiB". */
 struct admin_text admin_bytes(uint64_t bytes);
 /* Returns 95000 as "1 min 35 s", and 1500 as "1.5 s". */

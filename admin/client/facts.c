@@ -50,11 +50,7 @@ const char *admin_facts_obstacle(const struct admin_view *view,
 /* The silence of a peer that has only just started says nothing about the link. */
 static bool misses(const Torc__Wire__StatusReply *reply, const Torc__Wire__StatusReply *peer)
 {
-    for (size_t i = 0; i < reply->n_silent_peers; i++) {
-        if (reply->silent_peers[i]->node == peer->node)
-            return peer->uptime_ms > ADMIN_STARTED_MS;
-    }
-    return false;
+    return admin_status_silence(reply, peer->node) != NULL && peer->uptime_ms > ADMIN_STARTED_MS;
 }
 
 bool admin_facts_is_link_down(const struct admin_view *view, uint32_t node, uint32_t other)

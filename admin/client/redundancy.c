@@ -86,11 +86,7 @@ static void clause_add(const struct shards *shards, const char *of_one, const ch
     admin_text_add(text, "%sshard%s", text->text[0] == '\0' ? "" : "; ",
                    shards->count == 1 ? "" : "s");
     for (size_t i = 0; i < shards->count && i < NAMED_MAX; i++)
-        admin_text_add(text, "%s %u",
-                       i == 0                   ? ""
-                       : i + 1 == shards->count ? " and"
-                                                : ",",
-                       shards->ids[i]);
+        admin_text_add(text, "%s%u", admin_list_gap(i, shards->count), shards->ids[i]);
     if (shards->count > NAMED_MAX)
         admin_text_add(text, " and %s more", admin_count(shards->count - NAMED_MAX).text);
     admin_text_add(text, " %s", shards->count == 1 ? of_one : of_many);

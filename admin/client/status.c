@@ -496,15 +496,21 @@ struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply)
     return admin_text("%s", reply->version);
 }
 
+const Torc__Wire__SilentPeer *admin_status_silence(const Torc__Wire__StatusReply *judge,
+                                                   uint32_t id)
+{
+    for (size_t i = 0; i < judge->n_silent_peers; i++) {
+        if (judge->silent_peers[i]->node == id)
+            return judge->silent_peers[i];
+    }
+    return NULL;
+}
+
 uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id)
 {
     enum { SILENT_MS = 3000 }; /* As for StatusReply.silent_peers. */
-    for (size_t i = 0; i < judge->n_silent_peers; i++) {
-        const Torc__Wire__SilentPeer *peer = judge->silent_peers[i];
-        if (peer->node == id)
-            return peer->unheard_ms > SILENT_MS ? peer->unheard_ms - 1 : 0;
-    }
-    return 0;
+    const Torc__Wire__SilentPeer *peer = admin_status_silence(judge, id);
+    return peer != NULL && peer->unheard_ms > SILENT_MS ? peer->unheard_ms - 1 : 0;
 }
 
 uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name)

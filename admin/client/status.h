@@ -106,6 +106,9 @@ struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply);
 /* Returns for how long no node has heard node `id`, as far as the node of this reply knows. If that one leads shard 0,
  * this is the time that counts for replace_after. 0: some node has heard it in the last seconds. */
 uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id);
+/* Returns what the judge says of a node whose heartbeats it misses. NULL: it hears them. */
+const Torc__Wire__SilentPeer *admin_status_silence(const Torc__Wire__StatusReply *judge,
+                                                   uint32_t id);
 /* Returns 0 if the node has no such counter. */
 uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name);
 /* Returns the replica that tells the size of a group: of those that know it, the one that has applied the

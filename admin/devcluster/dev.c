@@ -1,6 +1,5 @@
 #include "admin/devcluster/dev.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <signal.h>
 #include <stdio.h>

@@ -22,7 +22,7 @@ static void *look_until_stopped(void *context)
             busy_ms < BASE_DELAY_MS_MAX)
             beacons->send(beacons->context, (uint32_t)busy_ms);
         const struct timespec at = base_clock_after(interval_ms);
-        (void)pthread_cond_timedwait(&beacons->stop, &beacons->lock, &at);
+        (void)pthread_cond_clockwait(&beacons->stop, &beacons->lock, CLOCK_MONOTONIC, &at);
     }
     pthread_mutex_unlock(&beacons->lock);
     return NULL;
@@ -30,11 +30,7 @@ static void *look_until_stopped(void *context)
 
 void shard_busy_beacons_start(struct shard_busy_beacons *beacons, uint32_t election_timeout_ms)
 {
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&beacons->stop, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&beacons->stop, NULL);
     pthread_mutex_init(&beacons->lock, NULL);
     pthread_mutex_lock(&beacons->lock);
     beacons->election_timeout_ms = election_timeout_ms;

@@ -3,22 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/change/rebalance/pace.h"
 #include "ring/cluster/decision.h"
-
-/* Finds the value up to `last` that has this name. */
-static bool name_read(const char *text, const char *(*name_of)(uint32_t), uint32_t last,
-                      uint32_t *ret_value)
-{
-    for (uint32_t value = 0; value <= last; value++) {
-        if (strcmp(text, name_of(value)) == 0) {
-            *ret_value = value;
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Reads "6:30", "06:30" or "24:00". Returns the rest of the text, or NULL. */
 static const char *minute_read(const char *text, uint32_t *ret_minute)
@@ -55,13 +43,15 @@ int admin_balance_wish_read(struct admin_balance_wish *wish)
     uint32_t mode = CLUSTER_AUTO_OFF, measure = CLUSTER_BY_VNODES;
     bool shows = wish->action != NULL && strcmp(wish->action, "show") == 0;
     wish->sets_mode = wish->action != NULL && !shows;
-    if (wish->sets_mode && !name_read(wish->action, cluster_auto_mode_name, CLUSTER_AUTO_ON, &mode))
+    if (wish->sets_mode && !admin_name_find(wish->action, cluster_auto_mode_name, 0 /* first */,
+                                            CLUSTER_AUTO_ON, &mode))
         return admin_refuse("there is no action '%s'; it must be show, on, recommend or off. "
                             "`torc-admin rebalance` balances the cluster once",
                             wish->action);
     if (shows && admin_balance_wish_changes(wish))
         return admin_refuse("'show' changes nothing; leave it out to change a setting");
-    if (wish->by != NULL && !name_read(wish->by, cluster_measure_name, CLUSTER_BY_LOAD, &measure))
+    if (wish->by != NULL &&
+        !admin_name_find(wish->by, cluster_measure_name, 0 /* first */, CLUSTER_BY_LOAD, &measure))
         return admin_refuse("--by is '%s'; it must be size, load or vnodes", wish->by);
     if (wish->throttle != NULL && admin_rate_read(wish->throttle, &values->bytes_max) != 0)
         return 2;

@@ -4,7 +4,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/look.h"
 #include "admin/client/size.h"
 #include "admin/change/rebalance/move_compare.h"
 #include "lib/base/clock.h"

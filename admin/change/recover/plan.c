@@ -295,3 +295,14 @@ bool admin_recover_plan_make(const struct admin_recover_survey *survey,
     ret_plan->id = id_of(&survey->map, ret_plan);
     return admin_recover_plan_choose(survey, wish, ret_plan);
 }
+
+size_t admin_recover_plan_list(const struct admin_recover_plan *plan, enum admin_recover_fate fate,
+                               uint32_t ret_groups[CLUSTER_GROUPS_MAX])
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < plan->group_count; i++) {
+        if (plan->groups[i].fate == fate)
+            ret_groups[count++] = plan->groups[i].id;
+    }
+    return count;
+}

@@ -88,4 +88,8 @@ bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
 bool admin_recover_plan_refuse(struct admin_recover_plan *plan, enum admin_recover_refusal refusal,
                                const char *format, ...) __attribute__((format(printf, 3, 4)));
 
+/* Writes the ids of the groups with this fate, and returns their number. */
+size_t admin_recover_plan_list(const struct admin_recover_plan *plan, enum admin_recover_fate fate,
+                               uint32_t ret_groups[CLUSTER_GROUPS_MAX]);
+
 #endif /* TORC_ADMIN_CHANGE_RECOVER_PLAN_H */

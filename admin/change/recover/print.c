@@ -53,17 +53,6 @@ static json_t *loss_json(uint32_t group, uint64_t time_ms)
 
 /* ---- The plan ---- */
 
-static size_t list_untouched(const struct admin_recover_plan *plan,
-                             uint32_t ret_groups[CLUSTER_GROUPS_MAX])
-{
-    size_t count = 0;
-    for (uint32_t i = 0; i < plan->group_count; i++) {
-        if (plan->groups[i].fate == ADMIN_RECOVER_KEEPS_MAJORITY)
-            ret_groups[count++] = plan->groups[i].id;
-    }
-    return count;
-}
-
 /* Returns whether a shard with keys is among the groups. */
 static bool groups_print(const struct admin_recover_plan *plan, FILE *out)
 {
@@ -89,7 +78,7 @@ static bool groups_print(const struct admin_recover_plan *plan, FILE *out)
 void admin_recover_plan_print(const struct admin_recover_plan *plan, FILE *out)
 {
     uint32_t untouched[CLUSTER_GROUPS_MAX];
-    size_t untouched_count = list_untouched(plan, untouched);
+    size_t untouched_count = admin_recover_plan_list(plan, ADMIN_RECOVER_KEEPS_MAJORITY, untouched);
     fprintf(out, "Plan %08x %s\n", plan->id,
             plan->is_unfinished ? "finishes a recovery that an earlier run has begun."
                                 : "recovers from a lost majority.");
@@ -127,12 +116,13 @@ json_t *admin_recover_plan_json(const struct admin_recover_plan *plan)
         ADMIN_JSON_SET(json, "node", group->node, "empty", group->is_empty);
         json_array_append_new(groups, json);
     }
-    return ADMIN_JSON("outcome", "planned", "plan", json_sprintf("%08x", plan->id), "unfinished",
-                      plan->is_unfinished, "lost", admin_json_ids(plan->lost, plan->lost_count),
-                      "survivors", admin_json_ids(plan->survivors, plan->survivor_count), "groups",
-                      groups, "untouched",
-                      admin_json_ids(untouched, list_untouched(plan, untouched)),
-                      "incomplete_vnodes", plan->incomplete_count);
+    return ADMIN_JSON(
+        "outcome", "planned", "plan", json_sprintf("%08x", plan->id), "unfinished",
+        plan->is_unfinished, "lost", admin_json_ids(plan->lost, plan->lost_count), "survivors",
+        admin_json_ids(plan->survivors, plan->survivor_count), "groups", groups, "untouched",
+        admin_json_ids(untouched,
+                       admin_recover_plan_list(plan, ADMIN_RECOVER_KEEPS_MAJORITY, untouched)),
+        "incomplete_vnodes", plan->incomplete_count);
 }
 
 /* ---- The report ---- */

@@ -25,17 +25,6 @@ static Torc__Wire__Recover recover_of(const struct admin_recover_run *run,
     return message;
 }
 
-static size_t list_forced(const struct admin_recover_plan *plan,
-                          uint32_t ret_groups[CLUSTER_GROUPS_MAX])
-{
-    size_t count = 0;
-    for (uint32_t i = 0; i < plan->group_count; i++) {
-        if (plan->groups[i].fate == ADMIN_RECOVER_IS_FORCED)
-            ret_groups[count++] = plan->groups[i].id;
-    }
-    return count;
-}
-
 static void send_fence(const struct admin_recover_run *run,
                        const struct admin_recover_question *question)
 {
@@ -46,7 +35,7 @@ static void send_fence(const struct admin_recover_run *run,
         survivors[at] = run->survey.looks[at]->storage;
     message.n_survivors = run->survey.count;
     message.survivors = survivors;
-    message.n_groups = list_forced(&run->plan, groups);
+    message.n_groups = admin_recover_plan_list(&run->plan, ADMIN_RECOVER_IS_FORCED, groups);
     message.groups = groups;
     send_to(run, question, WIRE_TYPE_RECOVER, &message.base);
 }

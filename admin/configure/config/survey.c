@@ -75,11 +75,7 @@ static struct admin_text subject_text(const struct subject *subject)
         admin_text("%s", subject->count == 1 ? admin_config_one(subject->program)
                                              : admin_config_all(subject->program));
     for (size_t i = 0; i < subject->count && i < NAMED_MAX; i++)
-        admin_text_add(&text, "%s%s",
-                       i == 0                    ? " "
-                       : i + 1 == subject->count ? " and "
-                                                 : ", ",
-                       subject->names[i]);
+        admin_text_add(&text, "%s%s", admin_list_gap(i, subject->count), subject->names[i]);
     if (subject->count > NAMED_MAX)
         admin_text_add(&text, " and %zu more", subject->count - NAMED_MAX);
     return text;

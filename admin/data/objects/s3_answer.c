@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/number.h"
@@ -96,14 +97,6 @@ static bool elements_read(struct base_bytes xml, element_taker take, void *conte
 
 /* ---- Errors ---- */
 
-static void copy_printable(const char *text, char *to, size_t room)
-{
-    size_t size = 0;
-    for (; text[size] != '\0' && size + 1 < room; size++)
-        to[size] = (char)(text[size] >= ' ' && text[size] < 0x7f ? text[size] : '?');
-    to[size] = '\0';
-}
-
 static bool take_of_error(void *context, const char *path, const char *text)
 {
     static const char wrapper[] = "/ErrorResponse"; /* STS has it. */
@@ -111,11 +104,11 @@ static bool take_of_error(void *context, const char *path, const char *text)
     if (strncmp(path, wrapper, strlen(wrapper)) == 0)
         path += strlen(wrapper);
     if (strcmp(path, "/Error/Code") == 0)
-        copy_printable(text, error->code, sizeof(error->code));
+        admin_store_printable(error->code, sizeof(error->code), text);
     else if (strcmp(path, "/Error/Message") == 0)
-        copy_printable(text, error->message, sizeof(error->message));
+        admin_store_printable(error->message, sizeof(error->message), text);
     else if (strcmp(path, "/Error/Region") == 0)
-        copy_printable(text, error->region, sizeof(error->region));
+        admin_store_printable(error->region, sizeof(error->region), text);
     return true;
 }
 

@@ -29,7 +29,6 @@ enum torc_status admin_source_replica_open(const struct admin_source_replica_con
                                            struct admin_source_replica **ret_replica)
 {
     struct admin_source_spool *spool = NULL;
-    pthread_condattr_t attributes;
     enum torc_status status =
         admin_source_spool_open(config->dir, config->spool_size_max, error, &spool);
     if (status != TORC_OK)
@@ -43,10 +42,7 @@ enum torc_status admin_source_replica_open(const struct admin_source_replica_con
     memcpy(shared->state.host, config->source->host, sizeof(shared->state.host));
     shared->state.port = config->source->port;
     pthread_mutex_init(&shared->mutex, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&shared->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&shared->changed, NULL);
     admin_source_stream_init(&replica->stream, base_allocator_system(), 0, COMMAND_SIZE_MAX);
     *ret_replica = replica;
     return TORC_OK;
@@ -196,7 +192,8 @@ static enum torc_status bytes_await(struct admin_source_replica *replica,
         if (shared->state.has_failed) {
             memcpy(error, shared->state.trouble, ADMIN_SOURCE_ERROR_SIZE);
             status = TORC_CLOSED;
-        } else if (pthread_cond_timedwait(&shared->changed, &shared->mutex, deadline) != 0) {
+        } else if (pthread_cond_clockwait(&shared->changed, &shared->mutex, CLOCK_MONOTONIC,
+                                          deadline) != 0) {
             status = TORC_TIMEOUT;
         }
     }

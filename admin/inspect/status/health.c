@@ -526,15 +526,6 @@ static void slowness_judge(const Torc__Wire__StatusReply *reply, struct admin_he
         reply->node, reply->disk_ms, reply->link_ms);
 }
 
-static bool misses_heartbeats(const Torc__Wire__StatusReply *reply, uint32_t peer)
-{
-    for (size_t i = 0; i < reply->n_silent_peers; i++) {
-        if (reply->silent_peers[i]->node == peer)
-            return true;
-    }
-    return false;
-}
-
 /* Reports links that carry heartbeats, and yet lose other messages. */
 static void proxies_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
                           struct admin_health *health)
@@ -543,8 +534,9 @@ static void proxies_judge(const struct admin_status *status, const Torc__Wire__S
         for (size_t j = 0; j < status->count; j++) {
             const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
             if (peer != NULL && peer->node == reply->proxied_nodes[i] &&
-                peer->uptime_ms > ADMIN_STARTED_MS && !misses_heartbeats(reply, peer->node) &&
-                !misses_heartbeats(peer, reply->node))
+                peer->uptime_ms > ADMIN_STARTED_MS &&
+                admin_status_silence(reply, peer->node) == NULL &&
+                admin_status_silence(peer, reply->node) == NULL)
                 admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
                                  "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
                                  "check the network between them, and its MTU",

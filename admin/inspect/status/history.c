@@ -32,15 +32,6 @@ struct tool {
     char phase[TEXT_SIZE], trouble[TEXT_SIZE];
 };
 
-/* A report may quote an object store, so its bytes are fit for neither a terminal nor JSON. */
-static void printable_copy(const char *text, char copy[TEXT_SIZE])
-{
-    size_t size = 0;
-    for (; size + 1 < TEXT_SIZE && text[size] != '\0'; size++)
-        copy[size] = (char)(text[size] >= ' ' && text[size] <= '~' ? text[size] : '?');
-    copy[size] = '\0';
-}
-
 static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolReport__Kind kind,
                            uint64_t unix_ms)
 {
@@ -62,8 +53,8 @@ static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolRe
     tool.has_point = tool.report->point != 0;
     if (tool.has_point && unix_ms > tool.report->point_ms)
         tool.lag_ms = unix_ms - tool.report->point_ms;
-    printable_copy(tool.report->phase, tool.phase);
-    printable_copy(tool.report->trouble, tool.trouble);
+    admin_store_printable(tool.phase, sizeof(tool.phase), tool.report->phase);
+    admin_store_printable(tool.trouble, sizeof(tool.trouble), tool.report->trouble);
     return tool;
 }
 
@@ -275,7 +266,7 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
 static json_t *printable_json(const char *text)
 {
     char copy[TEXT_SIZE];
-    printable_copy(text, copy);
+    admin_store_printable(copy, sizeof(copy), text);
     return json_string(copy);
 }
 

@@ -1,7 +1,5 @@
 #include "admin/inspect/status/room.h"
 
-#include <stdio.h>
-
 #include "admin/cli/text.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/blocked.h"

@@ -165,10 +165,9 @@ static void find_cut_links(struct group *group)
             continue;
         const Torc__Wire__StatusReply *node = admin_view_node(group->view, group->members[i].node);
         for (size_t j = 0; j < group->count; j++) {
-            for (size_t k = 0; k < node->n_silent_peers && counts(&group->members[j]); k++) {
-                if (node->silent_peers[k]->node == group->members[j].node)
-                    group->members[j].flaw = "is cut off from another node";
-            }
+            if (counts(&group->members[j]) &&
+                admin_status_silence(node, group->members[j].node) != NULL)
+                group->members[j].flaw = "is cut off from another node";
         }
     }
 }

@@ -54,10 +54,7 @@ static void shards_name(const json_t *shards, size_t first, struct admin_text *t
     size_t count = json_array_size(shards) - first;
     admin_text_add(text, count == 1 ? "shard" : "shards");
     for (size_t i = 0; i < count && i < SHARDS_NAMED_MAX; i++)
-        admin_text_add(text, "%s %lld",
-                       i == 0           ? ""
-                       : i + 1 == count ? " and"
-                                        : ",",
+        admin_text_add(text, "%s%lld", admin_list_gap(i, count),
                        json_integer_value(json_array_get(shards, first + i)));
     if (count > SHARDS_NAMED_MAX)
         admin_text_add(text, " and %zu more", count - SHARDS_NAMED_MAX);

@@ -8,7 +8,6 @@
 #include "admin/data/source/keys.h"
 #include "admin/services/follow/finish_int.h"
 #include "lib/base/key.h"
-#include "lib/base/slice.h"
 
 enum { COUNT_PATIENCE_MS = 2000, COUNT_POLL_MS = 25 };
 

@@ -14,11 +14,7 @@ uint64_t store_background_now_ms(void)
 void store_background_start(struct store_background *background, void *(*body)(void *context),
                             void *context)
 {
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&background->wake, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&background->wake, NULL);
     pthread_mutex_init(&background->mutex, NULL);
     background->stopping = false;
     bool created = base_thread_start(&background->thread, body, context);
@@ -32,7 +28,8 @@ bool store_background_pause(struct store_background *background, uint64_t ms)
                              .tv_nsec = (long)(until_ms % 1000) * 1000000};
     pthread_mutex_lock(&background->mutex);
     if (!background->stopping && ms > 0)
-        (void)pthread_cond_timedwait(&background->wake, &background->mutex, &until);
+        (void)pthread_cond_clockwait(&background->wake, &background->mutex, CLOCK_MONOTONIC,
+                                     &until);
     bool go_on = !background->stopping;
     pthread_mutex_unlock(&background->mutex);
     return go_on;

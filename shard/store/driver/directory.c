@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/random.h>
@@ -14,7 +13,6 @@
 #include <unistd.h>
 
 #include "lib/base/advice.h"
-#include "lib/base/assert.h"
 #include "lib/base/hex.h"
 #include "shard/store/driver/file_device.h"
 

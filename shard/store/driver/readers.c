@@ -10,7 +10,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/thread.h"
-#include "shard/store/driver/background.h"
 
 /*
  * To wake a thread, and the loop again, costs more than a get from the page cache. So gets that are

@@ -4,7 +4,6 @@
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -293,7 +292,7 @@ static bool wait_for_work(struct store_thread *thread, uint64_t until_us, struct
         if (until_us == BASE_NEVER)
             pthread_cond_wait(&thread->wake, &thread->mutex);
         else
-            waited = pthread_cond_timedwait(&thread->wake, &thread->mutex, &until);
+            waited = pthread_cond_clockwait(&thread->wake, &thread->mutex, CLOCK_MONOTONIC, &until);
     }
     *ret_taken = take_one_append(thread);
     bool go_on = !thread->stopping || ret_taken->head != NULL;
@@ -344,11 +343,7 @@ enum torc_status store_thread_start(struct store_log *log, const struct store_de
     thread->log = log;
     thread->device = device;
     thread->superblock = superblock;
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&thread->wake, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&thread->wake, NULL);
     pthread_mutex_init(&thread->mutex, NULL);
     thread->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int error = errno;

@@ -1,4 +1,3 @@
-#include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
 #include "shard/store/log/log_int.h"

@@ -110,17 +110,13 @@ static void worker_start(struct admin_fetcher *fetcher)
 struct admin_fetcher *admin_fetcher_new(struct admin_objects *objects, unsigned threads)
 {
     struct admin_fetcher *fetcher = base_alloc_zero(base_allocator_system(), sizeof(*fetcher));
-    pthread_condattr_t attributes;
     TORC_ASSERT(threads <= THREADS_MAX);
     fetcher->objects = objects;
     fetcher->worker_count_max = threads;
     fetcher->worker_count_wanted = THREADS_STEP;
     pthread_mutex_init(&fetcher->mutex, NULL);
     pthread_cond_init(&fetcher->has_work, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&fetcher->has_result, &attributes);
-    pthread_condattr_destroy(&attributes);
+    pthread_cond_init(&fetcher->has_result, NULL);
     return fetcher;
 }
 
@@ -175,7 +171,8 @@ static void await_result(struct admin_fetcher *fetcher, struct admin_fetch *fetc
     const struct admin_objects *objects = fetcher->objects;
     while (fetch->step == FETCH_RUNS) {
         const struct timespec until = base_clock_after(CANCEL_POLL_MS);
-        if (pthread_cond_timedwait(&fetcher->has_result, &fetcher->mutex, &until) != 0 &&
+        if (pthread_cond_clockwait(&fetcher->has_result, &fetcher->mutex, CLOCK_MONOTONIC,
+                                   &until) != 0 &&
             objects->is_cancelled != NULL && objects->is_cancelled(objects->cancel_context))
             atomic_store(&fetch->is_cancelled, true);
     }

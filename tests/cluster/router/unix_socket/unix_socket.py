@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """A router that listens on a Unix socket: its clients, the socket's file, and wrong settings."""
 
+import contextlib
+import os
 import signal
 import socket
 import stat
-import tempfile
 from pathlib import Path
 
 import redis
@@ -12,6 +13,15 @@ import redis
 from tests.cluster.lib import processes
 from tests.cluster.lib.talk import expect
 from tests.cluster.lib.waiting import wait_until
+
+
+@contextlib.contextmanager
+def new_folder(cluster):
+    """The path of TEST_TMPDIR may be too long for a socket, so this names the folder by a descriptor."""
+    (cluster.dir / "sockets").mkdir()
+    descriptor = os.open(cluster.dir / "sockets", os.O_RDONLY)
+    yield f"/proc/{os.getpid()}/fd/{descriptor}"
+    os.close(descriptor)
 
 
 def start(cluster, key, path, **more):
@@ -56,7 +66,7 @@ def clients_are_served(cluster, path):
 
 def serves_and_keeps_its_file(cluster):
     cluster.create(count=1, shards=1)
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:  # The path of TEST_TMPDIR may be too long for a socket.
+    with new_folder(cluster) as folder:
         path = Path(folder) / ("s" * (106 - len(folder)))
         start(cluster, "first", path)
         wait_until(lambda: answers(path), "the router answers")
@@ -83,7 +93,7 @@ def serves_and_keeps_its_file(cluster):
 
 
 def refuses_wrong_settings(cluster):
-    with tempfile.TemporaryDirectory(dir="/tmp") as name:
+    with new_folder(cluster) as name:
         folder = Path(name)
         (folder / "file").write_text("kept")
         (folder / "link").symlink_to("file")

@@ -3,28 +3,24 @@
 
 #include <criterion/criterion.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The path of TEST_TMPDIR may be too long for a socket. */
-static char folder[] = "/tmp/torc-socket-XXXXXX", path[64], text[NET_TCP_TEXT_SIZE];
+/* The path of TEST_TMPDIR may be too long for a socket, so the tests reach it as their working directory. */
+static const char folder[] = "/proc/self/cwd", path[] = "/proc/self/cwd/socket";
+static char text[NET_TCP_TEXT_SIZE];
 
 static void begin(void)
 {
-    cr_assert_not_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/socket", folder);
+    char own[] = "socket-XXXXXX";
+    cr_assert_eq(chdir(getenv("TEST_TMPDIR")), 0);
+    cr_assert_not_null(mkdtemp(own));
+    cr_assert_eq(chdir(own), 0);
 }
 
-static void end(void)
-{
-    unlink(path);
-    rmdir(folder);
-}
-
-TestSuite(unix_socket, .init = begin, .fini = end);
+TestSuite(unix_socket, .init = begin);
 
 static enum torc_status listen_on_path(struct router_unix_socket *ret_socket)
 {

@@ -39,7 +39,6 @@
 #ifndef TORC_PAXOS_CONSENSUS_H
 #define TORC_PAXOS_CONSENSUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

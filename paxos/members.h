@@ -20,7 +20,6 @@
 #ifndef TORC_PAXOS_MEMBERS_H
 #define TORC_PAXOS_MEMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

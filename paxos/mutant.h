@@ -8,8 +8,6 @@
 #ifndef TORC_PAXOS_MUTANT_H
 #define TORC_PAXOS_MUTANT_H
 
-#include <stdbool.h>
-
 #define MUTANTS_OF_BOTH(X)                                                                         \
     X(PROMISE_BEFORE_DURABLE, "a promise or vote is sent before its record is durable")            \
     X(ACCEPT_BEFORE_DURABLE, "an entry is acknowledged before its record is durable")              \

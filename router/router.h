@@ -25,7 +25,6 @@
 #ifndef TORC_ROUTER_ROUTER_H
 #define TORC_ROUTER_ROUTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,7 +20,6 @@
 #ifndef TORC_ADMIN_CLI_FRAME_H
 #define TORC_ADMIN_CLI_FRAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
-_Static_assert(ATOMIC_BOOL_LOCK_FREE == 2, "a signal handler must not take a lock");
+static_assert(ATOMIC_BOOL_LOCK_FREE == 2, "a signal handler must not take a lock");
 
 static atomic_bool is_interrupted;
 static bool catches_hangup;

@@ -5,8 +5,6 @@
 #ifndef TORC_ADMIN_CLI_INTERRUPT_H
 #define TORC_ADMIN_CLI_INTERRUPT_H
 
-#include <stdbool.h>
-
 enum admin_interrupt_flag {
     ADMIN_INTERRUPT_ONCE = 1,   /* The same signal kills the process when it comes again. */
     ADMIN_INTERRUPT_HANGUP = 2, /* SIGHUP is a request to stop too. */

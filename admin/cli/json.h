@@ -6,7 +6,6 @@
 #define TORC_ADMIN_CLI_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

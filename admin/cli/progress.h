@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CLI_PROGRESS_H
 #define TORC_ADMIN_CLI_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CLI_PROTOCOLS_H
 #define TORC_ADMIN_CLI_PROTOCOLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/cli/options.h"

@@ -13,7 +13,6 @@
 #ifndef TORC_ADMIN_CLI_TABLE_H
 #define TORC_ADMIN_CLI_TABLE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "lib/base/builder.h"

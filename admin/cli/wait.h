@@ -14,7 +14,6 @@
 #ifndef TORC_ADMIN_CLI_WAIT_H
 #define TORC_ADMIN_CLI_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/deadline.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CLIENT_LAG_H
 #define TORC_ADMIN_CLIENT_LAG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/torc.pb-c.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_ADMIN_CLIENT_LEVEL_H
 #define TORC_ADMIN_CLIENT_LEVEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/version.h"

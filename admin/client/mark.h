@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_CLIENT_MARK_H
 #define TORC_ADMIN_CLIENT_MARK_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* The source of an import of files begins so. */

@@ -175,8 +175,8 @@ bool admin_names_is_plain(const char *name)
 bool admin_names_pod(const char *address, struct admin_pod *ret_pod)
 {
     int end = 0;
-    _Static_assert(sizeof(ret_pod->name) == 64 && sizeof(ret_pod->namespace) == 64,
-                   "the format has the sizes");
+    static_assert(sizeof(ret_pod->name) == 64 && sizeof(ret_pod->namespace) == 64,
+                  "the format has the sizes");
     return sscanf(address, "tcp://%63[^.].%*[^.].%63[^.].svc%n", ret_pod->name, ret_pod->namespace,
                   &end) == 2 &&
            end > 0 && (address[end] == ':' || address[end] == '.') &&

@@ -8,7 +8,6 @@
 #ifndef TORC_ADMIN_CLIENT_PATIENCE_H
 #define TORC_ADMIN_CLIENT_PATIENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/client/status.h"

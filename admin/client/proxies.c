@@ -41,7 +41,7 @@ static size_t link_count, search_count;
 static bool (*run_search)(const struct admin_proxy_search *,
                           struct admin_path *) = admin_proxy_search;
 
-_Static_assert(SEARCHES_MAX < LINKS_MAX, "a full table has a link to reuse");
+static_assert(SEARCHES_MAX < LINKS_MAX, "a full table has a link to reuse");
 
 void admin_proxies_search_with(bool (*search)(const struct admin_proxy_search *search,
                                               struct admin_path *ret_path))

@@ -5,7 +5,6 @@
 #define TORC_ADMIN_CLIENT_ROUTERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef TORC_ADMIN_CLIENT_SIZE_H
 #define TORC_ADMIN_CLIENT_SIZE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/client/status.h"

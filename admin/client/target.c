@@ -15,9 +15,9 @@
 
 enum { MAP_TIMEOUT_MS = 2000 };
 
-_Static_assert((int)NET_CLUSTER_SEED_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "a seed fits");
-_Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "an address fits");
-_Static_assert((int)ADMIN_AGREE_ID_SIZE == (int)WIRE_ID_SIZE, "questions name the id");
+static_assert((int)NET_CLUSTER_SEED_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "a seed fits");
+static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "an address fits");
+static_assert((int)ADMIN_AGREE_ID_SIZE == (int)WIRE_ID_SIZE, "questions name the id");
 
 int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
                             char **argv, struct admin_command_line *ret_line)

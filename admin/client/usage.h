@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CLIENT_USAGE_H
 #define TORC_ADMIN_CLIENT_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/client/status.h"

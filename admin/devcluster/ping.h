@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_PING_H
 #define TORC_ADMIN_DEVCLUSTER_PING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns true if the router at 127.0.0.1:port answers PING within timeout_ms: with +PONG, or as a standby's does. */

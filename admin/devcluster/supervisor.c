@@ -351,8 +351,8 @@ static bool processes_start(struct supervisor *supervisor, int report_fd)
 }
 
 /* Runs in the forked process. `report_fd` is its end of the socket pair. */
-static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, int control_fd,
-                                      int report_fd)
+[[noreturn]] static void supervisor_main(const struct admin_supervisor_plan *plan, int control_fd,
+                                         int report_fd)
 {
     static struct supervisor supervisor;
     static struct admin_dev dev;

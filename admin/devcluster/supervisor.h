@@ -10,7 +10,6 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_SUPERVISOR_H
 #define TORC_ADMIN_DEVCLUSTER_SUPERVISOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

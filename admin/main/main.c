@@ -1,6 +1,5 @@
 /* torc-admin: the operator's command line. */
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

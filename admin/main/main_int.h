@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_MAIN_MAIN_INT_H
 #define TORC_ADMIN_MAIN_MAIN_INT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct admin_main_topic {

@@ -9,7 +9,6 @@
 #ifndef TORC_BENCHMARKS_LOAD_DATA_H
 #define TORC_BENCHMARKS_LOAD_DATA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

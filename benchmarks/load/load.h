@@ -15,7 +15,6 @@
 #define TORC_BENCHMARKS_LOAD_LOAD_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,7 @@ struct relay_route {
 };
 
 /* Runs until the process is killed. */
-__attribute__((noreturn)) void relay_run(const struct relay_route *routes, size_t route_count,
-                                         uint64_t delay_us);
+[[noreturn]] void relay_run(const struct relay_route *routes, size_t route_count,
+                            uint64_t delay_us);
 
 #endif /* TORC_BENCHMARKS_LOAD_RELAY_H */

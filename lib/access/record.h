@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_ACCESS_RECORD_H
 #define TORC_LIB_ACCESS_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

@@ -8,7 +8,7 @@
 #define TORC_LIB_BASE_ASSERT_H
 
 /* Prints "assertion failed: EXPR at FILE:LINE" to standard error and aborts. */
-_Noreturn void torc_assert_fail(const char *expression, const char *file, int line);
+[[noreturn]] void torc_assert_fail(const char *expression, const char *file, int line);
 
 #define TORC_ASSERT(expression)                                                                    \
     ((expression) ? (void)0 : torc_assert_fail(#expression, __FILE__, __LINE__))

@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_BASE_BYTES_H
 #define TORC_LIB_BASE_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

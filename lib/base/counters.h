@@ -48,7 +48,7 @@ struct base_counter {
  * search this file for this tag, the struct lacks the field, and the statement does not compile.
  */
 #define BASE_COUNTER(tag, field, ...)                                                              \
-    _Static_assert(sizeof(((struct tag *)NULL)->field) == sizeof(uint64_t), "a counter")
+    static_assert(sizeof(((struct tag *)NULL)->field) == sizeof(uint64_t), "a counter")
 
 /* The number of the row that describes a field. */
 #define BASE_COUNTER_INDEX(tag, field) (offsetof(struct tag, field) / sizeof(uint64_t))

@@ -11,7 +11,7 @@ enum {
     EXPONENT_MAX = 1000000,
 };
 
-_Static_assert(FRACTION_DIGITS % LIMB_DIGITS == 0, "the point lies between limbs");
+static_assert(FRACTION_DIGITS % LIMB_DIGITS == 0, "the point lies between limbs");
 
 static const uint32_t powers[LIMB_DIGITS] = {1,      10,      100,      1000,     10000,
                                              100000, 1000000, 10000000, 100000000};

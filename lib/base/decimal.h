@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_BASE_DECIMAL_H
 #define TORC_LIB_BASE_DECIMAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

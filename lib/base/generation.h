@@ -9,7 +9,6 @@
 #ifndef TORC_LIB_BASE_GENERATION_H
 #define TORC_LIB_BASE_GENERATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct base_generation {

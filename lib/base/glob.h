@@ -4,7 +4,6 @@
 #ifndef TORC_LIB_BASE_GLOB_H
 #define TORC_LIB_BASE_GLOB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

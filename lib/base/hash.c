@@ -1,7 +1,5 @@
 #include "lib/base/hash.h"
 
-#include <stdbool.h>
-
 #include "lib/base/hash_wide.h"
 
 #define XXH_INLINE_ALL

@@ -18,7 +18,6 @@
 #ifndef TORC_LIB_BASE_HASH_TABLE_H
 #define TORC_LIB_BASE_HASH_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #ifndef TORC_LIB_BASE_KEY_H
 #define TORC_LIB_BASE_KEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

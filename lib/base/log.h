@@ -11,7 +11,6 @@
 #ifndef TORC_LIB_BASE_LOG_H
 #define TORC_LIB_BASE_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,6 +1,5 @@
 #include "lib/base/log_json.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_BASE_LOG_LIMIT_H
 #define TORC_LIB_BASE_LOG_LIMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

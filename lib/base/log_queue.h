@@ -12,7 +12,6 @@
 #ifndef TORC_LIB_BASE_LOG_QUEUE_H
 #define TORC_LIB_BASE_LOG_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_LIB_BASE_MUTANT_H
 #define TORC_LIB_BASE_MUTANT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TORC_MUTANT_LIST(X)                                                                        \

@@ -4,7 +4,6 @@
 #ifndef TORC_LIB_BASE_NUMBER_H
 #define TORC_LIB_BASE_NUMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_BASE_PRNG_H
 #define TORC_LIB_BASE_PRNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct base_prng {

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_BASE_PROCESS_EVENTS_H
 #define TORC_LIB_BASE_PROCESS_EVENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/status.h"

@@ -10,7 +10,6 @@
 #ifndef TORC_LIB_BASE_PROGRAM_H
 #define TORC_LIB_BASE_PROGRAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

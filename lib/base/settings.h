@@ -19,7 +19,6 @@
 #ifndef TORC_LIB_BASE_SETTINGS_H
 #define TORC_LIB_BASE_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -25,7 +25,7 @@
 #define BASE_SETTING_SKIP(...)
 
 /* Declares the fields of a struct. */
-#define BASE_SETTING_FIELD(type, field, ...) __typeof__(type) field;
+#define BASE_SETTING_FIELD(type, field, ...) typeof(type) field;
 
 /* Copies the fields from the struct at the pointer `from` to the struct at the pointer `to`. */
 #define BASE_SETTING_COPY(type, field, ...) to->field = from->field;

@@ -21,7 +21,7 @@
 #define BASE_SIFT_UP(heap, index, is_before, placed)                                               \
     __extension__({                                                                                \
         size_t sift_at = (index);                                                                  \
-        __typeof__(*(heap)) *sift_heap = (heap), sift_item = sift_heap[sift_at];                   \
+        typeof(*(heap)) *sift_heap = (heap), sift_item = sift_heap[sift_at];                       \
         while (sift_at > 0 && is_before(sift_item, sift_heap[(sift_at - 1) / 2])) {                \
             sift_heap[sift_at] = sift_heap[(sift_at - 1) / 2];                                     \
             placed(sift_heap[sift_at], sift_at);                                                   \
@@ -38,7 +38,7 @@
         size_t sift_at = (index), sift_count = (count);                                            \
         if (sift_at >= sift_count)                                                                 \
             break;                                                                                 \
-        __typeof__(*(heap)) *sift_heap = (heap), sift_item = sift_heap[sift_at];                   \
+        typeof(*(heap)) *sift_heap = (heap), sift_item = sift_heap[sift_at];                       \
         for (size_t sift_to; (sift_to = 2 * sift_at + 1) < sift_count; sift_at = sift_to) {        \
             if (sift_to + 1 < sift_count && is_before(sift_heap[sift_to + 1], sift_heap[sift_to])) \
                 sift_to++;                                                                         \

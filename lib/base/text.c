@@ -44,7 +44,7 @@ static struct base_bytes trimmed(struct base_bytes line, enum base_text_kind kin
 const char *base_text_read(struct base_bytes file, enum base_text_kind kind, uint8_t *out,
                            size_t *ret_size)
 {
-    static _Thread_local char flaw[128];
+    static thread_local char flaw[128];
     iconv_t decoder = iconv_open("WCHAR_T", "UTF-8");
     TORC_ASSERT(decoder != (iconv_t)-1); /* The C library has this conversion built in. */
     size_t size = 0, number = 0;

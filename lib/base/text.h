@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_BASE_TEXT_H
 #define TORC_LIB_BASE_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

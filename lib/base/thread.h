@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 
 /* Starts a thread in which all signals are blocked, so that the program's own threads get them. False:
  * the system has no thread to spare, and errno says why. A stack_size of 0, or one that the system

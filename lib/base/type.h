@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_BASE_TYPE_H
 #define TORC_LIB_BASE_TYPE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum base_type {

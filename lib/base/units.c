@@ -1,5 +1,6 @@
 #include "lib/base/units.h"
 
+#include <stdckdint.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -126,11 +127,11 @@ static const char *term_add(const struct term *term, const struct unit *units, u
         part /= 10;
     }
     for (size_t i = 0; i < term->whole.size; i++) {
-        if (__builtin_mul_overflow(whole, 10, &whole) ||
-            __builtin_add_overflow(whole, factor * (uint64_t)(term->whole.data[i] - '0'), &whole))
+        if (ckd_mul(&whole, whole, 10) ||
+            ckd_add(&whole, whole, factor * (uint64_t)(term->whole.data[i] - '0')))
             return too_large;
     }
-    if (__builtin_add_overflow(*sum, whole, sum) || __builtin_add_overflow(*sum, part, sum))
+    if (ckd_add(sum, *sum, whole) || ckd_add(sum, *sum, part))
         return too_large;
     /* "0.1GiB" has to be rounded. But "1.5" bytes has lost its unit, and 0 often means "no limit". */
     bool may_round = units == size_units && factor > 1 && *sum > 0;

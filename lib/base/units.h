@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_BASE_UNITS_H
 #define TORC_LIB_BASE_UNITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { BASE_UNITS_SIZE = 32 };

@@ -24,7 +24,7 @@ enum {
     TORC_LEVEL_MAX = CLUSTER_LEVEL_SAFE,
 };
 
-_Static_assert(TORC_LEVEL_MAX - TORC_LEVEL_SERVED <= 1,
-               "a new level ends the service at the oldest one: raise TORC_LEVEL_SERVED");
+static_assert(TORC_LEVEL_MAX - TORC_LEVEL_SERVED <= 1,
+              "a new level ends the service at the oldest one: raise TORC_LEVEL_SERVED");
 
 #endif /* TORC_LIB_BASE_VERSION_H */

@@ -6,7 +6,6 @@
 #ifndef TORC_LIB_BASE_WHOLE_FILE_H
 #define TORC_LIB_BASE_WHOLE_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

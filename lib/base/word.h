@@ -5,8 +5,6 @@
 #ifndef TORC_LIB_BASE_WORD_H
 #define TORC_LIB_BASE_WORD_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 /* Whether the word is `text`. The case of ASCII letters is ignored. */

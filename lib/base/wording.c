@@ -1,7 +1,6 @@
 #include "lib/base/wording.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

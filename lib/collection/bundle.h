@@ -10,7 +10,6 @@
 #ifndef TORC_LIB_COLLECTION_BUNDLE_H
 #define TORC_LIB_COLLECTION_BUNDLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_LIB_COLLECTION_COLLECTION_H
 #define TORC_LIB_COLLECTION_COLLECTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_LIB_COLLECTION_EARTH_H
 #define TORC_LIB_COLLECTION_EARTH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

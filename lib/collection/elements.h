@@ -13,7 +13,6 @@
 #ifndef TORC_LIB_COLLECTION_ELEMENTS_H
 #define TORC_LIB_COLLECTION_ELEMENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/tree.h"

@@ -13,7 +13,6 @@
 #ifndef TORC_LIB_COLLECTION_FIELDS_H
 #define TORC_LIB_COLLECTION_FIELDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/mutant.h"

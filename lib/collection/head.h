@@ -19,7 +19,6 @@
 #ifndef TORC_LIB_COLLECTION_HEAD_H
 #define TORC_LIB_COLLECTION_HEAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/builder.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_COLLECTION_PACE_H
 #define TORC_LIB_COLLECTION_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/builder.h"

@@ -15,7 +15,6 @@
 #ifndef TORC_LIB_COLLECTION_PRODUCERS_H
 #define TORC_LIB_COLLECTION_PRODUCERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/stream.h"

@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_COLLECTION_REPLY_H
 #define TORC_LIB_COLLECTION_REPLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

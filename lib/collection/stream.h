@@ -21,7 +21,6 @@
 #ifndef TORC_LIB_COLLECTION_STREAM_H
 #define TORC_LIB_COLLECTION_STREAM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/tree.h"

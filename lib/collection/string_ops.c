@@ -3,8 +3,8 @@
 #include "lib/base/assert.h"
 #include "lib/value/op.h"
 
-_Static_assert((int)COLLECTION_STRING_LENGTH_MAX == (int)WIRE_STRING_SIZE_MAX,
-               "a head has room for every length that the limit allows");
+static_assert((int)COLLECTION_STRING_LENGTH_MAX == (int)WIRE_STRING_SIZE_MAX,
+              "a head has room for every length that the limit allows");
 
 struct value_range collection_string_op_writes(const struct wire_op *op, uint64_t length)
 {

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_COLLECTION_STRING_OPS_H
 #define TORC_LIB_COLLECTION_STRING_OPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/long_string.h"

@@ -11,7 +11,6 @@
 #ifndef TORC_LIB_COLLECTION_TREE_H
 #define TORC_LIB_COLLECTION_TREE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/collection.h"

@@ -4,7 +4,6 @@
 #ifndef TORC_LIB_COLLECTION_WORDS_H
 #define TORC_LIB_COLLECTION_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

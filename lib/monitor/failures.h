@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_MONITOR_FAILURES_H
 #define TORC_LIB_MONITOR_FAILURES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/routers.pb-c.h"

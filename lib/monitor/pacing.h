@@ -9,7 +9,6 @@
 #ifndef TORC_LIB_MONITOR_PACING_H
 #define TORC_LIB_MONITOR_PACING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/monitor/page.h"

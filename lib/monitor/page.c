@@ -1,6 +1,5 @@
 #include "lib/monitor/page.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/assert.h"

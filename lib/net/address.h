@@ -12,7 +12,6 @@
 #ifndef TORC_LIB_NET_ADDRESS_H
 #define TORC_LIB_NET_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,7 @@
 
 #include <zmq.h>
 
-_Static_assert(sizeof(struct net_key) == NET_KEY_SIZE, "an array of keys is sent as it is");
+static_assert(sizeof(struct net_key) == NET_KEY_SIZE, "an array of keys is sent as it is");
 
 void net_caller_tell(void *dealer, const struct net_cluster_file *file, bool *tells)
 {

@@ -10,7 +10,7 @@
 #include "lib/net/fields.h"
 #include "lib/net/small_file.h"
 
-_Static_assert((int)NET_CLUSTER_SEED_SIZE >= (int)NET_FIELD_SIZE, "a seed is never cut");
+static_assert((int)NET_CLUSTER_SEED_SIZE >= (int)NET_FIELD_SIZE, "a seed is never cut");
 
 struct reading {
     struct net_cluster_file file;

@@ -1,6 +1,5 @@
 #include "lib/net/dial.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

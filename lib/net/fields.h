@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_NET_FIELDS_H
 #define TORC_LIB_NET_FIELDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,8 +5,6 @@
 #ifndef TORC_LIB_NET_HANDSHAKES_H
 #define TORC_LIB_NET_HANDSHAKES_H
 
-#include <stdbool.h>
-
 enum net_handshake {
     NET_HANDSHAKE_UNREACHED, /* Only for a dialer: TCP has no connection, and will try again. */
     NET_HANDSHAKE_BEGUN,     /* Only for a dialer: TCP has connected. */

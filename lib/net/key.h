@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_NET_KEY_H
 #define TORC_LIB_NET_KEY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_NET_LOOKUP_H
 #define TORC_LIB_NET_LOOKUP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct net_lookup; /* Opaque. */

@@ -22,7 +22,6 @@
 #ifndef TORC_LIB_NET_NET_H
 #define TORC_LIB_NET_NET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_NET_PROBE_H
 #define TORC_LIB_NET_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/envelope.h"

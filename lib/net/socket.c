@@ -1,6 +1,5 @@
 #include "lib/net/socket.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_NET_SOCKET_H
 #define TORC_LIB_NET_SOCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/net/key.h"

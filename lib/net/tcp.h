@@ -4,7 +4,6 @@
 #ifndef TORC_LIB_NET_TCP_H
 #define TORC_LIB_NET_TCP_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "lib/base/status.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_VALUE_BITS_H
 #define TORC_LIB_VALUE_BITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

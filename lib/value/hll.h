@@ -19,7 +19,6 @@
 #ifndef TORC_LIB_VALUE_HLL_H
 #define TORC_LIB_VALUE_HLL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

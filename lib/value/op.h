@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_VALUE_OP_H
 #define TORC_LIB_VALUE_OP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_VALUE_RANGE_H
 #define TORC_LIB_VALUE_RANGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

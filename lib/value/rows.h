@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_VALUE_ROWS_H
 #define TORC_LIB_VALUE_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,5 @@
 #include "lib/wire/body.h"
 
-#include <stdalign.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/assert.h"

@@ -8,7 +8,6 @@
 #ifndef TORC_LIB_WIRE_BUNDLE_H
 #define TORC_LIB_WIRE_BUNDLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/builder.h"

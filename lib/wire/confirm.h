@@ -15,7 +15,6 @@
 #ifndef TORC_LIB_WIRE_CONFIRM_H
 #define TORC_LIB_WIRE_CONFIRM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

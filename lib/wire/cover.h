@@ -12,7 +12,6 @@
 #ifndef TORC_LIB_WIRE_COVER_H
 #define TORC_LIB_WIRE_COVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

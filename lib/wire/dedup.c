@@ -5,7 +5,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
 
-_Static_assert((WIRE_WINDOW_SIZE & (WIRE_WINDOW_SIZE - 1)) == 0, "the bits are a ring");
+static_assert((WIRE_WINDOW_SIZE & (WIRE_WINDOW_SIZE - 1)) == 0, "the bits are a ring");
 
 static uint64_t *word_of(struct wire_window *window, uint64_t number)
 {

@@ -10,7 +10,6 @@
 #ifndef TORC_LIB_WIRE_DEDUP_H
 #define TORC_LIB_WIRE_DEDUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/envelope.h"

@@ -26,8 +26,8 @@ enum {
     AT_CHECKSUM = 88,
 };
 
-_Static_assert(AT_CHECKSUM + 8 == WIRE_ENVELOPE_SIZE, "the checksum ends the head");
-_Static_assert(AT_STORAGE == AT_CLUSTER + WIRE_ID_SIZE, "ids follow each other");
+static_assert(AT_CHECKSUM + 8 == WIRE_ENVELOPE_SIZE, "the checksum ends the head");
+static_assert(AT_STORAGE == AT_CLUSTER + WIRE_ID_SIZE, "ids follow each other");
 
 static bool type_is_known(uint8_t type)
 {

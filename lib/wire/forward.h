@@ -8,8 +8,6 @@
 #ifndef TORC_LIB_WIRE_FORWARD_H
 #define TORC_LIB_WIRE_FORWARD_H
 
-#include <stdbool.h>
-
 #include "lib/wire/body.h"
 
 enum { WIRE_FORWARD_ARENA_SIZE = 16 << 20 }; /* Enough for a FORWARD with the largest map. */

@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_WIRE_LOADER_H
 #define TORC_LIB_WIRE_LOADER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/op.h"

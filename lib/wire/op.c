@@ -50,8 +50,8 @@ static const struct op_row rows[] = {
 };
 
 #define OP(name, number, level, effect, answers, shape, how)                                       \
-    _Static_assert((number) > 0 && (number) <= UINT8_MAX, #name ": its number must fit a byte");   \
-    _Static_assert((level) <= TORC_LEVEL_MAX, #name ": raise TORC_LEVEL_MAX to its level");
+    static_assert((number) > 0 && (number) <= UINT8_MAX, #name ": its number must fit a byte");    \
+    static_assert((level) <= TORC_LEVEL_MAX, #name ": raise TORC_LEVEL_MAX to its level");
 #include "lib/wire/ops.def"
 #undef OP
 

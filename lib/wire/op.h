@@ -40,7 +40,6 @@
 #ifndef TORC_LIB_WIRE_OP_H
 #define TORC_LIB_WIRE_OP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
 #ifndef TORC_LIB_WIRE_PATHS_H
 #define TORC_LIB_WIRE_PATHS_H
 
-#include <stdbool.h>
-
 #include "lib/base/alloc.h"
 #include "lib/base/deadline.h"
 #include "lib/wire/envelope.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_WIRE_RANGES_H
 #define TORC_LIB_WIRE_RANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

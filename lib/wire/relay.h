@@ -9,8 +9,6 @@
 #ifndef TORC_LIB_WIRE_RELAY_H
 #define TORC_LIB_WIRE_RELAY_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 enum {

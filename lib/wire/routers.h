@@ -5,8 +5,6 @@
 #ifndef TORC_LIB_WIRE_ROUTERS_H
 #define TORC_LIB_WIRE_ROUTERS_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 #include "lib/wire/routers.pb-c.h"
 

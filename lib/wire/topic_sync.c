@@ -5,8 +5,8 @@
 enum { NUMBERS = 8, HEAD_SIZE = 1 + 8 * NUMBERS, ENTRY_HEAD_SIZE = 9 };
 enum { REACHES_END = 1, WATCHES = 2, IS_WARMING = 4, WANTS_ALL = 16 };
 
-_Static_assert(ENTRY_HEAD_SIZE + WIRE_TOPIC_NAME_SIZE_MAX <= WIRE_SYNC_CHUNK_SIZE,
-               "every topic fits in a chunk");
+static_assert(ENTRY_HEAD_SIZE + WIRE_TOPIC_NAME_SIZE_MAX <= WIRE_SYNC_CHUNK_SIZE,
+              "every topic fits in a chunk");
 
 /* ---- The format ---- */
 

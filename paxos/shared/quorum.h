@@ -6,7 +6,6 @@
 #ifndef TORC_PAXOS_SHARED_QUORUM_H
 #define TORC_PAXOS_SHARED_QUORUM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The voters before and after a swap (paxos/members.h). Without a swap, both masks are the same. */

@@ -1,6 +1,5 @@
 #include "ring/balancer/history.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/assert.h"

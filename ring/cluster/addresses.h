@@ -10,7 +10,6 @@
 #ifndef TORC_RING_CLUSTER_ADDRESSES_H
 #define TORC_RING_CLUSTER_ADDRESSES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

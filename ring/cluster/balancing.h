@@ -6,7 +6,6 @@
 #ifndef TORC_RING_CLUSTER_BALANCING_H
 #define TORC_RING_CLUSTER_BALANCING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

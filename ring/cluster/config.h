@@ -9,7 +9,6 @@
 #ifndef TORC_RING_CLUSTER_CONFIG_H
 #define TORC_RING_CLUSTER_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_RING_CLUSTER_USAGE_H
 #define TORC_RING_CLUSTER_USAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef TORC_ROUTER_ACL_COMMAND_H
 #define TORC_ROUTER_ACL_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/bytes.h"

@@ -6,8 +6,6 @@
 #ifndef TORC_ROUTER_ACL_NEWER_H
 #define TORC_ROUTER_ACL_NEWER_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 /* Both take a name without its sign and @, in any case. A name with a dot is the command of a module. */

@@ -4,7 +4,6 @@
 #ifndef TORC_ROUTER_ACL_WORDS_H
 #define TORC_ROUTER_ACL_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_COMMAND_ABSENT_H
 #define TORC_ROUTER_COMMAND_ABSENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/builder.h"

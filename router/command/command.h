@@ -22,7 +22,6 @@
 #ifndef TORC_ROUTER_COMMAND_COMMAND_H
 #define TORC_ROUTER_COMMAND_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

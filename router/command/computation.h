@@ -7,7 +7,6 @@
 #ifndef TORC_ROUTER_COMMAND_COMPUTATION_H
 #define TORC_ROUTER_COMMAND_COMPUTATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/bytes.h"

@@ -5,8 +5,8 @@
 
 static const char letters[] = RESP_KEYSPACE_LETTERS;
 
-_Static_assert(RESP_KEYSPACE_ALIASED + 1 == ROUTER_KEYSPACE_NEW,
-               "A stands for the classes before n");
+static_assert(RESP_KEYSPACE_ALIASED + 1 == ROUTER_KEYSPACE_NEW,
+              "A stands for the classes before n");
 
 bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
 {

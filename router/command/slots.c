@@ -8,7 +8,7 @@
 
 enum { MARKS = 96, NOBODY = UINT16_MAX };
 
-_Static_assert((int)ROUTER_BLOCK_COUNT >= (int)WIRE_ROUTERS_MAX, "each router can get a block");
+static_assert((int)ROUTER_BLOCK_COUNT >= (int)WIRE_ROUTERS_MAX, "each router can get a block");
 
 /* CRC-16/XMODEM of the key's tag. */
 uint32_t router_slot_of(struct base_bytes key)

@@ -6,7 +6,6 @@
 #ifndef TORC_ROUTER_COMMAND_SLOWLOG_H
 #define TORC_ROUTER_COMMAND_SLOWLOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef TORC_ROUTER_CONNECTION_CONNECTION_H
 #define TORC_ROUTER_CONNECTION_CONNECTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

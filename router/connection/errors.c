@@ -1,6 +1,5 @@
 #include "router/connection/errors.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static bool is_of_code(uint8_t byte)

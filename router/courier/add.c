@@ -16,7 +16,7 @@ enum {
     JOIN_SHARE = 8, /* Operations join a request only during the first eighth of its timeout. */
 };
 
-_Static_assert((int)REQUEST_OPS_MAX <= (int)WIRE_OPS_BASIC_MAX, "a request can have them");
+static_assert((int)REQUEST_OPS_MAX <= (int)WIRE_OPS_BASIC_MAX, "a request can have them");
 
 bool router_courier_has_room(const struct router_courier *courier, size_t count, size_t size)
 {

@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_COURIER_CLUSTER_CHOICE_H
 #define TORC_ROUTER_COURIER_CLUSTER_CHOICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #ifndef TORC_ROUTER_COURIER_COURIER_H
 #define TORC_ROUTER_COURIER_COURIER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -49,8 +48,8 @@ enum { ROUTER_OUTCOME_WAIT_S = 60 }; /* See sink.needs_outcome. */
 
 /* Size of the address of a seed, with its NUL. Addresses in cluster maps are shorter. */
 enum { ROUTER_ADDRESS_SIZE_MAX = 256 };
-_Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
-               "peers have room for both");
+static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
+              "peers have room for both");
 
 #define ROUTER_NEEDS_UPGRADE                                                                       \
     "the cluster's feature level is too low for this version: run `torc-admin upgrade`"

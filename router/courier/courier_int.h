@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_COURIER_COURIER_INT_H
 #define TORC_ROUTER_COURIER_COURIER_INT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_COURIER_COVERED_H
 #define TORC_ROUTER_COURIER_COVERED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ring/ring.h"

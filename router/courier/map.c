@@ -1,6 +1,5 @@
 #include "router/courier/map.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -20,7 +20,7 @@ enum {
 };
 
 /* The first request to a seed may be lost. */
-_Static_assert((int)ROUTER_SEED_ANSWERS_WAIT_US > (int)MAP_RETRY_US, "each seed is asked again");
+static_assert((int)ROUTER_SEED_ANSWERS_WAIT_US > (int)MAP_RETRY_US, "each seed is asked again");
 
 const struct router_map *router_courier_map(const struct router_courier *courier)
 {

@@ -220,7 +220,7 @@ static bool may_join(const struct router_courier *courier, const struct router_o
 
 void router_outbox_add(struct router_courier *courier, struct router_part part)
 {
-    _Static_assert((int)WIRE_BUNDLE_SIZE_MAX <= (int)ROUTER_LARGE_MIN, "a large request is alone");
+    static_assert((int)WIRE_BUNDLE_SIZE_MAX <= (int)ROUTER_LARGE_MIN, "a large request is alone");
     const struct router_replica *leader = &part.group->replicas[part.group->leader];
     struct router_outbox *outbox = &courier->peers[leader->peer].outbox;
     if (!may_join(courier, outbox, leader, part.size)) {

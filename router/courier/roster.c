@@ -15,8 +15,8 @@ enum {
     LISTS_MAX = 2 * CLUSTER_REPLICAS_MAX,
 };
 
-_Static_assert(RECENT_US < WIRE_ROSTER_SILENT_MS * 1000,
-               "a router gives up its rank before the voters drop it");
+static_assert(RECENT_US < WIRE_ROSTER_SILENT_MS * 1000,
+              "a router gives up its rank before the voters drop it");
 
 struct list {      /* The last answer of one voter. */
     uint32_t node; /* 0: the place is free. */

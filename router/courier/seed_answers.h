@@ -8,7 +8,6 @@
 #ifndef TORC_ROUTER_COURIER_SEED_ANSWERS_H
 #define TORC_ROUTER_COURIER_SEED_ANSWERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

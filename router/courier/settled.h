@@ -15,7 +15,6 @@
 #ifndef TORC_ROUTER_COURIER_SETTLED_H
 #define TORC_ROUTER_COURIER_SETTLED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/op.h"

@@ -140,9 +140,9 @@ bool router_sweep_open(const struct router_sweep *sweep, const struct router_map
     return find_open(sweep, map->ring, 0 /* any group */, ret_token);
 }
 
-_Static_assert(offsetof(struct router_sweep, database) == 0 &&
-                   offsetof(struct router_sweep, value_type) == 1,
-               "these two are the value of an operation");
+static_assert(offsetof(struct router_sweep, database) == 0 &&
+                  offsetof(struct router_sweep, value_type) == 1,
+              "these two are the value of an operation");
 
 bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map *map,
                       uint32_t group, struct wire_op *ret_op)

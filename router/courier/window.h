@@ -12,7 +12,6 @@
 #ifndef TORC_ROUTER_COURIER_WINDOW_H
 #define TORC_ROUTER_COURIER_WINDOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,8 +4,6 @@
 #ifndef TORC_ROUTER_DRIVER_ANNOUNCED_H
 #define TORC_ROUTER_DRIVER_ANNOUNCED_H
 
-#include <stdbool.h>
-
 #include "lib/wire/routers.h"
 
 struct router_announced_from {

@@ -7,8 +7,6 @@
 #ifndef TORC_ROUTER_DRIVER_CERTIFICATE_H
 #define TORC_ROUTER_DRIVER_CERTIFICATE_H
 
-#include <stdbool.h>
-
 #include <uv.h>
 
 #include "router/tls/context.h"

@@ -6,7 +6,6 @@
 #ifndef TORC_ROUTER_DRIVER_CLIENTS_H
 #define TORC_ROUTER_DRIVER_CLIENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

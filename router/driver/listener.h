@@ -8,7 +8,6 @@
 #ifndef TORC_ROUTER_DRIVER_LISTENER_H
 #define TORC_ROUTER_DRIVER_LISTENER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <uv.h>

@@ -35,11 +35,10 @@ struct router_reporter {
 };
 
 /* Packed, a listed shard and a listed node take at most 48 bytes, OldLogins 192, and the numbers and tags 256. */
-_Static_assert(8 * WIRE_ROUTER_TEXT_SIZE + ROUTER_REPORTER_CONFIG_SIZE_MAX +
-                       48 * ROUTER_HEALTH_LISTED_MAX + MONITOR_CLIENTS_REPORT_SIZE_MAX + 192 +
-                       256 <=
-                   WIRE_ROUTER_REPORT_SIZE_MAX,
-               "nodes take the longest report");
+static_assert(8 * WIRE_ROUTER_TEXT_SIZE + ROUTER_REPORTER_CONFIG_SIZE_MAX +
+                      48 * ROUTER_HEALTH_LISTED_MAX + MONITOR_CLIENTS_REPORT_SIZE_MAX + 192 + 256 <=
+                  WIRE_ROUTER_REPORT_SIZE_MAX,
+              "nodes take the longest report");
 
 struct router_reporter *router_reporter_new(const struct router_driver_config *config,
                                             const struct router_clients *clients,

@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_DRIVER_REPORTER_H
 #define TORC_ROUTER_DRIVER_REPORTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef TORC_ROUTER_DRIVER_UNIX_SOCKET_H
 #define TORC_ROUTER_DRIVER_UNIX_SOCKET_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_ROUTER_LIBTORC_CALL_H
 #define TORC_ROUTER_LIBTORC_CALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -24,7 +24,7 @@ torc_archives = rule(
 def _own_options_impl(settings, _attr):
     return {
         "//command_line_option:compilation_mode": "opt",
-        "//command_line_option:conlyopt": settings["//command_line_option:conlyopt"] + ["-std=gnu11", "-D_GNU_SOURCE", "-w"],
+        "//command_line_option:conlyopt": settings["//command_line_option:conlyopt"] + ["-std=gnu23", "-D_GNU_SOURCE", "-w"],
     }
 
 # Another workspace does not read torc's .bazelrc, and its own warnings are not for torc's code.

@@ -4,7 +4,7 @@
 #include "lib/base/key.h"
 #include "router/libtorc/reply.h"
 
-_Static_assert(3 * WIRE_OPS_BASIC_MAX <= WIRE_OPS_MAX, "each operation may get two probes");
+static_assert(3 * WIRE_OPS_BASIC_MAX <= WIRE_OPS_MAX, "each operation may get two probes");
 
 static struct wire_request ops_of(const struct libtorc_call *call)
 {

@@ -26,7 +26,7 @@ struct torc_reply {
     struct torc_result results[]; /* Behind them are the bytes to which they point. */
 };
 
-_Static_assert(_Alignof(struct torc_value) <= _Alignof(struct torc_result), "they share a place");
+static_assert(alignof(struct torc_value) <= alignof(struct torc_result), "they share a place");
 
 static inline struct torc_value *libtorc_reply_values(struct torc_reply *reply)
 {

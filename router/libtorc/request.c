@@ -1,27 +1,25 @@
 #include "router/libtorc/request.h"
 
-#include <stdbool.h>
-
 #include "lib/base/alloc.h"
 #include "lib/base/key.h"
 
 /* The public enums have the numbers of those in lib/wire/op.h, so they are copied and not
  * translated. */
-_Static_assert((int)TORC_IF_ALWAYS == (int)WIRE_IF_ALWAYS, "the wire's numbers");
-_Static_assert((int)TORC_IF_ABSENT == (int)WIRE_IF_ABSENT, "the wire's numbers");
-_Static_assert((int)TORC_IF_PRESENT == (int)WIRE_IF_PRESENT, "the wire's numbers");
-_Static_assert((int)TORC_IF_VERSION == (int)WIRE_IF_VERSION, "the wire's numbers");
-_Static_assert((int)TORC_IF_VALUE == (int)WIRE_IF_VALUE, "the wire's numbers");
-_Static_assert((int)TORC_IF_NO_EXPIRY == (int)WIRE_IF_NO_EXPIRY, "the wire's numbers");
-_Static_assert((int)TORC_IF_EXPIRY == (int)WIRE_IF_EXPIRY, "the wire's numbers");
-_Static_assert((int)TORC_IF_LATER == (int)WIRE_IF_LATER, "the wire's numbers");
-_Static_assert((int)TORC_IF_EARLIER == (int)WIRE_IF_EARLIER, "the wire's numbers");
-_Static_assert((int)TORC_IF_EXPIRY_EARLIER == (int)WIRE_IF_EXPIRY_EARLIER, "the wire's numbers");
-_Static_assert((int)TORC_EXPIRY_NONE == (int)WIRE_EXPIRY_NONE, "the wire's numbers");
-_Static_assert((int)TORC_EXPIRY_KEEP == (int)WIRE_EXPIRY_KEEP, "the wire's numbers");
-_Static_assert((int)TORC_EXPIRY_RELATIVE == (int)WIRE_EXPIRY_RELATIVE, "the wire's numbers");
-_Static_assert((int)TORC_EXPIRY_ABSOLUTE == (int)WIRE_EXPIRY_ABSOLUTE, "the wire's numbers");
-_Static_assert((int)TORC_RETURN_OLD == (int)WIRE_OP_RETURN_OLD, "the wire's numbers");
+static_assert((int)TORC_IF_ALWAYS == (int)WIRE_IF_ALWAYS, "the wire's numbers");
+static_assert((int)TORC_IF_ABSENT == (int)WIRE_IF_ABSENT, "the wire's numbers");
+static_assert((int)TORC_IF_PRESENT == (int)WIRE_IF_PRESENT, "the wire's numbers");
+static_assert((int)TORC_IF_VERSION == (int)WIRE_IF_VERSION, "the wire's numbers");
+static_assert((int)TORC_IF_VALUE == (int)WIRE_IF_VALUE, "the wire's numbers");
+static_assert((int)TORC_IF_NO_EXPIRY == (int)WIRE_IF_NO_EXPIRY, "the wire's numbers");
+static_assert((int)TORC_IF_EXPIRY == (int)WIRE_IF_EXPIRY, "the wire's numbers");
+static_assert((int)TORC_IF_LATER == (int)WIRE_IF_LATER, "the wire's numbers");
+static_assert((int)TORC_IF_EARLIER == (int)WIRE_IF_EARLIER, "the wire's numbers");
+static_assert((int)TORC_IF_EXPIRY_EARLIER == (int)WIRE_IF_EXPIRY_EARLIER, "the wire's numbers");
+static_assert((int)TORC_EXPIRY_NONE == (int)WIRE_EXPIRY_NONE, "the wire's numbers");
+static_assert((int)TORC_EXPIRY_KEEP == (int)WIRE_EXPIRY_KEEP, "the wire's numbers");
+static_assert((int)TORC_EXPIRY_RELATIVE == (int)WIRE_EXPIRY_RELATIVE, "the wire's numbers");
+static_assert((int)TORC_EXPIRY_ABSOLUTE == (int)WIRE_EXPIRY_ABSOLUTE, "the wire's numbers");
+static_assert((int)TORC_RETURN_OLD == (int)WIRE_OP_RETURN_OLD, "the wire's numbers");
 
 bool libtorc_struct_read(const void *from, size_t from_size, void *to, size_t to_size)
 {

@@ -11,7 +11,7 @@ enum {
 };
 
 #define SAME(name, text)                                                                           \
-    _Static_assert((int)(name) == (int)NUMBER_OF_##name, #name " is another number in "            \
-                                                               "lib/base/status");
+    static_assert((int)(name) == (int)NUMBER_OF_##name, #name " is another number in "             \
+                                                              "lib/base/status");
 TORC_STATUS_LIST(SAME)
 #undef SAME

@@ -14,7 +14,7 @@ enum {
 
 /* ---- Reading RESP3 ---- */
 
-_Static_assert(TORC_VALUE_NULL == 0, "a type without a row has this kind");
+static_assert(TORC_VALUE_NULL == 0, "a type without a row has this kind");
 static const enum torc_value_kind kinds[UINT8_MAX + 1] = {
     ['_'] = TORC_VALUE_NULL,   ['+'] = TORC_VALUE_STATUS,  ['-'] = TORC_VALUE_ERROR,
     [','] = TORC_VALUE_DOUBLE, [':'] = TORC_VALUE_INTEGER, ['$'] = TORC_VALUE_BYTES,

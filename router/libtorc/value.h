@@ -5,8 +5,6 @@
 #ifndef TORC_ROUTER_LIBTORC_VALUE_H
 #define TORC_ROUTER_LIBTORC_VALUE_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 #include "lib/base/status.h"
 #include "router/torc.h"

@@ -1,7 +1,5 @@
 #include "router/rdb/crc64.h"
 
-#include <stdbool.h>
-
 /* The polynomial 0xad93d23594c935a9 with its bits reversed. */
 static const uint64_t polynomial = UINT64_C(0x95ac9329ac4bc9b5);
 

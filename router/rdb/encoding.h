@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_RDB_ENCODING_H
 #define TORC_ROUTER_RDB_ENCODING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,8 +4,6 @@
 #ifndef TORC_ROUTER_RESP_DOUBLE_H
 #define TORC_ROUTER_RESP_DOUBLE_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 enum { ROUTER_DOUBLE_SIZE = 32 };

@@ -1,6 +1,5 @@
 #include "router/resp/resp.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_RESP_RESP_H
 #define TORC_ROUTER_RESP_RESP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

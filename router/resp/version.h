@@ -4,8 +4,6 @@
 #ifndef TORC_ROUTER_RESP_VERSION_H
 #define TORC_ROUTER_RESP_VERSION_H
 
-#include <stdbool.h>
-
 /* `version` is three numbers, such as "7.0.15". True: it is below 7.2.0. */
 static inline bool router_version_is_early(const char *version)
 {

@@ -5,7 +5,6 @@
 #include "router/script/fiber.h"
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <ucontext.h>

@@ -6,7 +6,7 @@
 #include "lib/base/hash.h"
 #include "router/script/script_int.h"
 
-_Static_assert(LUA_VERSION_NUM == 501, "the structures below are those of Lua 5.1");
+static_assert(LUA_VERSION_NUM == 501, "the structures below are those of Lua 5.1");
 
 enum {
     /* The collector's two whites. One marks new objects, the other those that it will free. */

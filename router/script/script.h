@@ -13,7 +13,6 @@
 #ifndef TORC_ROUTER_SCRIPT_SCRIPT_H
 #define TORC_ROUTER_SCRIPT_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

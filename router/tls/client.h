@@ -5,8 +5,6 @@
 #ifndef TORC_ROUTER_TLS_CLIENT_H
 #define TORC_ROUTER_TLS_CLIENT_H
 
-#include <stdbool.h>
-
 #include "lib/base/builder.h"
 #include "router/tls/text.h"
 

@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_TLS_CONTEXT_H
 #define TORC_ROUTER_TLS_CONTEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

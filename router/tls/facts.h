@@ -4,7 +4,6 @@
 #ifndef TORC_ROUTER_TLS_FACTS_H
 #define TORC_ROUTER_TLS_FACTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef TORC_ROUTER_TLS_ISSUE_H
 #define TORC_ROUTER_TLS_ISSUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

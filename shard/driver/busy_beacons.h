@@ -9,7 +9,6 @@
 #define TORC_SHARD_DRIVER_BUSY_BEACONS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Open, so that it can be embedded. The owner sets the first two fields, and all others are zero. */

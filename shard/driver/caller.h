@@ -10,7 +10,7 @@
 #include "lib/net/net.h"
 #include "lib/wire/bundle.h"
 
-_Static_assert((int)ACCESS_KEY_SIZE == (int)NET_KEY_SIZE, "both are public halves of CURVE");
+static_assert((int)ACCESS_KEY_SIZE == (int)NET_KEY_SIZE, "both are public halves of CURVE");
 
 /* Only during on_request. Just the audit needs the address, and finding it takes time. So the frequent
  * messages of nodes and of plain callers go without. */

@@ -4,7 +4,6 @@
 #ifndef TORC_SHARD_DRIVER_CONFIG_H
 #define TORC_SHARD_DRIVER_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/settings.h"

@@ -38,8 +38,8 @@ enum {
     FORMAT_SEGMENT_SIZE_MIN = 20 << 20, /* Holds the largest batch with the stamps of its blocks. */
     FORMAT_SEGMENT_SIZE_MAX = 1 << 30,
 };
-_Static_assert(FORMAT_SEGMENT_SIZE_MIN >= SHARD_LOG_BATCH_SIZE_MAX / 16 * 18,
-               "a batch fits into a segment");
+static_assert(FORMAT_SEGMENT_SIZE_MIN >= SHARD_LOG_BATCH_SIZE_MAX / 16 * 18,
+              "a batch fits into a segment");
 
 struct format_arguments {
     const char *dir;

@@ -725,8 +725,8 @@ static bool keeps_row(void *context, struct base_bytes state_key)
 }
 
 /* A sender whose route is forgotten comes back as a new one, without its window of duplicates. */
-_Static_assert((int)NET_ROUTES_MAX >= 4 * (int)SHARD_NODE_REQUESTERS_MAX,
-               "peers, tools and refused requesters need routes too");
+static_assert((int)NET_ROUTES_MAX >= 4 * (int)SHARD_NODE_REQUESTERS_MAX,
+              "peers, tools and refused requesters need routes too");
 
 static bool open_node(struct host *host, const struct cluster_map_witness *witness,
                       struct base_bytes note)

@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_DRIVER_IDENTITY_H
 #define TORC_SHARD_DRIVER_IDENTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/driver/config.h"

@@ -6,8 +6,6 @@
 #ifndef TORC_SHARD_DRIVER_OLDER_COPY_H
 #define TORC_SHARD_DRIVER_OLDER_COPY_H
 
-#include <stdbool.h>
-
 #include "shard/driver/config.h"
 
 /* Writes the file durably, or logs why it cannot. */

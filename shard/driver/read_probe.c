@@ -42,7 +42,7 @@ static int open_table(const struct shard_read_probe *probe)
 static void run(struct store_read_job *job)
 {
     struct shard_read_probe *probe = (struct shard_read_probe *)job;
-    _Alignas(PROBE_SIZE) char block[PROBE_SIZE];
+    alignas(PROBE_SIZE) char block[PROBE_SIZE];
     struct stat file;
     probe->has_read = false;
     int fd = open_table(probe);

@@ -6,7 +6,6 @@
 #ifndef TORC_SHARD_DRIVER_READ_PROBE_H
 #define TORC_SHARD_DRIVER_READ_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/store/driver/readers.h"

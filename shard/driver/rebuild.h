@@ -15,8 +15,6 @@
 #ifndef TORC_SHARD_DRIVER_REBUILD_H
 #define TORC_SHARD_DRIVER_REBUILD_H
 
-#include <stdbool.h>
-
 #include "lib/base/builder.h"
 #include "ring/cluster/map.h"
 #include "shard/driver/config.h"

@@ -5,8 +5,6 @@
 #ifndef TORC_SHARD_DRIVER_RECOVERY_FILE_H
 #define TORC_SHARD_DRIVER_RECOVERY_FILE_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 #include "shard/driver/config.h"
 

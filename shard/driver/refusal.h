@@ -14,13 +14,11 @@
 #ifndef TORC_SHARD_DRIVER_REFUSAL_H
 #define TORC_SHARD_DRIVER_REFUSAL_H
 
-#include <stdbool.h>
-
 #include "shard/driver/config.h"
 
 /* Notes that the state is damaged, and starts the process anew. `text` says what was found. Does
  * not return. */
-_Noreturn void shard_refusal_begin(const struct shard_driver_config *config, const char *text);
+[[noreturn]] void shard_refusal_begin(const struct shard_driver_config *config, const char *text);
 
 /* Whether the data directory has a note of damage, or one that the first map was given up. Then
  * shard_refusal_run() has to run instead of the node. */

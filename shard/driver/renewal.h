@@ -7,8 +7,6 @@
 #ifndef TORC_SHARD_DRIVER_RENEWAL_H
 #define TORC_SHARD_DRIVER_RENEWAL_H
 
-#include <stdbool.h>
-
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 

@@ -43,8 +43,8 @@ enum {
     STORAGE_STATE_FILES_MAX = 1 << 18, /* 16 TiB. */
 };
 
-_Static_assert((int)STORE_CACHE_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
-               "the row cache tells groups apart");
+static_assert((int)STORE_CACHE_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
+              "the row cache tells groups apart");
 
 static bool open_directory(struct host_storage *storage, const struct shard_driver_config *config)
 {

@@ -8,7 +8,6 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "lib/base/buffer.h"
 #include "lib/base/builder.h"

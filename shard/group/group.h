@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_GROUP_GROUP_H
 #define TORC_SHARD_GROUP_GROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/deadline.h"

@@ -6,7 +6,6 @@
 #ifndef TORC_SHARD_GROUP_TURN_H
 #define TORC_SHARD_GROUP_TURN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

@@ -6,7 +6,7 @@
  * rest of its time in other shards. So only a holdup that is longer than usual counts for it. */
 enum { TRANSACTION_HOLDUP_MS_MIN = 5 };
 
-_Static_assert(sizeof(struct shard_wait) == 16, "shard_wait_runs_add compares no padding");
+static_assert(sizeof(struct shard_wait) == 16, "shard_wait_runs_add compares no padding");
 
 void shard_wait_enter(struct shard_wait *wait, unsigned stage, uint64_t now_ms)
 {

@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_GROUP_WAITS_H
 #define TORC_SHARD_GROUP_WAITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -47,7 +47,7 @@ static uint32_t find_recent(const struct shard_clocks *clocks, uint64_t now_ms,
 {
     const struct shard_clock_sample *samples = clocks->samples;
     uint8_t newest[SHARD_CLOCK_NODES_MAX + 1]; /* For each machine, an index of `samples`. */
-    _Static_assert(SHARD_CLOCK_NODES_MAX <= UINT8_MAX + 1, "an index fits");
+    static_assert(SHARD_CLOCK_NODES_MAX <= UINT8_MAX + 1, "an index fits");
     for (uint32_t i = 0; i < clocks->count; i++)
         newest[samples[i].machine] = (uint8_t)i;
     for (uint32_t i = 0; i < clocks->count; i++) {

@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_LEADER_CLOCK_H
 #define TORC_SHARD_LEADER_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/op.h"

@@ -6,7 +6,7 @@
 #include "ring/cluster/map.h"
 #include "shard/leader/clock_int.h"
 
-_Static_assert((int)CLUSTER_MAP_NODES_MAX <= (int)SHARD_CLOCK_NODES_MAX, "each node has a place");
+static_assert((int)CLUSTER_MAP_NODES_MAX <= (int)SHARD_CLOCK_NODES_MAX, "each node has a place");
 
 /* Makes `peers` the nodes of the map that are not shut out, and keeps what is known about those that stay.
  * The last sample of a lost node must not vote: with fewer machines, one such clock could decide the time. */

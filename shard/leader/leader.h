@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_LEADER_LEADER_H
 #define TORC_SHARD_LEADER_LEADER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

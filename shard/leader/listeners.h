@@ -12,7 +12,6 @@
 #ifndef TORC_SHARD_LEADER_LISTENERS_H
 #define TORC_SHARD_LEADER_LISTENERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash_table.h"

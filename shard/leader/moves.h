@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_LEADER_MOVES_H
 #define TORC_SHARD_LEADER_MOVES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,7 +18,6 @@
 #ifndef TORC_SHARD_LEADER_NEXT_ENTRY_H
 #define TORC_SHARD_LEADER_NEXT_ENTRY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_LEADER_OWNERS_H
 #define TORC_SHARD_LEADER_OWNERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

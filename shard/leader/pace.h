@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_LEADER_PACE_H
 #define TORC_SHARD_LEADER_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/machine/expiry/removal.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_SHARD_LEADER_PENDING_H
 #define TORC_SHARD_LEADER_PENDING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -38,7 +38,7 @@ void shard_reservations_free(struct shard_reservations *reservations)
 static struct reservation *reservation_of(const struct shard_reservations *reservations,
                                           struct base_bytes key)
 {
-    _Static_assert(offsetof(struct reservation, hold) == 0, "a hold leads to its reservation");
+    static_assert(offsetof(struct reservation, hold) == 0, "a hold leads to its reservation");
     return (struct reservation *)(uintptr_t)txn_locks_holder(reservations->keys, key);
 }
 

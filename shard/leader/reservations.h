@@ -16,7 +16,6 @@
 #ifndef TORC_SHARD_LEADER_RESERVATIONS_H
 #define TORC_SHARD_LEADER_RESERVATIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

@@ -15,7 +15,6 @@
 #ifndef TORC_SHARD_LEADER_SERVICE_H
 #define TORC_SHARD_LEADER_SERVICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ring/cluster/codec.h"

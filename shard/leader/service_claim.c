@@ -5,7 +5,7 @@
 #include "lib/base/assert.h"
 #include "shard/leader/service_int.h"
 
-_Static_assert((int)CONSENSUS_MEMBERS_MAX <= (int)WIRE_CLAIM_VOTERS_MAX, "a claim has all voters");
+static_assert((int)CONSENSUS_MEMBERS_MAX <= (int)WIRE_CLAIM_VOTERS_MAX, "a claim has all voters");
 
 /* The voters are those of this moment. After two changes, a majority of the earlier ones need not meet the majority
  * that elects the next leader. */

@@ -13,7 +13,6 @@
 #ifndef TORC_SHARD_LEADER_TRANSACTIONS_H
 #define TORC_SHARD_LEADER_TRANSACTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

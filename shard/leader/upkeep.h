@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
 #define TORC_SHARD_LEADER_UPKEEP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

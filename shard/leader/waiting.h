@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_LEADER_WAITING_H
 #define TORC_SHARD_LEADER_WAITING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

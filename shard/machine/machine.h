@@ -46,7 +46,6 @@
 #ifndef TORC_SHARD_MACHINE_MACHINE_H
 #define TORC_SHARD_MACHINE_MACHINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/generation.h"

@@ -12,7 +12,6 @@
 #ifndef TORC_SHARD_MOVE_CHANGES_H
 #define TORC_SHARD_MOVE_CHANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

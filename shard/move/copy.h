@@ -7,7 +7,6 @@
 #ifndef TORC_SHARD_MOVE_COPY_H
 #define TORC_SHARD_MOVE_COPY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/generation.h"

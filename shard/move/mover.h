@@ -24,7 +24,6 @@
 #ifndef TORC_SHARD_MOVE_MOVER_H
 #define TORC_SHARD_MOVE_MOVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

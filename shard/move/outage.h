@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_MOVE_OUTAGE_H
 #define TORC_SHARD_MOVE_OUTAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

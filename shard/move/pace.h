@@ -11,7 +11,6 @@
 #ifndef TORC_SHARD_MOVE_PACE_H
 #define TORC_SHARD_MOVE_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/deadline.h"

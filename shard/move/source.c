@@ -21,8 +21,8 @@ enum {
     SOURCE_BEHIND_ROUNDS = 7 * SOURCE_OPEN_DOUBLES,
 };
 
-_Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
-               "forecasts know the size of rows");
+static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
+              "forecasts know the size of rows");
 
 /* ---- Copies ---- */
 

@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_MOVE_TALLY_H
 #define TORC_SHARD_MOVE_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/move/entry.h"

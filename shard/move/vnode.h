@@ -18,7 +18,6 @@
 #ifndef TORC_SHARD_MOVE_VNODE_H
 #define TORC_SHARD_MOVE_VNODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/move/copy.h"

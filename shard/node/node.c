@@ -5,8 +5,8 @@
 
 enum { NODE_ARENA_SIZE_MAX = 32 * 1024 * 1024 };
 
-_Static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
-               "each router may listen");
+static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
+              "each router may listen");
 
 /* ---- Start and end ---- */
 

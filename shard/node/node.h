@@ -14,7 +14,6 @@
 #ifndef TORC_SHARD_NODE_NODE_H
 #define TORC_SHARD_NODE_NODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/group/group.h"

@@ -5,9 +5,9 @@
 /* Added to the size of each batch, so that the limits also bound the number of queued messages. */
 enum { BATCH_OVERHEAD = 1024 };
 
-_Static_assert(SHARD_RELAY_UNREAD_PAUSE + WIRE_RELAY_BATCH_SIZE_MAX + BATCH_OVERHEAD <=
-                   SHARD_RELAY_UNREAD_MAX,
-               "a router for which publishers wait misses nothing");
+static_assert(SHARD_RELAY_UNREAD_PAUSE + WIRE_RELAY_BATCH_SIZE_MAX + BATCH_OVERHEAD <=
+                  SHARD_RELAY_UNREAD_MAX,
+              "a router for which publishers wait misses nothing");
 
 void shard_relay_init(struct shard_relay *relay, uint64_t seed, uint32_t incarnation)
 {

@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_PLACEMENT_PLACEMENT_H
 #define TORC_SHARD_PLACEMENT_PLACEMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/access/record.h"

@@ -16,7 +16,7 @@ enum {
     WAITING_MAX = 64,
 };
 
-_Static_assert((int)SNAPSHOT_ROW_HEAD_SIZE == (int)STORE_ROW_HEAD_SIZE, "chunks are packed rows");
+static_assert((int)SNAPSHOT_ROW_HEAD_SIZE == (int)STORE_ROW_HEAD_SIZE, "chunks are packed rows");
 
 struct snapshot_install {
     const struct base_allocator *allocator;

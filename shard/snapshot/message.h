@@ -12,7 +12,6 @@
 #ifndef TORC_SHARD_SNAPSHOT_MESSAGE_H
 #define TORC_SHARD_SNAPSHOT_MESSAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_SNAPSHOT_ROWS_H
 #define TORC_SHARD_SNAPSHOT_ROWS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/store/state/kv.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_SHARD_TXN_ATTEMPT_H
 #define TORC_SHARD_TXN_ATTEMPT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/generation.h"

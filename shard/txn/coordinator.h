@@ -33,7 +33,6 @@
 #ifndef TORC_SHARD_TXN_COORDINATOR_H
 #define TORC_SHARD_TXN_COORDINATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #ifndef TORC_SHARD_TXN_LOCKS_H
 #define TORC_SHARD_TXN_LOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/alloc.h"

@@ -22,7 +22,6 @@
 #ifndef TORC_SHARD_TXN_PARTICIPANT_H
 #define TORC_SHARD_TXN_PARTICIPANT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

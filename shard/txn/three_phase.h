@@ -21,7 +21,6 @@
 #ifndef TORC_SHARD_TXN_THREE_PHASE_H
 #define TORC_SHARD_TXN_THREE_PHASE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

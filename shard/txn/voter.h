@@ -25,7 +25,6 @@
 #ifndef TORC_SHARD_TXN_VOTER_H
 #define TORC_SHARD_TXN_VOTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef TORC_TESTS_COST_CLUSTER_H
 #define TORC_TESTS_COST_CLUSTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

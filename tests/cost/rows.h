@@ -4,7 +4,6 @@
 #ifndef TORC_TESTS_COST_ROWS_H
 #define TORC_TESTS_COST_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

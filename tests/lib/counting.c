@@ -7,7 +7,7 @@
 
 /* Header of each block. Its alignment is also the alignment of the block. */
 struct block {
-    _Alignas(max_align_t) struct counting *owner;
+    alignas(max_align_t) struct counting *owner;
     size_t size;
 };
 

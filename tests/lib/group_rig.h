@@ -6,7 +6,6 @@
 #ifndef TORC_TESTS_LIB_GROUP_RIG_H
 #define TORC_TESTS_LIB_GROUP_RIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/leader/clock.h"

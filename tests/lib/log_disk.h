@@ -6,7 +6,6 @@
 #ifndef TORC_TESTS_LIB_LOG_DISK_H
 #define TORC_TESTS_LIB_LOG_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

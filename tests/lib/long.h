@@ -4,7 +4,6 @@
 #ifndef TORC_TESTS_LIB_LONG_H
 #define TORC_TESTS_LIB_LONG_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* Returns true under `./dev test --long`. */

@@ -6,7 +6,6 @@
 #ifndef TORC_TESTS_LIB_TRIO_H
 #define TORC_TESTS_LIB_TRIO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/node/node.h"

@@ -60,7 +60,7 @@ static const char help[] =
     "\n"
     "kinds of fault:\n ";
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     fputs(help, stdout);
     sim_faults_print(SIM_FAULTS_ALL, stdout);
@@ -68,7 +68,7 @@ static _Noreturn void usage(void)
     exit(0);
 }
 
-__attribute__((format(printf, 1, 2))) static _Noreturn void refuse(const char *format, ...)
+[[noreturn]] __attribute__((format(printf, 1, 2))) static void refuse(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -184,7 +184,7 @@ static void offer(struct base_nearest *nearest, const struct option *options, si
         base_nearest_offer(nearest, options[i].name);
 }
 
-static _Noreturn void refuse_unknown(const char *word)
+[[noreturn]] static void refuse_unknown(const char *word)
 {
     struct base_nearest nearest = {.word = word};
     offer(&nearest, flags, sizeof(flags) / sizeof(flags[0]));

@@ -155,8 +155,8 @@ static uint64_t now_us(clockid_t clock)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
-static _Noreturn void work(const struct sim_arguments *arguments, struct shared *shared,
-                           struct worker *worker)
+[[noreturn]] static void work(const struct sim_arguments *arguments, struct shared *shared,
+                              struct worker *worker)
 {
     dup2(fileno(worker->errors), STDERR_FILENO);
     signal(SIGINT, SIG_IGN);          /* Ctrl-C is for the waiting process. */

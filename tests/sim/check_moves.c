@@ -242,10 +242,10 @@ void check_moves_died(struct sim *sim, const struct sim_host *host)
 {
     enum { ROLES = 3 };
     uint64_t *const deaths = &sim->coverage->source_died_receiving;
-    _Static_assert(offsetof(struct sim_coverage, follower_died_leaving) ==
-                       offsetof(struct sim_coverage, source_died_receiving) +
-                           (ROLES * (SIM_STEP_LEAVING + 1) - 1) * sizeof(uint64_t),
-                   "one step after the other");
+    static_assert(offsetof(struct sim_coverage, follower_died_leaving) ==
+                      offsetof(struct sim_coverage, source_died_receiving) +
+                          (ROLES * (SIM_STEP_LEAVING + 1) - 1) * sizeof(uint64_t),
+                  "one step after the other");
     struct sim_move move;
     for (uint32_t i = 0; i < (uint32_t)SIM_GROUPS_MAX << sim->options.vnode_bits; i++) {
         uint32_t group = i % SIM_GROUPS_MAX, vnode = i / SIM_GROUPS_MAX;

@@ -9,7 +9,6 @@
 #ifndef TORC_TESTS_SIM_DISK_H
 #define TORC_TESTS_SIM_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

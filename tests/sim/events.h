@@ -6,7 +6,6 @@
 #ifndef TORC_TESTS_SIM_EVENTS_H
 #define TORC_TESTS_SIM_EVENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim;

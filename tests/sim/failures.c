@@ -1,7 +1,6 @@
 #include "tests/sim/failures.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { FAILURES_LINE_SIZE = 4096 };

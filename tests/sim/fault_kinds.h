@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_SIM_FAULT_KINDS_H
 #define TORC_TESTS_SIM_FAULT_KINDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

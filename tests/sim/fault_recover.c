@@ -307,10 +307,10 @@ static struct sim_host *any_survivor(struct sim *sim)
 static void strike(struct sim *sim, struct sim_tool *tool)
 {
     uint64_t *deaths = &sim->coverage->tool_died_fence + 2 * (tool->step - ADMIN_RECOVER_FENCE);
-    _Static_assert(offsetof(struct sim_coverage, tool_died_spread) ==
-                       offsetof(struct sim_coverage, tool_died_fence) +
-                           2 * (ADMIN_RECOVER_SPREAD - ADMIN_RECOVER_FENCE) * sizeof(uint64_t),
-                   "one step after the other");
+    static_assert(offsetof(struct sim_coverage, tool_died_spread) ==
+                      offsetof(struct sim_coverage, tool_died_fence) +
+                          2 * (ADMIN_RECOVER_SPREAD - ADMIN_RECOVER_FENCE) * sizeof(uint64_t),
+                  "one step after the other");
     struct sim_host *host = any_survivor(sim);
     struct sim_tool *second = &sim->recovery.tools[1];
     uint64_t kind = sim_draw(sim, 0, 9);

@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_SIM_FIGURES_H
 #define TORC_TESTS_SIM_FIGURES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Values below 16 have a bucket each. Above, each doubling has eight, so a value is exact to an

@@ -9,7 +9,6 @@
 #ifndef TORC_TESTS_SIM_INDEXES_H
 #define TORC_TESTS_SIM_INDEXES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/prng.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_SIM_KEYS_H
 #define TORC_TESTS_SIM_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

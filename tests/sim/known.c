@@ -19,7 +19,7 @@ static struct known {
 } list[KNOWN_MAX];
 static size_t count;
 
-static _Noreturn void refuse(const char *what, const char *why)
+[[noreturn]] static void refuse(const char *what, const char *why)
 {
     fprintf(stderr, "sim: known failures: '%s': %s\n", what, why);
     exit(2);

@@ -48,7 +48,7 @@ static const struct mutant mutants[] = {
 /* clang-format on */
 enum { MUTANT_COUNT = sizeof(mutants) / sizeof(mutants[0]) };
 
-_Static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
+static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
 
 /* Which checkers may notice a bug, and a seed at which one of them once did. */
 struct known_bug {
@@ -280,8 +280,8 @@ static uint64_t search_start(const struct mutant *mutant, uint64_t seed, uint64_
 }
 
 /* Runs seeds until one fails. A failure ends the process. */
-static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *verdict,
-                                const struct sim_mutants *options, FILE *errors)
+[[noreturn]] static void run_seeds(const struct mutant *mutant, struct verdict *verdict,
+                                   const struct sim_mutants *options, FILE *errors)
 {
     static struct sim_tally tally;
     /* One bug of overload or of partial failures breaks several bounds, and the first would hide the others. */
@@ -366,8 +366,8 @@ static double seconds(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-static _Noreturn void run_bug(const struct mutant *mutant, const struct sim_mutants *options,
-                              struct verdict *verdict)
+[[noreturn]] static void run_bug(const struct mutant *mutant, const struct sim_mutants *options,
+                                 struct verdict *verdict)
 {
     double began = seconds();
     uint64_t first = options->known ? known_of(options, mutant->name).seed : 0;

@@ -3,7 +3,6 @@
 #ifndef TORC_TESTS_SIM_MUTANTS_H
 #define TORC_TESTS_SIM_MUTANTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "tests/sim/narrowing.h"

@@ -20,7 +20,7 @@ static const char usage[] =
     "NAME=CHECKERS: only these checkers count, with spaces between them. lib/base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
 
-static _Noreturn void refuse(const char *text, const char *word)
+[[noreturn]] static void refuse(const char *text, const char *word)
 {
     fprintf(stderr, "sim --mutants: %s, not '%s'; --help tells more\n", text, word);
     exit(2);

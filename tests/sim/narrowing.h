@@ -3,7 +3,6 @@
 #ifndef TORC_TESTS_SIM_NARROWING_H
 #define TORC_TESTS_SIM_NARROWING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

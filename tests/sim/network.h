@@ -11,7 +11,6 @@
 #ifndef TORC_TESTS_SIM_NETWORK_H
 #define TORC_TESTS_SIM_NETWORK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

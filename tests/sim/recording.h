@@ -8,7 +8,6 @@
 #ifndef TORC_TESTS_SIM_RECORDING_H
 #define TORC_TESTS_SIM_RECORDING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/body.h"

@@ -137,8 +137,8 @@ bool resp_client_send_invalid(struct sim *sim, struct sim_stream *stream, const 
 
 /* ---- Replies ---- */
 
-static _Noreturn void fail(struct sim *sim, const struct sim_stream *stream,
-                           const struct sim_task *task, const struct resp_reply *reply)
+[[noreturn]] static void fail(struct sim *sim, const struct sim_stream *stream,
+                              const struct sim_task *task, const struct resp_reply *reply)
 {
     sim_fail(sim, "resp", "client %u gets '%c%.*s' (%lld) to operation %d on %s",
              stream->client + 1, reply->type, (int)reply->bytes.size,

@@ -202,7 +202,7 @@ void sim_fini(struct sim *sim);
 
 /* Prints the seed, the checker's word, what it saw, the latest events and how to replay the run.
  * Then ends the process with status 1. */
-__attribute__((format(printf, 3, 4))) _Noreturn void
+[[noreturn]] __attribute__((format(printf, 3, 4))) void
 sim_fail(const struct sim *sim, const char *checker, const char *format, ...);
 /* The same for a bound of efficiency. It returns if the failure is a known one, and with --keep-going, so that
  * the checkers of safety see the rest of the run. */

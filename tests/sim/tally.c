@@ -20,8 +20,8 @@ static const struct row rows[] = {
 #undef ROW
 };
 enum { ROW_COUNT = sizeof(rows) / sizeof(rows[0]) };
-_Static_assert(sizeof(struct sim_coverage) == ROW_COUNT * sizeof(uint64_t),
-               "a coverage table is an array of counters");
+static_assert(sizeof(struct sim_coverage) == ROW_COUNT * sizeof(uint64_t),
+              "a coverage table is an array of counters");
 
 static const uint64_t *counters(const struct sim_tally *tally)
 {

@@ -4,7 +4,6 @@
 #ifndef TORC_TESTS_SIM_TALLY_H
 #define TORC_TESTS_SIM_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -248,7 +248,7 @@ static void print(const struct sim *sim, const struct sim_trace *trace, FILE *ou
 uint64_t sim_cuts(const struct sim *sim)
 {
     uint64_t cuts = 0;
-    _Static_assert(SIM_PLACES_MAX * SIM_PLACES_MAX <= 64, "a bit for each link");
+    static_assert(SIM_PLACES_MAX * SIM_PLACES_MAX <= 64, "a bit for each link");
     for (uint32_t i = 0; i < SIM_PLACES_MAX * SIM_PLACES_MAX; i++)
         cuts |= (uint64_t)sim->cut[i / SIM_PLACES_MAX][i % SIM_PLACES_MAX] << i;
     return cuts;

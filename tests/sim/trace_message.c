@@ -264,7 +264,7 @@ static void print_transaction(const struct sim *sim, const struct sim_head *head
         "?",           "PREPARE", "COMMIT",    "ABORT",        "VOTE",
         "ACKNOWLEDGE", "ASK",     "PRECOMMIT", "PRECOMMITTED", "ABORTED"};
     static const char *const votes[] = {"", " YES", " AGAIN", " NO"};
-    _Static_assert(sizeof(types) / sizeof(*types) == TXN_SAYS_ABORTED + 1, "a name for each type");
+    static_assert(sizeof(types) / sizeof(*types) == TXN_SAYS_ABORTED + 1, "a name for each type");
     begin(sim, head, body->to);
     printf(" %s%s from group %u, ", types[body->type], votes[body->vote], body->from);
     const Torc__Wire__Generation *of = body->generation;

@@ -43,7 +43,7 @@ print_failure(const struct sim *sim, const char *checker, const char *format, va
     fprintf(stderr, "%s --trace\n", sim->has_missed ? " --keep-going" : "");
 }
 
-_Noreturn void sim_fail(const struct sim *sim, const char *checker, const char *format, ...)
+[[noreturn]] void sim_fail(const struct sim *sim, const char *checker, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

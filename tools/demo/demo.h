@@ -7,8 +7,6 @@
 #ifndef TORC_TOOLS_DEMO_DEMO_H
 #define TORC_TOOLS_DEMO_DEMO_H
 
-#include <stdbool.h>
-
 #include "tests/sim/lockstep/lockstep.h"
 
 struct demo {
@@ -22,7 +20,7 @@ struct demo {
 
 /* Ends the process after --help, and after a mistake. */
 struct demo demo_read_arguments(int argc, char **argv);
-_Noreturn void demo_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void demo_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* ---- sentences.c ---- */
 

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CHANGE_REBALANCE_MOVES_H
 #define TORC_ADMIN_CHANGE_REBALANCE_MOVES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

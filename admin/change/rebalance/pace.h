@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CHANGE_REBALANCE_PACE_H
 #define TORC_ADMIN_CHANGE_REBALANCE_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/change/rebalance/moves.h"

@@ -7,7 +7,6 @@
 #define TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CHANGE_RECOVER_ROUND_H
 #define TORC_ADMIN_CHANGE_RECOVER_ROUND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_CHANGE_SHARDS_SHARD_H
 #define TORC_ADMIN_CHANGE_SHARDS_SHARD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_CHANGE_SHARDS_SHARD_NODES_H
 #define TORC_ADMIN_CHANGE_SHARDS_SHARD_NODES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

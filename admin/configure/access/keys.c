@@ -13,7 +13,7 @@
 #include "lib/access/codec.h"
 #include "lib/net/key.h"
 
-_Static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys of CURVE");
+static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys of CURVE");
 
 #define RESULT_FIELDS                                                                              \
     "Fields of --json: name, role, public_key, version (of the access record), "                   \

@@ -8,8 +8,8 @@
 #include "lib/base/assert.h"
 #include "lib/base/units.h"
 
-_Static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
-               "a value has one limit");
+static_assert((int)BASE_SETTINGS_STORED_SIZE == (int)CLUSTER_CONFIG_VALUE_SIZE,
+              "a value has one limit");
 
 static const struct base_units_form duration_form = {.quantity = BASE_MILLISECONDS};
 

@@ -11,7 +11,6 @@
 #ifndef TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
 #define TORC_ADMIN_CONFIGURE_SETTINGS_UPGRADE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define TORC_ADMIN_DATA_BACKUP_ARCHIVE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "lib/access/record.h"
 #include "admin/data/backup/archive_bucket.h"

@@ -11,7 +11,6 @@
 #define TORC_ADMIN_DATA_BACKUP_LEDGER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "lib/base/builder.h"

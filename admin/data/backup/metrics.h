@@ -8,7 +8,6 @@
 #ifndef TORC_ADMIN_DATA_BACKUP_METRICS_H
 #define TORC_ADMIN_DATA_BACKUP_METRICS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Makes the file with the time 0 if it is missing, so that an alert notices when no backup ever succeeds. */

@@ -26,7 +26,7 @@
 /* Other writers remove empty folders, and drafts that are not locked yet. A put then tries again. */
 enum { RACES_MAX = 100 };
 
-_Static_assert(ADMIN_OBJECTS_LOCATION_SIZE + ADMIN_OBJECT_NAME_SIZE <= PATH_MAX, "a path fits");
+static_assert(ADMIN_OBJECTS_LOCATION_SIZE + ADMIN_OBJECT_NAME_SIZE <= PATH_MAX, "a path fits");
 
 struct directory {
     struct admin_objects head;

@@ -13,7 +13,6 @@
 #ifndef TORC_ADMIN_DATA_OBJECTS_OBJECTS_H
 #define TORC_ADMIN_DATA_OBJECTS_OBJECTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/builder.h"

@@ -1,8 +1,8 @@
 #include "admin/data/points/difference.h"
 
 enum { VNODE_FIELDS = sizeof(struct admin_history_vnode) / sizeof(uint64_t) };
-_Static_assert(VNODE_FIELDS == 13, "the fields of a vnode are part of the format");
-_Static_assert(sizeof(struct admin_history_object) == 48, "so are those of an object");
+static_assert(VNODE_FIELDS == 13, "the fields of a vnode are part of the format");
+static_assert(sizeof(struct admin_history_object) == 48, "so are those of an object");
 
 enum journal_change { JOURNALS_END, JOURNAL_SET, JOURNAL_GONE };
 

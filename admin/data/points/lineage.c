@@ -7,7 +7,7 @@
 #include "ring/cluster/map.h"
 
 #define REWIND 10000 /* Operators type the sum, so its parts are decimal. */
-_Static_assert(CLUSTER_RECOVERIES_MAX < REWIND, "no number of recoveries looks like a rewind");
+static_assert(CLUSTER_RECOVERIES_MAX < REWIND, "no number of recoveries looks like a rewind");
 
 uint64_t admin_history_lineage(uint32_t recoveries, uint64_t rewinds)
 {

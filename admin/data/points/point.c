@@ -52,12 +52,12 @@ enum {
     HEAD_FIELDS = sizeof(fields) / sizeof(fields[0]),
     SUMMARY_FIELDS = sizeof(struct admin_history_summary) / sizeof(uint64_t)
 };
-_Static_assert(SUMMARY_FIELDS == 8, "the fields of a summary are part of the format");
-_Static_assert(FIXED_SIZE + 16 + CHECKSUM_SIZE +
-                       (HEAD_FIELDS + ADMIN_HISTORY_WHOLE_EVERY * SUMMARY_FIELDS) *
-                           ADMIN_HISTORY_NUMBER_SIZE_MAX <=
-                   ADMIN_HISTORY_FRONT_SIZE_MAX,
-               "every front fits");
+static_assert(SUMMARY_FIELDS == 8, "the fields of a summary are part of the format");
+static_assert(FIXED_SIZE + 16 + CHECKSUM_SIZE +
+                      (HEAD_FIELDS + ADMIN_HISTORY_WHOLE_EVERY * SUMMARY_FIELDS) *
+                          ADMIN_HISTORY_NUMBER_SIZE_MAX <=
+                  ADMIN_HISTORY_FRONT_SIZE_MAX,
+              "every front fits");
 
 static void recent_add(struct admin_history_state *state)
 {

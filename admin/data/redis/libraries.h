@@ -5,8 +5,6 @@
 #ifndef TORC_ADMIN_DATA_REDIS_LIBRARIES_H
 #define TORC_ADMIN_DATA_REDIS_LIBRARIES_H
 
-#include <stdbool.h>
-
 #include "lib/base/builder.h"
 #include "lib/base/hash_table.h"
 #include "router/rdb/library.h"

@@ -12,8 +12,8 @@
 enum { FIRST_PORTION_SHARE = 32, PORTION_SHARE = 1024, PENDING_SHARE = 512 };
 
 /* Separators can double the bytes of a collection's items. */
-_Static_assert(2 * (ADMIN_WORKSPACE_MEMORY / FIRST_PORTION_SHARE) <= ADMIN_PART_SIZE,
-               "a collection of one portion fits into a request");
+static_assert(2 * (ADMIN_WORKSPACE_MEMORY / FIRST_PORTION_SHARE) <= ADMIN_PART_SIZE,
+              "a collection of one portion fits into a request");
 
 /* ---- Portions ---- */
 

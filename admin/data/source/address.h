@@ -9,7 +9,6 @@
 #ifndef TORC_ADMIN_DATA_SOURCE_ADDRESS_H
 #define TORC_ADMIN_DATA_SOURCE_ADDRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 #include "admin/devcluster/data/dataset.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -12,7 +12,6 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_DATA_DATASET_H
 #define TORC_ADMIN_DEVCLUSTER_DATA_DATASET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

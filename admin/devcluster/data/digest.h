@@ -13,7 +13,6 @@
 #ifndef TORC_ADMIN_DEVCLUSTER_DATA_DIGEST_H
 #define TORC_ADMIN_DEVCLUSTER_DATA_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,6 +1,5 @@
 #include "admin/inspect/report/events.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "admin/cli/json.h"

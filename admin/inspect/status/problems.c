@@ -5,7 +5,7 @@
 #include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
-_Static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
+static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
 
 static const struct admin_code_row rows[] = {
 #define PROBLEM(name, code, meaning, advice, ...)                                                  \

@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
 #define TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

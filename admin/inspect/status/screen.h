@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_INSPECT_STATUS_SCREEN_H
 #define TORC_ADMIN_INSPECT_STATUS_SCREEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

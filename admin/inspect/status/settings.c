@@ -5,7 +5,7 @@
 #include "admin/cli/text.h"
 #include "admin/configure/config/processes.h"
 
-_Static_assert(ADMIN_CODE_COUNT <= 64, "a set of codes fits into 64 bits");
+static_assert(ADMIN_CODE_COUNT <= 64, "a set of codes fits into 64 bits");
 #define CODE(name) (UINT64_C(1) << ADMIN_##name)
 #define TIMEOUTS   (CODE(COMMANDS_FAILING) | CODE(GROUP_UNREACHABLE))
 

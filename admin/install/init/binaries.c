@@ -1,7 +1,6 @@
 #include "admin/install/init/binaries.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -28,7 +28,7 @@ static int numbered_read(const char *text, struct admin_map_spec *spec)
         if (spec->node_count == CLUSTER_MAP_NODES_MAX)
             return admin_refuse("--nodes: more than %d nodes", CLUSTER_MAP_NODES_MAX);
         struct admin_text one = admin_text("%.*s", (int)size, text);
-        _Static_assert(CLUSTER_ADDRESS_SIZE == 256, "the format has the size");
+        static_assert(CLUSTER_ADDRESS_SIZE == 256, "the format has the size");
         if (sscanf(one.text, "%u=%255[^=]=%39s%n", &node.id, address, storage, &end) != 3 ||
             one.text[end] != '\0' ||
             !admin_address_complete(address, strlen(address), node.address) ||

@@ -4,8 +4,6 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_SEND_H
 #define TORC_ADMIN_INSTALL_INIT_SEND_H
 
-#include <stdbool.h>
-
 #include "admin/install/init/map.h"
 
 enum { ADMIN_INIT_OLD_NODE = 2 };

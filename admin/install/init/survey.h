@@ -8,7 +8,6 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_SURVEY_H
 #define TORC_ADMIN_INSTALL_INIT_SURVEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

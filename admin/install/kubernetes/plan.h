@@ -7,7 +7,6 @@
 #ifndef TORC_ADMIN_INSTALL_KUBERNETES_PLAN_H
 #define TORC_ADMIN_INSTALL_KUBERNETES_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ring/cluster/map.h"

@@ -85,7 +85,7 @@ bool admin_process_runs(struct admin_process process, const char *mark)
 }
 
 /* Runs in the new process, and never returns. */
-static _Noreturn void child_run(char *const *argv, int log_fd, int error_fd)
+[[noreturn]] static void child_run(char *const *argv, int log_fd, int error_fd)
 {
     sigset_t none;
     sigemptyset(&none);

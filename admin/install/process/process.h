@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_INSTALL_PROCESS_PROCESS_H
 #define TORC_ADMIN_INSTALL_PROCESS_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -8,7 +8,6 @@
 #define TORC_ADMIN_INSTALL_ROTATE_FOLDER_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "lib/base/bytes.h"
 

@@ -17,8 +17,8 @@
 #include "admin/install/setup/trial.h"
 #include "lib/net/tcp.h"
 
-_Static_assert(ADMIN_BATCH_FILES_MAX >= ADMIN_INVITE_FILES + 2 * ADMIN_SETUP_PROCESSES_MAX + 2,
-               "a batch holds the keys, two files for each process, and two notes");
+static_assert(ADMIN_BATCH_FILES_MAX >= ADMIN_INVITE_FILES + 2 * ADMIN_SETUP_PROCESSES_MAX + 2,
+              "a batch holds the keys, two files for each process, and two notes");
 
 struct step {
     struct admin_setup_process process;

@@ -373,7 +373,7 @@ int admin_setup_keys_plan(const struct admin_setup_machine *machine,
                           const struct admin_invite *invite, struct admin_setup_keys *ret_keys)
 {
     const struct plan plan = {machine, writer, wishes, invite, ret_keys->files};
-    _Static_assert(ADMIN_INVITE_TLS_CERT == ADMIN_INVITE_TLS_KEY + 1, "they go together");
+    static_assert(ADMIN_INVITE_TLS_CERT == ADMIN_INVITE_TLS_KEY + 1, "they go together");
     ret_keys->expiry_ms = 0;
     files_init(&plan);
     for (enum admin_invite_file i = 0; i < ADMIN_INVITE_TLS_CERT; i++) {

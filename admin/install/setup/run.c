@@ -49,7 +49,7 @@ static void redirect(int fd, const char *path, int flags)
     must(opened >= 0 && dup2(opened, fd) == fd, "open", path);
 }
 
-static _Noreturn void execute(const char *const *words)
+[[noreturn]] static void execute(const char *const *words)
 {
     sigset_t none;
     sigemptyset(&none);
@@ -60,8 +60,8 @@ static _Noreturn void execute(const char *const *words)
     abort();
 }
 
-static _Noreturn void serve(const struct admin_setup_machine *machine,
-                            const struct admin_setup_process *process, const char *notify)
+[[noreturn]] static void serve(const struct admin_setup_machine *machine,
+                               const struct admin_setup_process *process, const char *notify)
 {
     const struct flock lock = {.l_type = F_WRLCK};
     /* A server that kept a pipe of ssh open would keep ssh from exiting, and one that kept the lock of

@@ -13,7 +13,7 @@
 #include "lib/base/cgroup.h"
 #include "lib/base/cpus.h"
 
-_Static_assert((int)ADMIN_SETUP_NODES_MAX <= (int)ADMIN_TEXTS_MAX, "each node can have a --data");
+static_assert((int)ADMIN_SETUP_NODES_MAX <= (int)ADMIN_TEXTS_MAX, "each node can have a --data");
 
 static bool has_file(const char *dir, const char *name)
 {

@@ -33,7 +33,7 @@ static const char *file_of(struct base_bytes values, const char *name, char path
 
 static bool has_usable_certificate(struct base_bytes values, char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
 {
-    _Static_assert((int)ADMIN_SETUP_TRIAL_TEXT_SIZE >= (int)TLS_TEXT_SIZE, "the text fits");
+    static_assert((int)ADMIN_SETUP_TRIAL_TEXT_SIZE >= (int)TLS_TEXT_SIZE, "the text fits");
     char value[ADMIN_SETUP_VALUE_SIZE], cert[PATH_MAX], key[PATH_MAX];
     struct tls_context *context;
     if (admin_setup_lines_value(values, "resp.tls_listen", value)[0] == '\0')

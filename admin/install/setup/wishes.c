@@ -59,7 +59,7 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
                           "`torc-admin config` says (cluster)",
                           &wishes->metrics),
     };
-    _Static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");
+    static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");
     memcpy(ret_options, options, sizeof(options));
     *wishes = (struct admin_setup_wishes){0};
     wishes->nodes = wishes->routers = wishes->port = wishes->resp_port = wishes->cluster_port =

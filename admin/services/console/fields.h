@@ -6,7 +6,6 @@
 #define TORC_ADMIN_SERVICES_CONSOLE_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/cli/json.h"

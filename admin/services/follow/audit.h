@@ -7,8 +7,6 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_AUDIT_H
 #define TORC_ADMIN_SERVICES_FOLLOW_AUDIT_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 enum admin_audit_class {

@@ -6,7 +6,6 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_LAG_H
 #define TORC_ADMIN_SERVICES_FOLLOW_LAG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

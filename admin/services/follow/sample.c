@@ -26,9 +26,9 @@ enum {
     STRING_READ_SIZE = 4096,
 };
 
-_Static_assert(sizeof(((struct admin_keyspace *)NULL)->keys) ==
-                   BASE_DATABASES_MAX * sizeof(uint64_t),
-               "one count for each database");
+static_assert(sizeof(((struct admin_keyspace *)NULL)->keys) ==
+                  BASE_DATABASES_MAX * sizeof(uint64_t),
+              "one count for each database");
 
 enum probe_kind {
     PROBE_SMALL,

@@ -8,8 +8,8 @@
 #include "router/command/slots.h"
 #include "router/dispatch/commands.h"
 
-_Static_assert((int)ADMIN_SOURCE_SLOT_COUNT == (int)ROUTER_SLOT_COUNT,
-               "a slot is an index of the owners");
+static_assert((int)ADMIN_SOURCE_SLOT_COUNT == (int)ROUTER_SLOT_COUNT,
+              "a slot is an index of the owners");
 
 /* Redis replicates these commands as they are, although two servers with equal data may store different results.
  * README.md gives the reasons. */

@@ -7,8 +7,8 @@
 
 enum { HEAD_SIZE = 2, ENTRY_SIZE_MAX = HEAD_SIZE + ADMIN_SUSPECTS_NAME_SIZE_MAX };
 
-_Static_assert((BASE_DATABASES_MAX * HEAD_SIZE) + ENTRY_SIZE_MAX <= ADMIN_SUSPECTS_SIZE_MAX,
-               "cutting ends, since an empty prefix for each database fits");
+static_assert((BASE_DATABASES_MAX * HEAD_SIZE) + ENTRY_SIZE_MAX <= ADMIN_SUSPECTS_SIZE_MAX,
+              "cutting ends, since an empty prefix for each database fits");
 
 static size_t prefix_size(const struct admin_suspects *suspects)
 {

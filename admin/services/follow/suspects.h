@@ -8,8 +8,6 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_SUSPECTS_H
 #define TORC_ADMIN_SERVICES_FOLLOW_SUSPECTS_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 
 enum { ADMIN_SUSPECTS_SIZE_MAX = 4096, ADMIN_SUSPECTS_NAME_SIZE_MAX = UINT8_MAX };

@@ -67,7 +67,7 @@ static void signals_make_fatal(void)
 }
 
 /* Skips the handlers of exit, which would shut down libraries that other threads still use. */
-static _Noreturn void exit_at_once(int number)
+[[noreturn]] static void exit_at_once(int number)
 {
     if (frame.service->dies_of_signal) {
         signals_make_fatal();

@@ -14,7 +14,7 @@ enum {
     RANK_NODE_SHIFT = 16,
 };
 
-_Static_assert((int)CLUSTER_GROUPS_MAX <= (int)RANK_KEYS, "a rank has room for each shard");
+static_assert((int)CLUSTER_GROUPS_MAX <= (int)RANK_KEYS, "a rank has room for each shard");
 
 void recorder_names_init(struct recorder_names *names, const struct cut_snapshot *snapshot,
                          size_t size_max)

@@ -4,7 +4,6 @@
 #ifndef TORC_LIB_COLLECTION_COMMANDS_CALL_H
 #define TORC_LIB_COLLECTION_COMMANDS_CALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef TORC_LIB_COLLECTION_COMMANDS_COMMAND_H
 #define TORC_LIB_COLLECTION_COMMANDS_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef TORC_LIB_COLLECTION_COMMANDS_COMMANDS_INT_H
 #define TORC_LIB_COLLECTION_COMMANDS_COMMANDS_INT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/number.h"

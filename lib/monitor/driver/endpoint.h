@@ -5,7 +5,6 @@
 #ifndef TORC_LIB_MONITOR_DRIVER_ENDPOINT_H
 #define TORC_LIB_MONITOR_DRIVER_ENDPOINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <uv.h>

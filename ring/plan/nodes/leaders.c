@@ -5,7 +5,6 @@
  */
 #include "ring/plan/nodes/leaders.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -3,7 +3,7 @@
 #include "lib/base/assert.h"
 #include "ring/cluster/nodes.h"
 
-_Static_assert(CLUSTER_REPLICAS_MAX <= 16, "`waits` has a bit for each replica");
+static_assert(CLUSTER_REPLICAS_MAX <= 16, "`waits` has a bit for each replica");
 
 struct trial {
     struct cluster_facts facts; /* With the map and the liveness below. */

@@ -12,7 +12,6 @@
 #ifndef TORC_RING_PLAN_VNODES_BALANCER_H
 #define TORC_RING_PLAN_VNODES_BALANCER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

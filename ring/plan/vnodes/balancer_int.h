@@ -11,6 +11,8 @@
 #include "lib/base/minmax.h"
 #include "ring/plan/vnodes/balancer.h"
 
+#include <stdckdint.h>
+
 #define RING_NOWHERE UINT32_MAX
 #define RING_NO_KEY  INT64_MIN
 /* The amounts of a pass are scaled down to about this sum, so that an amount times a weight fits 64 bits. */
@@ -95,9 +97,9 @@ struct ring_board {
 static inline uint64_t ring_part(uint64_t number, uint64_t per_mille)
 {
     uint64_t product;
-    if (!__builtin_mul_overflow(number, per_mille, &product))
+    if (!ckd_mul(&product, number, per_mille))
         return product / 1000;
-    bool overflows = __builtin_mul_overflow(number / 1000, per_mille, &product);
+    bool overflows = ckd_mul(&product, number / 1000, per_mille);
     return overflows ? UINT64_C(1) << 62 : base_min(product, UINT64_C(1) << 62);
 }
 

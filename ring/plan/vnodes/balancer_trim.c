@@ -4,6 +4,7 @@
  * places of the largest vnodes are searched: first of a few, and then of dozens, since several cheap vnodes may
  * stand in for a dear one.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "lib/base/minmax.h"
@@ -72,7 +73,7 @@ static bool has_hope(const struct search *search, uint32_t position)
     uint64_t uneven = base_max(search->excess, search->lacking), product;
     if (uneven == 0 || uneven > rest->amount)
         return uneven == 0 && search->cost < search->cost_limit;
-    if (__builtin_mul_overflow(uneven, rest->price, &product))
+    if (ckd_mul(&product, uneven, rest->price))
         product = UINT64_MAX;
     return search->cost + base_max(product >> RING_PRICE_BITS, rest->cost) < search->cost_limit;
 }

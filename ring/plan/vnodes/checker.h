@@ -5,7 +5,6 @@
 #ifndef TORC_RING_PLAN_VNODES_CHECKER_H
 #define TORC_RING_PLAN_VNODES_CHECKER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,13 +1,11 @@
 #include "ring/plan/vnodes/planner.h"
 
-#include <stdbool.h>
-
 #include "lib/base/assert.h"
 #include "lib/base/search.h"
 #include "ring/token.h"
 
 /* So that vnodes times weight, and the sum of all weights, stay far below 64 bits. */
-_Static_assert(RING_VNODE_BITS_MAX <= 16, "shares are computed in 64 bits");
+static_assert(RING_VNODE_BITS_MAX <= 16, "shares are computed in 64 bits");
 
 /* The number of vnodes that one group owns now, and the number that fits its weight. */
 struct share {

@@ -5,7 +5,7 @@
 
 enum { TOKEN_BITS = 32, MARK_BITS = 21 };
 
-_Static_assert(TOKEN_BITS + MARK_BITS == 53, "a cursor is below 2^53");
+static_assert(TOKEN_BITS + MARK_BITS == 53, "a cursor is below 2^53");
 
 #define MARK           UINT64_C(0x15b2c7)
 #define MARK_MASK      ((UINT64_C(1) << MARK_BITS) - 1)

@@ -18,7 +18,6 @@
 #ifndef TORC_ROUTER_COMMAND_ALL_KEYS_CURSOR_H
 #define TORC_ROUTER_COMMAND_ALL_KEYS_CURSOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

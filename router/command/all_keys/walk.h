@@ -9,7 +9,6 @@
 #ifndef TORC_ROUTER_COMMAND_ALL_KEYS_WALK_H
 #define TORC_ROUTER_COMMAND_ALL_KEYS_WALK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,5 +1,6 @@
 #include "router/command/computed/bitfield.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -191,14 +192,13 @@ static bool add(const struct subcommand *sub, int64_t number, int64_t delta, int
     int64_t max = (int64_t)(~UINT64_C(0) >> (64 - sub->bits) >> (sub->is_signed ? 1 : 0));
     int64_t min = sub->is_signed ? -max - 1 : 0;
     int64_t sum;
-    bool above = __builtin_add_overflow(number, delta, &sum) ? delta > 0 : sum > max;
-    bool below = __builtin_add_overflow(number, delta, &sum) ? delta < 0 : sum < min;
+    bool above = ckd_add(&sum, number, delta) ? delta > 0 : sum > max;
+    bool below = ckd_add(&sum, number, delta) ? delta < 0 : sum < min;
     *ret_sum = sum; /* Wraps: the caller writes its lowest bits. */
     /* Redis treats some numbers that are too small as too large, and so does this: SET of a
      * negative number to unsigned bits, and SET of a number whose distance to `max` does not fit 64
      * bits. */
-    if (sub->type == DO_SET && below &&
-        (!sub->is_signed || __builtin_sub_overflow(max, number, &(int64_t){0})))
+    if (sub->type == DO_SET && below && (!sub->is_signed || ckd_sub(&(int64_t){0}, max, number)))
         above = true;
     if (sub->overflow == OVERFLOW_SAT && (above || below))
         *ret_sum = above ? max : min;

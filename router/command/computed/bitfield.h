@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_COMMAND_COMPUTED_BITFIELD_H
 #define TORC_ROUTER_COMMAND_COMPUTED_BITFIELD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

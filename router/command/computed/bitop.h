@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_COMMAND_COMPUTED_BITOP_H
 #define TORC_ROUTER_COMMAND_COMPUTED_BITOP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/bytes.h"

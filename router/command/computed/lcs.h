@@ -8,7 +8,6 @@
 #ifndef TORC_ROUTER_COMMAND_COMPUTED_LCS_H
 #define TORC_ROUTER_COMMAND_COMPUTED_LCS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

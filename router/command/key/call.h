@@ -6,8 +6,6 @@
 #ifndef TORC_ROUTER_COMMAND_KEY_CALL_H
 #define TORC_ROUTER_COMMAND_KEY_CALL_H
 
-#include <stdbool.h>
-
 #include "lib/collection/commands/command.h"
 #include "router/command/command.h"
 

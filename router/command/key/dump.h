@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_COMMAND_KEY_DUMP_H
 #define TORC_ROUTER_COMMAND_KEY_DUMP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_ROUTER_COMMAND_KEY_EXECUTOR_H
 #define TORC_ROUTER_COMMAND_KEY_EXECUTOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -32,7 +32,7 @@ enum {
     CONFIG_COUNT,
 };
 
-_Static_assert((int)CONFIG_COUNT == ROUTER_CONFIG_COUNT, "local.h has the number");
+static_assert((int)CONFIG_COUNT == ROUTER_CONFIG_COUNT, "local.h has the number");
 
 /* The range of each setting that the router's core reads. */
 struct range {

@@ -10,7 +10,6 @@
 #ifndef TORC_ROUTER_COMMAND_LOCAL_KEY_COUNT_H
 #define TORC_ROUTER_COMMAND_LOCAL_KEY_COUNT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

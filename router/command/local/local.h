@@ -8,7 +8,6 @@
 #ifndef TORC_ROUTER_COMMAND_LOCAL_LOCAL_H
 #define TORC_ROUTER_COMMAND_LOCAL_LOCAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,7 @@ enum {
     SIZE_PER_SECOND_MAX = 4 << 20, /* For all other routers together. */
 };
 
-_Static_assert(2 * ROUTER_WATCHED_SIZE_MAX <= ROUTER_REMOTE_SIZE_MAX, "a turn's lines fit");
+static_assert(2 * ROUTER_WATCHED_SIZE_MAX <= ROUTER_REMOTE_SIZE_MAX, "a turn's lines fit");
 
 /* ---- The router that runs the commands ---- */
 

@@ -5,8 +5,6 @@
 #ifndef TORC_ROUTER_LIBTORC_DRIVER_ALL_DATABASES_H
 #define TORC_ROUTER_LIBTORC_DRIVER_ALL_DATABASES_H
 
-#include <stdbool.h>
-
 #include "lib/base/status.h"
 #include "router/torc.h"
 #include "lib/wire/op.h"

@@ -5,7 +5,6 @@
 #ifndef TORC_ROUTER_LIBTORC_DRIVER_IO_H
 #define TORC_ROUTER_LIBTORC_DRIVER_IO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/net/keys.h"

@@ -1,7 +1,5 @@
 #include "router/transaction/blocking/timers.h"
 
-#include <stdbool.h>
-
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/sift.h"

@@ -23,7 +23,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_BLOCKING_WAITERS_H
 #define TORC_ROUTER_TRANSACTION_BLOCKING_WAITERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/collection/commands/command.h"

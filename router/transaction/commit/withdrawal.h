@@ -11,8 +11,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H
 #define TORC_ROUTER_TRANSACTION_COMMIT_WITHDRAWAL_H
 
-#include <stdbool.h>
-
 #include "router/transaction/state/batch.h"
 
 /* For the type of a transaction's call. */

@@ -7,8 +7,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_RUN_COLLECTIONS_H
 #define TORC_ROUTER_TRANSACTION_RUN_COLLECTIONS_H
 
-#include <stdbool.h>
-
 #include "lib/collection/collection.h"
 #include "router/transaction/state/batch.h"
 

@@ -5,8 +5,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_RUN_LONG_STRINGS_H
 #define TORC_ROUTER_TRANSACTION_RUN_LONG_STRINGS_H
 
-#include <stdbool.h>
-
 #include "router/transaction/state/batch.h"
 
 /* Whether router_long_strings_run must run the command. The batch must have read what the plan wants. */

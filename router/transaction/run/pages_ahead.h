@@ -12,8 +12,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_RUN_PAGES_AHEAD_H
 #define TORC_ROUTER_TRANSACTION_RUN_PAGES_AHEAD_H
 
-#include <stdbool.h>
-
 #include "router/transaction/state/batch.h"
 
 /* Call it when a command has stopped for the wanted rows. */

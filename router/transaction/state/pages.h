@@ -4,7 +4,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_STATE_PAGES_H
 #define TORC_ROUTER_TRANSACTION_STATE_PAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,8 @@ enum {
     LEVELS = 7,
 };
 
-_Static_assert((uint64_t)BLOCK_SIZE << (DIGIT_BITS * LEVELS) > UINT32_MAX,
-               "the tree has a place for each byte of a value");
+static_assert((uint64_t)BLOCK_SIZE << (DIGIT_BITS * LEVELS) > UINT32_MAX,
+              "the tree has a place for each byte of a value");
 
 struct block {
     uint64_t offset;

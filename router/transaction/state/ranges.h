@@ -8,7 +8,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_STATE_RANGES_H
 #define TORC_ROUTER_TRANSACTION_STATE_RANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

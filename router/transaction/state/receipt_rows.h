@@ -16,7 +16,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_STATE_RECEIPT_ROWS_H
 #define TORC_ROUTER_TRANSACTION_STATE_RECEIPT_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

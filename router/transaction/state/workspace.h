@@ -7,7 +7,6 @@
 #ifndef TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
 #define TORC_ROUTER_TRANSACTION_STATE_WORKSPACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -78,7 +77,7 @@ struct router_row {
 
 /* Each row counts against transaction_size_max, even that of an absent key. So with larger rows the router would
  * refuse transactions that fit today. docs/use/limits.md gives this size. */
-_Static_assert(sizeof(struct router_row) <= 208, "put new members into struct router_row_extra");
+static_assert(sizeof(struct router_row) <= 208, "put new members into struct router_row_extra");
 
 struct router_workspace {
     const struct base_allocator *allocator;

@@ -16,7 +16,6 @@
 #ifndef TORC_SHARD_MACHINE_FORMAT_JOURNAL_H
 #define TORC_SHARD_MACHINE_FORMAT_JOURNAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/machine/format/keys.h"

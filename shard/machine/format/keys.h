@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_MACHINE_FORMAT_KEYS_H
 #define TORC_SHARD_MACHINE_FORMAT_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

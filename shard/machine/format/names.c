@@ -4,9 +4,9 @@
 
 enum { HEAD_SIZE = 32, STATE_SIZE = 17 };
 
-_Static_assert(SHARD_INDEXES_SIZE_MAX ==
-                   HEAD_SIZE + WIRE_INDEXES_MAX * STATE_SIZE + WIRE_INDEXES_SIZE_MAX,
-               "the row has room for all indexes");
+static_assert(SHARD_INDEXES_SIZE_MAX ==
+                  HEAD_SIZE + WIRE_INDEXES_MAX * STATE_SIZE + WIRE_INDEXES_SIZE_MAX,
+              "the row has room for all indexes");
 
 size_t shard_indexes_write(uint8_t at[SHARD_INDEXES_SIZE_MAX], const struct shard_indexes *indexes)
 {

@@ -2,9 +2,8 @@
 
 #include "lib/base/assert.h"
 
-_Static_assert(SHARD_SPLIT_HEAD_SIZE + sizeof(struct shard_pending_bytes) ==
-                   SHARD_PENDING_HEAD_SIZE,
-               "the struct has no padding");
+static_assert(SHARD_SPLIT_HEAD_SIZE + sizeof(struct shard_pending_bytes) == SHARD_PENDING_HEAD_SIZE,
+              "the struct has no padding");
 
 static size_t offset_of(const struct shard_pending_bytes *pending, size_t index)
 {

@@ -29,7 +29,7 @@ enum {
     PART_OTHER_LETTERS = 'z' - 'a' + 1,
 };
 
-_Static_assert((int)PART_OTHER_LETTERS < (int)SHARD_PART_NAMES, "each letter has a part");
+static_assert((int)PART_OTHER_LETTERS < (int)SHARD_PART_NAMES, "each letter has a part");
 
 struct page {
     uint8_t sums[PAGE_SIZE]; /* With the changes of the journal. */

@@ -19,7 +19,6 @@
 #ifndef TORC_SHARD_MACHINE_FORMAT_SUMS_H
 #define TORC_SHARD_MACHINE_FORMAT_SUMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/store/state/kv.h"

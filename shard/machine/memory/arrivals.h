@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_MACHINE_MEMORY_ARRIVALS_H
 #define TORC_SHARD_MACHINE_MEMORY_ARRIVALS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/move/vnode.h"

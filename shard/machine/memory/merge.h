@@ -6,7 +6,6 @@
 #ifndef TORC_SHARD_MACHINE_MEMORY_MERGE_H
 #define TORC_SHARD_MACHINE_MEMORY_MERGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/alloc.h"

@@ -409,7 +409,7 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
 /* The cursor has the index of a block in its upper half, and the index of a node in the lower. */
 
 enum { CURSOR_BITS = 32 };
-_Static_assert(sizeof(size_t) * 8 == 2 * CURSOR_BITS, "a cursor has room for both places");
+static_assert(sizeof(size_t) * 8 == 2 * CURSOR_BITS, "a cursor has room for both places");
 
 bool shard_records_next_of(const struct shard_records *records, uint32_t vnode, uint64_t clock,
                            size_t *cursor, struct shard_record *ret_record)

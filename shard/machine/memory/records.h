@@ -18,7 +18,6 @@
 #ifndef TORC_SHARD_MACHINE_MEMORY_RECORDS_H
 #define TORC_SHARD_MACHINE_MEMORY_RECORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

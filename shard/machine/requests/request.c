@@ -58,7 +58,7 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
 
 /* ---- Running a request ---- */
 
-_Static_assert(WIRE_OPS_MAX <= 1 << BASE_HLC_COUNTER_BITS, "a request fits into a millisecond");
+static_assert(WIRE_OPS_MAX <= 1 << BASE_HLC_COUNTER_BITS, "a request fits into a millisecond");
 
 /* Returns the clock before the first operation of a request. From level 7 on, all operations then
  * have their ticks in one millisecond, so no key expires between two of them. */

@@ -53,7 +53,7 @@ struct walk_found {
     uint8_t databases[WIRE_DATABASE_SET_SIZE]; /* The databases of all keys that were passed. */
 };
 
-_Static_assert(WALK_ROWS_MAX < 1 << WIRE_EXPIRING_BITS, "wire_expiring has room for all rows");
+static_assert(WALK_ROWS_MAX < 1 << WIRE_EXPIRING_BITS, "wire_expiring has room for all rows");
 
 struct shard_walk {
     struct shard_machine *machine;

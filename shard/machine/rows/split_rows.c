@@ -481,8 +481,8 @@ static bool lacks_pieces(const struct reader *reader, const struct wire_op *op)
     return needs.is_missing;
 }
 
-_Static_assert((int)SHARD_PENDING_PIECE_SIZE == VALUE_HLL_DENSE_SIZE,
-               "only such values have pending bytes");
+static_assert((int)SHARD_PENDING_PIECE_SIZE == VALUE_HLL_DENSE_SIZE,
+              "only such values have pending bytes");
 
 /* Whether the operation's change may go into a head with pending bytes. A prepared row has no place for them.
  * Once the draft has the piece, the draft gets all changes. */

@@ -18,8 +18,8 @@ enum {
 };
 #define ITEM_BYTES_MASK ((UINT64_C(1) << ITEM_BYTES_BITS) - 1)
 
-_Static_assert(ITEM_BYTES_BITS + RING_VNODE_BITS_MAX <= 64, "an item has room for any vnode");
-_Static_assert(RING_USAGE_MAX < ITEM_BYTES_MASK, "a number below zero is stored as too large");
+static_assert(ITEM_BYTES_BITS + RING_VNODE_BITS_MAX <= 64, "an item has room for any vnode");
+static_assert(RING_USAGE_MAX < ITEM_BYTES_MASK, "a number below zero is stored as too large");
 
 static struct base_bytes segment_key(const struct shard_machine *machine, uint32_t number,
                                      uint8_t at[SEGMENT_KEY_SIZE])

@@ -9,8 +9,8 @@
 
 enum { RANGES_PER_LETTER = STORE_FILTER_RANGES / 256 };
 
-_Static_assert((int)STORE_FILTER_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
-               "a token, an expiry or a letter follows the filter's prefix");
+static_assert((int)STORE_FILTER_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
+              "a token, an expiry or a letter follows the filter's prefix");
 
 /* The group's own rows about transactions, which get a new key each time. Request records do too, but they
  * are never looked up, and would only fill the filter. */

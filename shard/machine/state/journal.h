@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_MACHINE_STATE_JOURNAL_H
 #define TORC_SHARD_MACHINE_STATE_JOURNAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "shard/machine/format/journal.h"

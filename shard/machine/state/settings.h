@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_MACHINE_STATE_SETTINGS_H
 #define TORC_SHARD_MACHINE_STATE_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

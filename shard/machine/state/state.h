@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_MACHINE_STATE_STATE_H
 #define TORC_SHARD_MACHINE_STATE_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

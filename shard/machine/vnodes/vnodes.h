@@ -7,7 +7,6 @@
 #ifndef TORC_SHARD_MACHINE_VNODES_VNODES_H
 #define TORC_SHARD_MACHINE_VNODES_VNODES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

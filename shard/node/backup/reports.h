@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_NODE_BACKUP_REPORTS_H
 #define TORC_SHARD_NODE_BACKUP_REPORTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/torc.pb-c.h"

@@ -19,7 +19,7 @@ enum {
     /* Two shards that are about as full may take turns as the subject of a recommendation. */
     RECOMMENDATION_GAP_MS = 60000,
 };
-_Static_assert(ANSWER_MS < INTERVAL_MS_MIN, "a step comes before the next question");
+static_assert(ANSWER_MS < INTERVAL_MS_MIN, "a step comes before the next question");
 
 /* No disk is larger, and the core can multiply such a size. */
 #define DISK_BYTES_MAX (UINT64_C(1) << 50)

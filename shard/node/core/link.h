@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_NODE_CORE_LINK_H
 #define TORC_SHARD_NODE_CORE_LINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -30,7 +30,6 @@
 #ifndef TORC_SHARD_NODE_CORE_REPLICA_H
 #define TORC_SHARD_NODE_CORE_REPLICA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

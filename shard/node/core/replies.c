@@ -7,7 +7,7 @@
 #include "shard/node/core/core.h"
 #include "lib/wire/bundle.h"
 
-_Static_assert((int)SHARD_CONFIRMATIONS == (int)CLUSTER_PLACEMENT_GROUP, "it has no replies");
+static_assert((int)SHARD_CONFIRMATIONS == (int)CLUSTER_PLACEMENT_GROUP, "it has no replies");
 
 enum { NODE_MOVED_MAX = 64 }; /* Vnodes whose owner one message to a requester names. */
 

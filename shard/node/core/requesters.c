@@ -19,8 +19,8 @@ enum {
     PUSH_INTERVAL_MS = 10,
 };
 
-_Static_assert((int)SHARD_SERVICE_ROUTES_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
-               "each requester has credit");
+static_assert((int)SHARD_SERVICE_ROUTES_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
+              "each requester has credit");
 
 /* Returns the position of the route, or the position at which it belongs. */
 static size_t position_of(const struct node_requesters *requesters, uint64_t route)

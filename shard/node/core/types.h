@@ -4,7 +4,6 @@
 #ifndef TORC_SHARD_NODE_CORE_TYPES_H
 #define TORC_SHARD_NODE_CORE_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

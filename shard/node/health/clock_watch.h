@@ -15,7 +15,6 @@
 #ifndef TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
 #define TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

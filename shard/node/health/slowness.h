@@ -9,7 +9,6 @@
 #ifndef TORC_SHARD_NODE_HEALTH_SLOWNESS_H
 #define TORC_SHARD_NODE_HEALTH_SLOWNESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -6,7 +6,6 @@
 #ifndef TORC_SHARD_NODE_LIFECYCLE_RECOVERY_H
 #define TORC_SHARD_NODE_LIFECYCLE_RECOVERY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

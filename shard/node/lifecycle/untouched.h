@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_NODE_LIFECYCLE_UNTOUCHED_H
 #define TORC_SHARD_NODE_LIFECYCLE_UNTOUCHED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "paxos/consensus.h"

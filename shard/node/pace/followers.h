@@ -13,8 +13,6 @@
 #ifndef TORC_SHARD_NODE_PACE_FOLLOWERS_H
 #define TORC_SHARD_NODE_PACE_FOLLOWERS_H
 
-#include <stdbool.h>
-
 #include "paxos/members.h"
 #include "shard/leader/limit.h"
 

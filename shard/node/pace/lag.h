@@ -14,7 +14,6 @@
 #ifndef TORC_SHARD_NODE_PACE_LAG_H
 #define TORC_SHARD_NODE_PACE_LAG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_NODE_REPAIR_WRITE_CAP_H
 #define TORC_SHARD_NODE_REPAIR_WRITE_CAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { REBUILD_CAP_MIN = 64 << 10 }; /* A rebuild never stops the writes. */

@@ -7,7 +7,7 @@
 /* After a node's start, a router needs a moment to connect again, and then up to a second to report. */
 enum { SETTLE_MS = 5000 };
 
-_Static_assert((int)SETTLE_MS >= (int)WIRE_ROSTER_SILENT_MS, "the roster is complete first");
+static_assert((int)SETTLE_MS >= (int)WIRE_ROSTER_SILENT_MS, "the roster is complete first");
 
 /* The row exists while the node expects routers. */
 static const uint8_t expected_key[] = {'m', 'r', 'o', 'u', 't'};

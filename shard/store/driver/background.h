@@ -6,7 +6,6 @@
 #define TORC_SHARD_STORE_DRIVER_BACKGROUND_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct store_background {

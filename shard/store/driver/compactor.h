@@ -25,7 +25,6 @@
 #define TORC_SHARD_STORE_DRIVER_COMPACTOR_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_DAMAGE_H
 #define TORC_SHARD_STORE_DRIVER_DAMAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define STORE_DAMAGE_FILE "damaged"

@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_DEAD_RANGE_H
 #define TORC_SHARD_STORE_DRIVER_DEAD_RANGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_DIRECTORY_H
 #define TORC_SHARD_STORE_DRIVER_DIRECTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

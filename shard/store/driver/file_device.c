@@ -55,7 +55,7 @@ struct store_file_device {
 
 /* Ends the process: the contents of the disk are unknown, so nothing that the process says about
  * them can be trusted. */
-static _Noreturn void die(const char *operation, const char *name)
+[[noreturn]] static void die(const char *operation, const char *name)
 {
     int error = errno;
     char text[128];

@@ -8,8 +8,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_FULL_DISK_H
 #define TORC_SHARD_STORE_DRIVER_FULL_DISK_H
 
-#include <stdbool.h>
-
 enum { STORE_EXIT_FULL = 73 }; /* EX_CANTCREAT of sysexits.h */
 
 /* Whether this errno means that the disk or the quota has no room. */
@@ -24,6 +22,6 @@ void store_full_disk_wait(const char *file);
 bool store_full_disk_has_waiters(void);
 
 /* Exits with STORE_EXIT_FULL. The files are then as after a crash, from which a start recovers. */
-_Noreturn void store_full_disk_exit(const char *file);
+[[noreturn]] void store_full_disk_exit(const char *file);
 
 #endif /* TORC_SHARD_STORE_DRIVER_FULL_DISK_H */

@@ -8,7 +8,6 @@
 #define TORC_SHARD_STORE_DRIVER_LOADER_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

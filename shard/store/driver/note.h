@@ -5,7 +5,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_NOTE_H
 #define TORC_SHARD_STORE_DRIVER_NOTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

@@ -12,8 +12,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_READERS_H
 #define TORC_SHARD_STORE_DRIVER_READERS_H
 
-#include <stdbool.h>
-
 enum store_read_kind {
     STORE_READ_GET,
     STORE_READ_PATIENT_GET, /* No client waits for it, so several share a thread even on a slow disk. */

@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_STORE_DRIVER_RENEWAL_H
 #define TORC_SHARD_STORE_DRIVER_RENEWAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

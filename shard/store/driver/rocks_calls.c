@@ -35,7 +35,7 @@ enum job { UNKNOWN, FLUSHES, COMPACTS, OTHER };
 enum { ASKING_WRITE_SIZE_MIN = 4096 };
 
 static _Atomic uint64_t flush_count, flushed_bytes, compacted_bytes;
-static _Thread_local enum job job; /* A thread that flushes knows it once it has opened a table. */
+static thread_local enum job job; /* A thread that flushes knows it once it has opened a table. */
 
 /* RocksDB names its threads after their pools before they get work. The threads that share a compaction
  * inherit the name. */
@@ -152,7 +152,7 @@ static void *next_find(_Atomic(void *) *known, const char *name)
     return *known;
 }
 
-#define NEXT(name) (__extension__(__typeof__(&(name))) next_find(&next_##name, #name))
+#define NEXT(name) (__extension__(typeof(&(name))) next_find(&next_##name, #name))
 
 /* Signal handlers call write, and must not call dlsym. */
 __attribute__((constructor)) static void write_find(void)

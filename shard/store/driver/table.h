@@ -17,7 +17,6 @@
 #define TORC_SHARD_STORE_DRIVER_TABLE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

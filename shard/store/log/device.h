@@ -17,7 +17,6 @@
 #ifndef TORC_SHARD_STORE_LOG_DEVICE_H
 #define TORC_SHARD_STORE_LOG_DEVICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

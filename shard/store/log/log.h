@@ -22,7 +22,6 @@
 #ifndef TORC_SHARD_STORE_LOG_LOG_H
 #define TORC_SHARD_STORE_LOG_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

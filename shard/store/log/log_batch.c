@@ -11,7 +11,7 @@ enum {
     HEADER_LENGTH = AT_END - STORE_BLOCK_STAMP_SIZE,
 };
 
-_Static_assert((int)AT_END <= (int)STORE_BLOCK_SIZE_MIN, "a segment's header fits into a block");
+static_assert((int)AT_END <= (int)STORE_BLOCK_SIZE_MIN, "a segment's header fits into a block");
 
 uint32_t store_log_batch_blocks(const struct store_log_geometry *geometry, uint64_t length)
 {

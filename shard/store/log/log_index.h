@@ -10,7 +10,6 @@
 #ifndef TORC_SHARD_STORE_LOG_LOG_INDEX_H
 #define TORC_SHARD_STORE_LOG_LOG_INDEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

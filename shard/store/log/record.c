@@ -23,7 +23,7 @@ enum {
     AT_ZERO_LAST = 76,
 };
 
-_Static_assert(AT_ZERO_LAST + 4 == STORE_RECORD_HEADER_SIZE, "the header is packed");
+static_assert(AT_ZERO_LAST + 4 == STORE_RECORD_HEADER_SIZE, "the header is packed");
 
 static uint64_t header_hash(const uint8_t *header)
 {

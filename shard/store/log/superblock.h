@@ -8,7 +8,6 @@
 #ifndef TORC_SHARD_STORE_LOG_SUPERBLOCK_H
 #define TORC_SHARD_STORE_LOG_SUPERBLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/status.h"

@@ -7,7 +7,6 @@
 #ifndef TORC_SHARD_STORE_STATE_BLOOM_H
 #define TORC_SHARD_STORE_STATE_BLOOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/alloc.h"

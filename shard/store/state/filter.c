@@ -58,7 +58,7 @@ static struct filter *filter_of(struct store_kv *kv)
 
 static uint64_t prefix_number(const uint8_t *key)
 {
-    _Static_assert(STORE_FILTER_PREFIX_SIZE == 5, "a prefix is a byte and a u32");
+    static_assert(STORE_FILTER_PREFIX_SIZE == 5, "a prefix is a byte and a u32");
     return (uint64_t)key[0] << 32 | base_get_be32(key + 1);
 }
 
@@ -364,7 +364,7 @@ static const struct store_kv_table filter_table = {
 
 struct store_filter_config store_filter_config_for(size_t size_max, uint64_t seed)
 {
-    _Static_assert(sizeof(struct prefix) < PREFIX_COST, "the cost of a prefix includes its struct");
+    static_assert(sizeof(struct prefix) < PREFIX_COST, "the cost of a prefix includes its struct");
     size_t prefixes_size = size_max / PREFIXES_SHARE;
     return (struct store_filter_config){.bloom_size = size_max - prefixes_size,
                                         .prefixes_max = prefixes_size / PREFIX_COST,

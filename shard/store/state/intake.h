@@ -14,7 +14,6 @@
 #ifndef TORC_SHARD_STORE_STATE_INTAKE_H
 #define TORC_SHARD_STORE_STATE_INTAKE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STORE_INTAKE_UNLIMITED UINT64_MAX

@@ -16,7 +16,6 @@
 #ifndef TORC_SHARD_STORE_STATE_KV_H
 #define TORC_SHARD_STORE_STATE_KV_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

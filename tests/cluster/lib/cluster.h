@@ -13,7 +13,6 @@
 #define TORC_TESTS_CLUSTER_LIB_CLUSTER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -29,7 +28,7 @@ enum {
 };
 
 /* Prints the reason and ends the test. Any thread may call it. */
-_Noreturn void cluster_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void cluster_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 #define CLUSTER_CHECK(condition)                                                                   \
     ((condition) ? (void)0                                                                         \
                  : cluster_fail("%s:%d: %s does not hold", __FILE__, __LINE__, #condition))

@@ -5,8 +5,6 @@
 #ifndef TORC_TESTS_CLUSTER_LIB_KNOWN_H
 #define TORC_TESTS_CLUSTER_LIB_KNOWN_H
 
-#include <stdbool.h>
-
 #include "lib/base/bytes.h"
 #include "tests/cluster/lib/grammar.h"
 

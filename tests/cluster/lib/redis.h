@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_CLUSTER_LIB_REDIS_H
 #define TORC_TESTS_CLUSTER_LIB_REDIS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

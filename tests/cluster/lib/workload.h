@@ -13,7 +13,6 @@
 #ifndef TORC_TESTS_CLUSTER_LIB_WORKLOAD_H
 #define TORC_TESTS_CLUSTER_LIB_WORKLOAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef TORC_TESTS_COST_TRAFFIC_CLUSTER_H
 #define TORC_TESTS_COST_TRAFFIC_CLUSTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

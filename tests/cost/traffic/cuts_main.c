@@ -1,6 +1,5 @@
 /* Prints what cuts do to the clients of a simulated cluster as one line of JSON, for benchmarks/cuts. */
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -77,7 +77,7 @@ struct player {
 static const char *const seeds[] = {"tcp://127.0.0.1:7401", "tcp://127.0.0.1:7402",
                                     "tcp://127.0.0.1:7403"};
 
-static _Noreturn void die(const struct player *player, const char *what)
+[[noreturn]] static void die(const struct player *player, const char *what)
 {
     fprintf(stderr, "script line %u: %s\n", player->line, what);
     exit(2);

@@ -9,7 +9,6 @@
 #ifndef TORC_TESTS_LIB_HISTORY_CYCLES_H
 #define TORC_TESTS_LIB_HISTORY_CYCLES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

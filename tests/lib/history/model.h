@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_LIB_HISTORY_MODEL_H
 #define TORC_TESTS_LIB_HISTORY_MODEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "tests/lib/history/history.h"

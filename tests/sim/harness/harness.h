@@ -288,8 +288,8 @@ struct harness {
 };
 
 /* Prints the seed and what went wrong, then ends the process with status 1. */
-__attribute__((format(printf, 2, 3))) _Noreturn void harness_fail(const struct harness *harness,
-                                                                  const char *format, ...);
+[[noreturn]] __attribute__((format(printf, 2, 3))) void harness_fail(const struct harness *harness,
+                                                                     const char *format, ...);
 
 /* options.c */
 void harness_options_draw(struct harness_options *options, uint64_t seed);

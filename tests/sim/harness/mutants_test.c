@@ -33,7 +33,7 @@ static enum consensus_protocol protocol;
 
 /* Runs the seeds. Exits with status 0 only if no seed failed. Writes the index of the current seed
  * to `seeds_fd`. */
-static _Noreturn void run(enum paxos_mutant mutant, int seeds_fd)
+[[noreturn]] static void run(enum paxos_mutant mutant, int seeds_fd)
 {
     static struct harness_coverage coverage;
     paxos_mutant = mutant;

@@ -5,7 +5,7 @@
 
 #include "lib/base/assert.h"
 
-_Noreturn void harness_fail(const struct harness *harness, const char *format, ...)
+[[noreturn]] void harness_fail(const struct harness *harness, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -254,8 +254,8 @@ int64_t job_number(const struct job *job, uint32_t index);
  * left out, and an error is its first word. */
 const char *job_words(const struct job *job);
 /* Fails the run with a sentence, the step and its results. */
-__attribute__((format(printf, 2, 3))) _Noreturn void job_fail(const struct job *job,
-                                                              const char *format, ...);
+[[noreturn]] __attribute__((format(printf, 2, 3))) void job_fail(const struct job *job,
+                                                                 const char *format, ...);
 
 /* ---- Workloads. Each `begin` returns false if it has nothing to send now ---- */
 

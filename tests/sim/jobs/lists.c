@@ -199,7 +199,7 @@ bool lists_begin(struct job *job)
  * readers go down. A reader that sees a later append without an earlier one closes a cycle. */
 void lists_pipeline_add(struct job *job, uint32_t index, bool writes)
 {
-    _Static_assert(JOBS_PIPELINE_MAX <= LISTS_OPEN, "each command has a list of its own");
+    static_assert(JOBS_PIPELINE_MAX <= LISTS_OPEN, "each command has a list of its own");
     transaction_begin(job);
     if (writes)
         append_add(job, index);

@@ -8,7 +8,6 @@
 #ifndef TORC_TESTS_SIM_JOBS_NAIVE_H
 #define TORC_TESTS_SIM_JOBS_NAIVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { NAIVE_KEYS = 3, NAIVE_ELEMENTS_MAX = 512, NAIVE_NAME_FIRST = 1000, NAIVE_WORD_SIZE = 160 };

@@ -203,7 +203,7 @@ static const char *results_text(const struct job *job)
                                             : " unknown";
 }
 
-_Noreturn void job_fail(const struct job *job, const char *format, ...)
+[[noreturn]] void job_fail(const struct job *job, const char *format, ...)
 {
     char text[JOB_TEXT_SIZE];
     va_list arguments;
@@ -232,7 +232,7 @@ int64_t job_number(const struct job *job, uint32_t index)
 
 /* ---- Replies ---- */
 
-static _Noreturn void reply_fail(const struct job *job, const struct resp_reply *reply)
+[[noreturn]] static void reply_fail(const struct job *job, const struct resp_reply *reply)
 {
     sim_fail(job->sim, "resp", "client %u gets '%c%.*s' as reply %u to %s", job->client->index + 1,
              reply->type, reply->type == '*' ? 0 : (int)reply->bytes.size,

@@ -262,7 +262,7 @@ static void key_write(struct job *job, uint32_t key, struct base_builder *out)
 
 static uint32_t name_count(const struct family *family)
 {
-    _Static_assert((int)TIMED_NAMES <= NAIVE_LOG_NAMES, "PFCOUNT is exact");
+    static_assert((int)TIMED_NAMES <= NAIVE_LOG_NAMES, "PFCOUNT is exact");
     return family->has_timed_fields        ? TIMED_NAMES
            : family->types[2] == NAIVE_LOG ? NAIVE_LOG_NAMES
                                            : NAMES;

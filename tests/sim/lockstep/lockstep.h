@@ -10,7 +10,6 @@
 #ifndef TORC_TESTS_SIM_LOCKSTEP_LOCKSTEP_H
 #define TORC_TESTS_SIM_LOCKSTEP_LOCKSTEP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef TORC_TESTS_SIM_OLD_LOGS_OLD_LOGS_H
 #define TORC_TESTS_SIM_OLD_LOGS_OLD_LOGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/envelope.h"

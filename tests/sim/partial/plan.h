@@ -2,7 +2,6 @@
 #ifndef TORC_TESTS_SIM_PARTIAL_PLAN_H
 #define TORC_TESTS_SIM_PARTIAL_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -8,7 +8,6 @@
 #ifndef TORC_TESTS_SIM_PARTIAL_REPAIR_H
 #define TORC_TESTS_SIM_PARTIAL_REPAIR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim;

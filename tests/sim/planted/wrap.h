@@ -8,7 +8,7 @@
 #define TORC_TESTS_SIM_PLANTED_WRAP_H
 
 #define WRAP(function)                                                                             \
-    __typeof__(function) wrapped_##function __asm__("__wrap_" #function);                          \
-    __typeof__(function) real_##function __asm__("__real_" #function)
+    typeof(function) wrapped_##function __asm__("__wrap_" #function);                              \
+    typeof(function) real_##function __asm__("__real_" #function)
 
 #endif /* TORC_TESTS_SIM_PLANTED_WRAP_H */

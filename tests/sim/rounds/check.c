@@ -128,7 +128,7 @@ static struct round *round_of(struct sim *sim, struct wire_round_id id)
     return round;
 }
 
-__attribute__((format(printf, 3, 4))) static _Noreturn void
+[[noreturn]] __attribute__((format(printf, 3, 4))) static void
 fail(const struct sim *sim, const struct round *round, const char *format, ...)
 {
     char text[200];

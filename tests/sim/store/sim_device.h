@@ -12,7 +12,6 @@
 #ifndef TORC_TESTS_SIM_STORE_SIM_DEVICE_H
 #define TORC_TESTS_SIM_STORE_SIM_DEVICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

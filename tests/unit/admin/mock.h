@@ -7,7 +7,6 @@
 #define TORC_TESTS_UNIT_ADMIN_MOCK_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

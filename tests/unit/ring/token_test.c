@@ -1,7 +1,6 @@
 #include "ring/token.h"
 
 #include <criterion/criterion.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

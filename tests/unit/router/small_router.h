@@ -5,7 +5,6 @@
 #ifndef TORC_TESTS_UNIT_ROUTER_SMALL_ROUTER_H
 #define TORC_TESTS_UNIT_ROUTER_SMALL_ROUTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

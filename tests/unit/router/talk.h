@@ -6,7 +6,6 @@
 #ifndef TORC_TESTS_UNIT_ROUTER_TALK_H
 #define TORC_TESTS_UNIT_ROUTER_TALK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "router/router.h"

@@ -6,7 +6,7 @@
 
 /* The object has the fields in their order, and then a checksum, each as a little-endian u64. */
 enum { FIELDS = 9 };
-_Static_assert(sizeof(struct admin_bookmark) == FIELDS * sizeof(uint64_t), "the stored layout");
+static_assert(sizeof(struct admin_bookmark) == FIELDS * sizeof(uint64_t), "the stored layout");
 
 /* The seed makes the bookmark of another history look damaged. */
 static uint64_t checksum_of(const uint64_t words[FIELDS], const struct admin_history_head *head)

@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_DATA_HISTORY_CHECK_RANGES_H
 #define TORC_ADMIN_DATA_HISTORY_CHECK_RANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

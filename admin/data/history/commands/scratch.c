@@ -11,7 +11,7 @@
 #include "admin/cli/report.h"
 
 /* Signals to the terminal's or the service's processes must not end the child before the parent. */
-static _Noreturn void child_run(const char *dir, const int fds[2])
+[[noreturn]] static void child_run(const char *dir, const int fds[2])
 {
     sigset_t all;
     char byte;

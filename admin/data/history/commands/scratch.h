@@ -8,7 +8,6 @@
 #define TORC_ADMIN_DATA_HISTORY_COMMANDS_SCRATCH_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct admin_scratch { /* All zero: there is no directory. */

@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_DATA_HISTORY_PRUNE_PRUNE_H
 #define TORC_ADMIN_DATA_HISTORY_PRUNE_PRUNE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "admin/data/history/prune/retention.h"

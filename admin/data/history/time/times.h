@@ -5,7 +5,6 @@
 #ifndef TORC_ADMIN_DATA_HISTORY_TIME_TIMES_H
 #define TORC_ADMIN_DATA_HISTORY_TIME_TIMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A place in a history. */

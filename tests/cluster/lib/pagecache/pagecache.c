@@ -30,7 +30,6 @@
 #include <limits.h>
 #include <pthread.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,7 +73,7 @@ static struct {
 
 /* Ends the process with an error: a test that silently keeps data that it should lose proves
  * nothing. */
-static _Noreturn void fail(const char *what, const char *which)
+[[noreturn]] static void fail(const char *what, const char *which)
 {
     dprintf(STDERR_FILENO, "pagecache: %s %s: %s\n", what, which, strerror(errno));
     _exit(97);
@@ -672,7 +671,7 @@ int __openat64_2(int directory_fd, const char *path, int flags)
 }
 
 /* The 64-bit names are aliases, because off_t has 64 bits here. */
-_Static_assert(sizeof(off_t) == 8, "off_t has 64 bits");
+static_assert(sizeof(off_t) == 8, "off_t has 64 bits");
 
 int open64(const char *path, int flags, ...) __attribute__((alias("open")));
 int openat64(int directory_fd, const char *path, int flags, ...) __attribute__((alias("openat")));

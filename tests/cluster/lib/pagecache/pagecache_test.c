@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,7 +129,7 @@ static void child_durable(void)
 /* Writes past the page cache, with a size and alignment that any filesystem accepts. */
 static void child_direct(void)
 {
-    static _Alignas(4096) char bytes[4096];
+    static alignas(4096) char bytes[4096];
     const struct iovec part = {bytes, sizeof bytes};
     int fd = open("big", O_RDWR | O_DIRECT | O_CLOEXEC);
     if (fd < 0)

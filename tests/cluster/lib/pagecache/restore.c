@@ -14,7 +14,6 @@
 #include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +30,7 @@ static uint64_t lost_sectors;
 static uint64_t lost_lengths;
 static uint64_t lost_changes;
 
-static _Noreturn void fail(const char *what, const char *which)
+[[noreturn]] static void fail(const char *what, const char *which)
 {
     fprintf(stderr, "pagecache_restore: %s %s: %s\n", what, which, strerror(errno));
     exit(1);

@@ -10,7 +10,6 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +39,7 @@ static bool fails(const char *kind, int fd)
     return does_fail;
 }
 
-#define REAL(name) (__extension__(__typeof__(&(name))) dlsym(RTLD_NEXT, #name))
+#define REAL(name) (__extension__(typeof(&(name))) dlsym(RTLD_NEXT, #name))
 
 ssize_t write(int fd, const void *bytes, size_t size)
 {

@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,9 +22,9 @@
 
 enum { NS_PER_S = 1000000000, SYNC_NS = 1000000, BLOCK_SIZE = 4096 };
 
-static uint64_t mb_s;                     /* 0: this process uses the real disk. */
-static _Atomic uint64_t idle_ns;          /* When the volume has served all writes so far. */
-static _Thread_local uint64_t durable_ns; /* When this thread's last write is durable. */
+static uint64_t mb_s;                    /* 0: this process uses the real disk. */
+static _Atomic uint64_t idle_ns;         /* When the volume has served all writes so far. */
+static thread_local uint64_t durable_ns; /* When this thread's last write is durable. */
 
 static _Atomic(void *) next_write, next_pwrite, next_pwritev2, next_fsync, next_fdatasync,
     next_sync_file_range;
@@ -37,7 +36,7 @@ static void *next_find(_Atomic(void *) *known, const char *name)
     return *known;
 }
 
-#define NEXT(name) (__extension__(__typeof__(&(name))) next_find(&next_##name, #name))
+#define NEXT(name) (__extension__(typeof(&(name))) next_find(&next_##name, #name))
 
 __attribute__((constructor)) static void attach(int argc, char **argv)
 {

@@ -97,7 +97,7 @@ static const char usage[] =
     "  --focus PATTERN   take half of the commands from those that match, such as 'z*'\n"
     "  -h, --help        print this text\n";
 
-static _Noreturn void refuse(const char *text, const char *what)
+[[noreturn]] static void refuse(const char *text, const char *what)
 {
     fprintf(stderr, "compare: %s%s\n%s", text, what, usage);
     exit(2);
@@ -368,8 +368,8 @@ static void read_all_keys(struct lane *lane)
 
 enum outcome { SAME, EXPLAINED, DIFFERENT };
 
-_Noreturn static void no_reply(const struct lane *lane, const struct entry *entry,
-                               const char *whose)
+[[noreturn]] static void no_reply(const struct lane *lane, const struct entry *entry,
+                                  const char *whose)
 {
     for (const struct entry *before = lane->log; before <= entry; before++)
         show(before);

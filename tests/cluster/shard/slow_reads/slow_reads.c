@@ -9,7 +9,6 @@
  */
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +17,7 @@
 
 enum { DELAY_US = 1000 };
 
-static _Thread_local bool is_main_thread;
+static thread_local bool is_main_thread;
 
 __attribute__((constructor)) static void mark_main_thread(void)
 {

@@ -3,7 +3,6 @@
 
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 #include "lib/base/log.h"
 
 #include <criterion/criterion.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

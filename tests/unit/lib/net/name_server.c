@@ -3,7 +3,6 @@
 #include <dlfcn.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

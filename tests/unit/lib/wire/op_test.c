@@ -409,7 +409,7 @@ Test(op, lists_of_ranges_are_checked)
 Test(op, effects_are_fixed)
 {
     static const char effects[] = "-rrawaaawwrrrwwwwwrrraawwwwwwwwwwwwww";
-    _Static_assert(sizeof(effects) == LAST_OP + 2, "a letter for each number");
+    static_assert(sizeof(effects) == LAST_OP + 2, "a letter for each number");
     for (int number = 1; number <= LAST_OP; number++) {
         static struct built built;
         struct wire_request request;

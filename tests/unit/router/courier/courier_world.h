@@ -7,7 +7,6 @@
 #ifndef TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_WORLD_H
 #define TORC_TESTS_UNIT_ROUTER_COURIER_COURIER_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/prng.h"

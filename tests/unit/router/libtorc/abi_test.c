@@ -5,10 +5,10 @@
  */
 #include "router/torc.h"
 
-#define SIZE(type, size) _Static_assert(sizeof(struct type) == (size), #type " has another size")
+#define SIZE(type, size) static_assert(sizeof(struct type) == (size), #type " has another size")
 #define AT(type, member, offset)                                                                   \
-    _Static_assert(offsetof(struct type, member) == (offset), #type "." #member " lies elsewhere")
-#define IS(name, number) _Static_assert((name) == (number), #name " is another number")
+    static_assert(offsetof(struct type, member) == (offset), #type "." #member " lies elsewhere")
+#define IS(name, number) static_assert((name) == (number), #name " is another number")
 
 #if defined(__LP64__)
 SIZE(torc_bytes, 16);

@@ -4,8 +4,6 @@
 #ifndef TORC_TESTS_UNIT_ROUTER_TLS_CRAFT_H
 #define TORC_TESTS_UNIT_ROUTER_TLS_CRAFT_H
 
-#include <stdbool.h>
-
 #include "router/tls/context.h"
 
 /* NAME stands for the files NAME.crt and NAME.key. */

@@ -33,7 +33,7 @@ static bool check_aborts(void)
 
 #define NOTICES(field, wrong)                                                                      \
     do {                                                                                           \
-        __typeof__(field) right = (field);                                                         \
+        typeof(field) right = (field);                                                             \
         (field) = (wrong);                                                                         \
         cr_assert(check_aborts(), #field " = " #wrong);                                            \
         (field) = right;                                                                           \

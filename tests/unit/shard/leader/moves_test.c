@@ -11,7 +11,7 @@
 /* Group A owns all vnodes, and group B none. Everything that a turn proposes is applied at once, as
  * one entry. Messages arrive in the same step, unless the receiver is deaf. */
 enum { A = 1, B = 2, GROUPS = 2, MESSAGES_MAX = 64, ENTRY_MAX = 1 << 20, VNODES = 16 };
-_Static_assert((int)VNODES == 1 << FIXTURE_VNODE_BITS, "the fixture has as many vnodes");
+static_assert((int)VNODES == 1 << FIXTURE_VNODE_BITS, "the fixture has as many vnodes");
 
 struct group {
     struct fixture fixture;

@@ -1,3 +1,4 @@
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -302,7 +303,7 @@ static void model_put(struct model *model, const struct wire_op *op, int key, ui
     if (op->expiry_mode == WIRE_EXPIRY_ABSOLUTE)
         expiry = (int64_t)op->b;
     if (op->expiry_mode == WIRE_EXPIRY_RELATIVE &&
-        __builtin_add_overflow((int64_t)op->b, (int64_t)base_hlc_to_ms(tick), &expiry)) {
+        ckd_add(&expiry, (int64_t)op->b, (int64_t)base_hlc_to_ms(tick))) {
         expect_error(WIRE_ERROR_INVALID_EXPIRY, expected);
         return;
     }
@@ -334,7 +335,7 @@ static void model_add(struct model *model, const struct wire_op *op, int key, ui
         expect_error(WIRE_ERROR_NOT_INTEGER, expected);
         return;
     }
-    if (__builtin_add_overflow(value, (int64_t)op->a, &value)) {
+    if (ckd_add(&value, value, (int64_t)op->a)) {
         expect_error(WIRE_ERROR_OVERFLOW, expected);
         return;
     }
@@ -447,7 +448,7 @@ static void model_expire(struct model *model, const struct wire_op *op, int key,
     struct model_key *row = &model->keys[key];
     int64_t expiry = (int64_t)op->b;
     if (op->expiry_mode == WIRE_EXPIRY_RELATIVE &&
-        __builtin_add_overflow(expiry, (int64_t)base_hlc_to_ms(tick), &expiry)) {
+        ckd_add(&expiry, expiry, (int64_t)base_hlc_to_ms(tick))) {
         expect_error(WIRE_ERROR_INVALID_EXPIRY, expected);
         return;
     }

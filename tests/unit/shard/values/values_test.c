@@ -10,7 +10,7 @@
 #include "shard/store/state/fetcher.h"
 #include "tests/lib/machine_fixture.h"
 
-_Static_assert((int)STORE_CACHE_PIECE_SPACE == (int)SHARD_PIECE_SPACE, "the cache knows pieces");
+static_assert((int)STORE_CACHE_PIECE_SPACE == (int)SHARD_PIECE_SPACE, "the cache knows pieces");
 
 enum { KIB = 1 << 10, MIB = 1 << 20, CACHE_SIZE = 8 * MIB, KEYS = 10000, ALWAYS_PPM = 1000000 };
 

@@ -180,7 +180,7 @@ TEST_BODY(file_device, superblock_copies_come_back, set_up, tear_down)
 
 enum { BLOCK = 512, BLOCKS = SEGMENT_SIZE / BLOCK };
 
-static _Alignas(STORE_DEVICE_ALIGNMENT) uint8_t aligned[8 * BLOCK + 8];
+static alignas(STORE_DEVICE_ALIGNMENT) uint8_t aligned[8 * BLOCK + 8];
 
 static void write_blocks(uint64_t first, size_t count, uint8_t value)
 {
@@ -394,7 +394,7 @@ Test(file_device, log_leaves_space_for_the_state, .init = set_up)
 TEST_BODY(file_device, a_long_log_needs_few_descriptors, set_up, tear_down)
 {
     enum { COUNT = 4 * STORE_FILE_OPEN_MAX, SIZE = 4096 };
-    static _Alignas(SIZE) uint8_t block[SIZE];
+    static alignas(SIZE) uint8_t block[SIZE];
     struct rlimit limit;
     cr_assert_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
     limit.rlim_cur = 0;

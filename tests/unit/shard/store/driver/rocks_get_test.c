@@ -9,7 +9,7 @@ enum { ROWS = 6000, ROW_SIZE = 1000, FILE_SIZE = 64 << 10 };
 
 TestSuite(rocks_get, .init = rig_set_up, .fini = rig_tear_down);
 
-static _Thread_local unsigned file_reads;
+static thread_local unsigned file_reads;
 
 /* These two replace the C library's functions, also for RocksDB. */
 ssize_t pread64(int fd, void *buffer, size_t size, off64_t offset)

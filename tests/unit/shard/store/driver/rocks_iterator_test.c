@@ -120,7 +120,7 @@ Test(rocks_iterator, threads_look_up_selected_keys)
     store_kv_close(kv);
 }
 
-static _Thread_local unsigned files_deleted; /* RocksDB's threads count in their own. */
+static thread_local unsigned files_deleted; /* RocksDB's threads count in their own. */
 
 int unlink(const char *name)
 {
@@ -165,7 +165,7 @@ Test(rocks_iterator, the_loop_deletes_no_file_that_an_iterator_has_kept)
     store_kv_close(kv);
 }
 
-static _Thread_local unsigned damage_reports; /* A reader thread would count in its own. */
+static thread_local unsigned damage_reports; /* A reader thread would count in its own. */
 
 static void report_damage(void *context, const char *error)
 {

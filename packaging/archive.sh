@@ -17,26 +17,28 @@ lay_out() {
     strip_files bin lib
 }
 
-# package_of FILE -- prints the package that has installed the file. dpkg may know the file without /usr.
-package_of() {
-    local path found
+# packaged FILE -- prints "PACKAGE: PATH" for Debian's copy of a library. dpkg may know the file without /usr. And a
+# compiler may have put its own C++ library in front of Debian's, which is then found by its name.
+packaged() {
+    local path pattern
     path=$(realpath "$1")
-    if ! found=$(dpkg-query --search "$path" 2>/dev/null || dpkg-query --search "${path#/usr}" 2>/dev/null); then
-        echo "archive.sh: no package has $path, so its licence is unknown" >&2
-        return 1
-    fi
-    sed -n '$s/: .*//p' <<<"$found"
+    for pattern in "$path" "${path#/usr}" {/usr,}"/lib/$(gcc -print-multiarch)/${1##*/}*"; do
+        ! dpkg-query --search "$pattern" 2>/dev/null | sort | tail -1 | grep . || return 0
+    done
+    echo "archive.sh: no package has $path, so its licence is unknown" >&2
+    return 1
 }
 
 add_libraries() {
-    local libraries library package
+    local libraries library found package
     install -d lib/torc licences
     # If a library is missing, ldd prints "not found" in place of its path, and no package has such a file.
     libraries=$(ldd bin/* lib/libtorc.so.0 | awk '$2 == "=>" { print $3 == "not" ? $1 : $3 }' | sort -u)
     for library in $libraries; do
-        package=$(package_of "$library")
+        found=$(packaged "$library")
+        package=${found%%: *}
         [[ ${package%:*} != libc6 ]] || continue
-        install -m 644 -t lib/torc "$library"
+        install -m 644 "${found#*: }" "lib/torc/${library##*/}"
         install -m 644 "/usr/share/doc/${package%:*}/copyright" "licences/${package%:*}"
         dpkg-query --show -f "${library##*/} \${Package} \${source:Package}=\${source:Version}\n" "$package"
     done >licences/INDEX

@@ -72,7 +72,8 @@ libraries_of() {
     local files
     mapfile -t files < <(find "debian/$1" -type f \( -path '*/bin/*' -o -name 'libtorc.so.*' \))
     ((${#files[@]} > 0)) || return 0
-    dpkg-shlibdeps -O --warnings=0 "${files[@]}" | sed -n 's/^shlibs:Depends=//p'
+    # The compiler may have put its own C++ library first in the search path. The packages run with Debian's.
+    dpkg-shlibdeps "-l/$lib" -O --warnings=0 "${files[@]}" | sed -n 's/^shlibs:Depends=//p'
 }
 
 # Prints the packages that a program needs to link with libtorc.a.

@@ -7,7 +7,7 @@ const struct wire_limits micro_limits = {4096, 8 << 20, 64 << 20};
 size_t micro_request_write(uint8_t *at, size_t capacity, uint64_t number, uint64_t last_time)
 {
     static const uint8_t value[PART_VALUE_SIZE];
-    uint8_t key[PART_KEY_SIZE] = "user:00000000000";
+    [[gnu::nonstring]] uint8_t key[PART_KEY_SIZE] = "user:00000000000";
     base_put_le64(key + 8, number % MICRO_KEYS | 0x8080808080808080);
     struct wire_op op = {.type = WIRE_OP_PUT,
                          .condition = WIRE_IF_ALWAYS,

@@ -242,7 +242,7 @@ int admin_history_choose(struct admin_history_source *source,
 {
     const struct admin_history_span *span = &source->span;
     struct admin_history_head found;
-    uint64_t number, now_ms = admin_unix_ms();
+    uint64_t number = 0, now_ms = admin_unix_ms();
     int code = admin_history_locate(source, moment, &number);
     if (code != 0)
         return code;

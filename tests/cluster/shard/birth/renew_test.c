@@ -122,7 +122,6 @@ static bool node_1_takes_the_map(void *context)
     const struct admin_question question = {.address = spec->nodes[0].address,
                                             .type = WIRE_TYPE_INIT,
                                             .body = &init.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
                                             .timeout_ms = CLIENT_MS};
     struct admin_caller *caller = admin_caller_new(&spec->cluster);
     CLUSTER_CHECK(admin_caller_ask(caller, &question, &envelope) == TORC_OK);

@@ -22,6 +22,7 @@ LAST_UNCHECKED_COMMIT = "c060c60"
 # This commit has passed the quick checks. Move it forward now and then, to a commit that has passed them in CI.
 # tools/test.sh reads it too: suites of cores get the sanitizers only if they have changed since.
 PASSED_COMMIT = "7e5a02a"
+PROGRAM = "clang-tidy-22"  # Debian's default version does not know C23.
 WHOLE_FILE = [[1, 1 << 30]]
 # A changed line of this form has no code in it.
 WITHOUT_CODE = re.compile(r"\s*(/\*.*|\*( .*|/)?|#(include|ifndef|endif)\b.*|#define \w+_H)?")
@@ -97,7 +98,7 @@ def sources_for(lines: Lines, built: Iterable[str]) -> list[str]:
 def check(source: str, flags: list[str], lines: Lines, config: str) -> str:
     """Returns the findings, or nothing."""
     wanted = [{"name": path, "lines": ranges} for path, ranges in lines.items() if path == source or path[-2:] == ".h"]
-    command = ["clang-tidy", "--quiet", f"--config-file={config}", f"--line-filter={json.dumps(wanted)}", source]
+    command = [PROGRAM, "--quiet", f"--config-file={config}", f"--line-filter={json.dumps(wanted)}", source]
     done = subprocess.run([*command, "--", *flags], capture_output=True, text=True, errors="replace", check=False)
     return "" if done.returncode == 0 else f"{done.stdout}{done.stderr}clang-tidy failed on {source}\n"
 
@@ -108,8 +109,8 @@ def main(arguments: list[str]) -> int:
     if any(word.startswith("-") for word in files):
         print(__doc__)
         return 0 if {"-h", "--help"} & set(files) else 2
-    if shutil.which("clang-tidy") is None:
-        sys.exit("tools/tidy.py: clang-tidy is not installed; ./dev deps installs it")
+    if shutil.which(PROGRAM) is None:
+        sys.exit(f"tools/tidy.py: {PROGRAM} is not installed; ./dev deps installs it")
     config = "tools/clang-tidy-deep.yaml" if "--deep" in arguments else "tools/clang-tidy.yaml"
     lines = {path: ranges for path, ranges in new_lines(LAST_UNCHECKED_COMMIT).items() if not files or path in files}
     if "--recent" in arguments:

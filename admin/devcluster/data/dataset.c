@@ -202,6 +202,7 @@ int admin_dataset_read_file(const char *path, bool verbatim, struct admin_datase
 bool admin_dataset_read_sample(struct admin_dataset *ret_dataset)
 {
     size_t size = 0, line;
+    /* NOLINTNEXTLINE(bugprone-command-processor): the command is a constant. */
     FILE *in = popen("apt-cache dumpavail 2>/dev/null", "re");
     uint8_t *text = in == NULL ? NULL : stream_read(in, &size);
     bool good = text != NULL;

@@ -24,13 +24,15 @@ static int numbered_read(const char *text, struct admin_map_spec *spec)
         size_t size = strcspn(text, ",");
         struct cluster_map_node node = {0};
         char storage[40], address[CLUSTER_ADDRESS_SIZE];
+        unsigned long long id;
         int end = 0;
         if (spec->node_count == CLUSTER_MAP_NODES_MAX)
             return admin_refuse("--nodes: more than %d nodes", CLUSTER_MAP_NODES_MAX);
         struct admin_text one = admin_text("%.*s", (int)size, text);
         static_assert(CLUSTER_ADDRESS_SIZE == 256, "the format has the size");
-        if (sscanf(one.text, "%u=%255[^=]=%39s%n", &node.id, address, storage, &end) != 3 ||
-            one.text[end] != '\0' ||
+        /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): ten digits always fit. */
+        if (sscanf(one.text, "%10llu=%255[^=]=%39s%n", &id, address, storage, &end) != 3 ||
+            one.text[end] != '\0' || (node.id = (uint32_t)id) != id ||
             !admin_address_complete(address, strlen(address), node.address) ||
             !admin_id_read(storage, strlen(storage), &node.storage))
             return admin_refuse(

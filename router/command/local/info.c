@@ -222,7 +222,8 @@ static void write_size(size_t row, const struct gauges *gauges, struct base_buil
     static const char units[] = "BKMGTPE";
     double size = (double)base_counter_value(gauges, row);
     size_t unit = 0;
-    for (; size >= 1024; size /= 1024)
+    for (; size >= 1024;
+         size /= 1024) /* NOLINT(bugprone-float-loop-counter): each step is exact. */
         unit++;
     write_rows(gauge_rows, row, row + 1, gauges, text);
     base_builder_format(text, "%s_human:%.*f%c\r\n", gauge_rows[row].name, unit == 0 ? 0 : 2, size,

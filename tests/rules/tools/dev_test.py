@@ -171,11 +171,11 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "21 passed, 0 failed")
 
     def test_the_quick_tests_get_only_the_packages_that_they_use(self):
-        missing = "chromium clang-tidy gcc libcriterion-dev prometheus"
+        missing = "chromium clang-tidy-22 gcc libcriterion-dev prometheus"
         quick = self.run_in(["dev", "test"], FAKE_MISSING=missing).stdout
         self.assertEqual(re.findall(r"(?m)^dev: (.*)", quick), ["installing gcc libcriterion-dev"])
         everything = self.run_in(["dev", "test", "--all"], FAKE_MISSING=missing).stdout
-        for words in ("installing chromium clang-tidy gcc", "unpacking prometheus", "valkey-server", "seaweedfs"):
+        for words in ("installing chromium clang-tidy-22 gcc", "unpacking prometheus", "valkey-server", "seaweedfs"):
             self.assertIn(words, everything)
 
     def test_a_slow_test_gets_sanitizers_only_with_long(self):

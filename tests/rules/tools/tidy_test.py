@@ -88,7 +88,7 @@ class TidyTest(unittest.TestCase):
     def test_a_missing_clang_tidy_fails(self):
         done = self.run_tidy(path="/nonexistent")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("clang-tidy is not installed", done.stderr)
+        self.assertIn("clang-tidy-22 is not installed", done.stderr)
 
 
 if __name__ == "__main__":

@@ -53,8 +53,8 @@ Checks: >
   readability-redundant-control-flow,
   readability-simplify-boolean-expr
 WarningsAsErrors: '*'
-# Report only headers of this tree.
-HeaderFilterRegex: '(^|/execroot/torc/)\./'
+# tools/tidy.py names the headers and their lines.
+HeaderFilterRegex: '.*'
 CheckOptions:
   - key: bugprone-assert-side-effect.AssertMacros
     value: TORC_ASSERT

@@ -55,7 +55,8 @@ def start_nchan(cluster, place):
             }}
             location /subscribe {{ nchan_subscriber; nchan_channel_id $arg_channel; nchan_redis_pass torc; }}
         }} }}""")
-    wait_until(lambda: ask(cluster, place, "POST", "/publish?channel=ready", "x").status < 300, "Nchan connects")
+    # Nchan may never answer a request that arrives while it loads its scripts, and sends no command for it.
+    wait_until(lambda: "upstream torc: ready" in (cluster.dir / f"nginx{place}.log").read_text(), "Nchan connects")
 
 
 def ask(cluster, place, method, path, body=None, headers=None):

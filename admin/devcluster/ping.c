@@ -6,18 +6,22 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-/* A router that is still starting may answer LOADING too, but with another text. */
+#include "lib/base/status.h"
+
+/* A standby answers LOADING, and so does a cluster whose restore has not ended. A router that is still starting may
+ * answer LOADING too, but with another text. */
 static bool answers(int fd)
 {
     static const char ping[] = "PING\r\n", standby[] = "-LOADING this cluster is a standby";
-    char reply[sizeof(standby)] = "";
+    char reply[256] = "";
     if (send(fd, ping, strlen(ping), MSG_NOSIGNAL) != (ssize_t)strlen(ping))
         return false;
-    for (size_t size = 0; size < strlen(standby) && strchr(reply, '\n') == NULL; size++) {
+    for (size_t size = 0; size < sizeof(reply) - 1 && strchr(reply, '\n') == NULL; size++) {
         if (recv(fd, reply + size, 1, 0) != 1)
             return false;
     }
-    return strcmp(reply, "+PONG\r\n") == 0 || strcmp(reply, standby) == 0;
+    return strcmp(reply, "+PONG\r\n") == 0 || strncmp(reply, standby, strlen(standby)) == 0 ||
+           strstr(reply, torc_status_text(TORC_LOADING)) != NULL;
 }
 
 bool admin_ping(uint16_t port, unsigned timeout_ms)

@@ -112,6 +112,10 @@ static const char *take_own(struct node_core *node, const Torc__Wire__AnnounceAd
         before->map_version >= message->map_version &&
         strcmp(node_address_of(node, self), message->own) == 0)
         return NULL; /* The tool repeats its question until the address is stored. */
+    if (before != NULL && !before->in_map && strcmp(before->address, message->own) != 0)
+        memcpy(node->addresses.withdrawn, before->address, CLUSTER_ADDRESS_SIZE);
+    else if (strcmp(node->addresses.withdrawn, message->own) == 0)
+        node->addresses.withdrawn[0] = '\0';
     struct cluster_address own = {.map_version = message->map_version};
     memcpy(own.address, message->own, strlen(message->own));
     announce(node, own);
@@ -162,15 +166,17 @@ static void follow_own(struct node_core *node)
     const struct cluster_map_node *self = cluster_map_find_node(&node->map, node->config.id);
     const struct cluster_address *own =
         cluster_addresses_find(&node->addresses.known, node->config.id);
-    if (own == NULL || own->in_map || self == NULL || !cluster_node_has_address(self) ||
-        node->map.version < own->map_version)
+    if (own == NULL || self == NULL || !cluster_node_has_address(self) ||
+        node->map.version < own->map_version ||
+        (own->in_map && strcmp(self->address, node->addresses.withdrawn) != 0))
         return;
-    if (strcmp(self->address, own->address) == 0) {
-        struct cluster_address done = *own;
-        done.in_map = true;
-        done.map_version = node->map.version;
-        announce(node, done);
-    } else if (node_serves(node)) {
+    bool in_map = strcmp(self->address, own->address) == 0;
+    if (in_map != own->in_map) {
+        struct cluster_address next = *own;
+        next.in_map = in_map;
+        next.map_version = node->map.version;
+        announce(node, next);
+    } else if (!in_map && node_serves(node)) {
         place_own(node, self, own);
     }
 }

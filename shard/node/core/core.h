@@ -133,6 +133,8 @@ struct node_addresses {
     uint64_t version,
         stored_version; /* Counts the changes of `known`; the count that is flushed. */
     uint64_t at_ms;     /* The next step is due then. */
+    /* An address that this node has given up before the map had it. Its proposal may still be chosen. */
+    char withdrawn[CLUSTER_ADDRESS_SIZE];
 };
 
 struct node_access {

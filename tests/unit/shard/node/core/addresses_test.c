@@ -103,6 +103,24 @@ Test(node_addresses, an_old_announcement_does_not_return)
     cr_assert_str_eq(dialed(3, 1), "tcp://newer:1");
 }
 
+/* The map still has the first address when the node returns to it. But the log already has the second. */
+Test(node_addresses, a_late_proposal_does_not_undo_a_return)
+{
+    for (uint32_t id = 1; id <= 3; id++)
+        trio_disk_hold(trio, id, id != 1);
+    cr_assert_eq(tell(1, "tcp://new:1"), TORC_OK);
+    trio_run(trio, 2 * NODE_PLACE_INTERVAL_MS);
+    cr_assert_eq(tell(1, "tcp://127.0.0.1:7001"), TORC_OK);
+    trio_run(trio, 2 * NODE_PLACE_INTERVAL_MS);
+    uint64_t version = trio_newest_map(trio)->version;
+    for (uint32_t id = 2; id <= 3; id++)
+        trio_disk_hold(trio, id, false);
+    trio_run(trio, 10000);
+    cr_assert_gt(trio_newest_map(trio)->version, version, "the proposal was lost");
+    cr_assert_str_eq(in_map(1), "tcp://127.0.0.1:7001");
+    cr_assert_str_eq(dialed(3, 1), "tcp://127.0.0.1:7001");
+}
+
 /* A text that is no address changes nothing. */
 Test(node_addresses, a_bad_address_is_refused)
 {

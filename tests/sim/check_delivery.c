@@ -19,6 +19,19 @@ static bool is_stranger(const struct sim *sim, const struct sim_head *head)
            (head->from < SIM_NODES_MAX && cluster_map_find_node(map, head->from + 1) == NULL);
 }
 
+/* Returns true if a router gets a message whose sender now runs from an old copy. That copy uses incarnations again, so
+ * the router cannot tell a late message of the original from one of the copy. */
+static bool has_twin(const struct sim *sim, const struct sim_packet *packet,
+                     const struct wire_envelope *envelope)
+{
+    if (packet->head.to < SIM_NODES_MAX || packet->head.from >= SIM_NODES_MAX)
+        return false;
+    const struct sim_host *sender = &sim->hosts[packet->head.from];
+    return sender->has_run_on_copy &&
+           packet->head.route != sim_route(packet->head.from, sender->life) &&
+           envelope->incarnation == sender->superblock.incarnation;
+}
+
 void check_delivery(struct sim *sim, struct sim_packet *packet,
                     const struct wire_envelope *envelope, uint32_t life, uint32_t incarnation)
 {
@@ -28,7 +41,7 @@ void check_delivery(struct sim *sim, struct sim_packet *packet,
         is_stranger(sim, head))
         return;
     uint64_t taker = sim_route(head->to, life);
-    if (packet->taken == taker)
+    if (packet->taken == taker && !has_twin(sim, packet, envelope))
         sim_fail(sim, "delivery", "place %u accepts a message from place %u, type %s, twice",
                  head->to, head->from, wire_type_name(envelope->type));
     if (envelope->to_incarnation != 0 && envelope->to_incarnation != incarnation)

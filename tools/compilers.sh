@@ -1,13 +1,13 @@
 #!/bin/bash
 # compilers.sh COMPILER... -- builds the simulator with each compiler, and compares the hashes of its first seeds.
 # The simulator is deterministic. So two hashes differ only if a compiler has miscompiled a line, or if the code relies on
-# something that C leaves open. `./dev fresh compilers` calls it.
+# something that C leaves open.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
 
-(($# >= 2)) || refuse "name at least two compilers, such as: tools/compilers.sh gcc clang"
+(($# >= 2)) || refuse "name at least two compilers, such as: tools/compilers.sh gcc clang-22"
 results=.torc/compilers
 mkdir -p "$results"
 

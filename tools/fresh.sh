@@ -1,8 +1,8 @@
 #!/bin/bash
-# fresh.sh [12|13] [root|user] [compilers] [upgrade] -- tests torc in freshly installed Debian systems.
+# fresh.sh [12|13] [root|user] [upgrade] -- tests torc in freshly installed Debian systems.
 # ./dev fresh calls it.
 #
-# mmdebstrap installs each system into a directory, with git as the only addition. The commands run
+# mmdebstrap installs each system into a directory. Its only additions are git, and GCC 16 from get_gcc.sh. The commands run
 # there under chroot, with their own mounts and processes, in a clone of HEAD. So uncommitted changes
 # are not tested. root runs `./dev test` first, then starts a cluster, and then builds and installs the packages.
 # An ordinary user with sudo starts the cluster first, to test that `./dev up` also installs everything that it
@@ -27,9 +27,6 @@ step ./dev ${TORC_FRESH_TEST:-test}"
 package_steps="
 step ./dev package /packages
 step add /packages/*.deb"
-compiler_steps="
-step bash -ec 'source tools/lib.sh; install_for_quick_tests; install_packages g++-12 g++-14 clang'
-step tools/compilers.sh gcc-12 gcc-14 clang"
 add="DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 install --no-install-recommends"
 
 # new_root RELEASE -- replaces the system in $root with a fresh one.
@@ -38,6 +35,9 @@ new_root() {
     rm -rf --one-file-system "$root"
     mkdir -m 755 "$root"
     tar -C "$root" -xf "$work/$1.tar"
+    mkdir -m 755 "$root$work" # The compiler works only at the path where it was installed.
+    cp --archive --link "$work/gcc" "$root$work"
+    ln -s "$work"/gcc/bin/* "$root/usr/local/bin"
 }
 
 # run_steps USER STEPS -- clones the tree in that system, runs the steps, and stops at the first one that fails.
@@ -84,11 +84,6 @@ try_user() {
     run_steps newcomer "$cluster_steps$test_steps"
 }
 
-try_compilers() {
-    new_root 13
-    run_steps root "$compiler_steps"
-}
-
 # The machines of the test reach no mirror, so their system downloads all of Debian 13 beforehand.
 try_upgrade() {
     local release
@@ -115,8 +110,8 @@ for word; do
     case $word in
     12 | 13) releases+=("$word") ;;
     root | user) users+=("$word") ;;
-    compilers | upgrade) others+=("$word") ;;
-    *) refuse "fresh: 12, 13, root, user, compilers or upgrade, not '$word'" ;;
+    upgrade) others+=("$word") ;;
+    *) refuse "fresh: 12, 13, root, user or upgrade, not '$word'" ;;
     esac
 done
 if (($# == 0 || $# > ${#others[@]})); then
@@ -128,7 +123,7 @@ if (($# == 0 || $# > ${#others[@]})); then
         done
     done
 fi
-(($# > 0)) || others=(compilers upgrade)
+(($# > 0)) || others=(upgrade)
 runs+=("${others[@]}")
 
 if ((EUID != 0)); then
@@ -146,6 +141,7 @@ root=$work/root
 commit=$(git rev-parse --short HEAD)
 packages=$logs/packages-$commit
 git bundle create --quiet "$work/torc.bundle" HEAD
+tools/get_gcc.sh "$work/gcc"
 
 verdicts=()
 for name in "${runs[@]}"; do
@@ -164,7 +160,7 @@ for name in "${runs[@]}"; do
         verdict="FAILED at: $(grep -a '^\$ ' "$log" | tail -1)"
     elif [[ $name == upgrade ]] && grep -aq '^SKIPPED' "$log"; then
         verdict="FAILED: this machine cannot run the test"
-    elif [[ $name != compilers ]] && grep -aq ': warning: .*\[-W' "$log"; then
+    elif grep -aq ': warning: .*\[-W' "$log"; then
         verdict="FAILED: it works, but the compiler warns"
     else
         verdict=works

@@ -42,6 +42,25 @@ say() {
     echo "dev: $*"
 }
 
+# Prints the kind and the major version of the compiler that Bazel will use, such as "gcc 16". Prints nothing if there is none.
+compiler_version() {
+    { "${CC:-gcc}" -E -P -x c - 2>/dev/null <<<"clang __clang_major__ gcc __GNUC__" || true; } |
+        sed -nE 's/^(clang [0-9]+) .*/\1/p; s/.* (gcc [0-9]+)$/\1/p'
+}
+
+# An older compiler would fail with hundreds of errors about C23, after minutes of installing and building.
+need_compiler() {
+    local kind="" version=0 found="does not run"
+    read -r kind version < <(compiler_version) && found="is $kind $version"
+    case $kind in
+    gcc) ((version < 16)) || return 0 ;;
+    clang) ((version < 22)) || return 0 ;;
+    esac
+    fail "torc needs GCC 16 or later, but '${CC:-gcc}' $found. With micromamba, this gets it from conda-forge:
+    tools/get_gcc.sh ~/gcc16 && export PATH=~/gcc16/bin:\$PATH
+Or name another compiler in CC: GCC 16 or later, or clang 22 or later."
+}
+
 # Prints the package names in the lines of a list that it reads.
 package_names() {
     sed 's/#.*//' | tr -s ' ' '\n' | sed '/^$/d'
@@ -50,6 +69,7 @@ package_names() {
 # Installs the packages that building and testing need.
 install_needed() {
     local names
+    need_compiler
     mapfile -t names < <(package_names <tools/build/packages.txt)
     install_packages "${names[@]}"
 }
@@ -57,6 +77,7 @@ install_needed() {
 # install_above HEADING -- installs the packages that stand above this heading in the list.
 install_above() {
     local names
+    need_compiler
     mapfile -t names < <(sed "/^# $1/,\$d" tools/build/packages.txt | package_names)
     install_packages "${names[@]}"
 }
@@ -80,10 +101,10 @@ install_for_all_tests() {
 
 # Installs what the long tests in tests/cluster/install and tests/compat/clients would be skipped without.
 install_for_long_tests() {
-    install_packages cmake haproxy lintian zsh php-{cli,laravel-framework,predis,redis} ruby-{sidekiq,gitlab-sidekiq-fetcher} \
+    install_packages haproxy lintian zsh php-{cli,laravel-framework,predis,redis} ruby-{sidekiq,gitlab-sidekiq-fetcher} \
         python3-{cachelib,celery,django-redis,dogpile.cache,flask-caching,limits,rq} golang-{go,github-gomodule-redigo-dev} \
         mmdebstrap buildah bubblewrap patchelf systemd-container qemu-user
-    [[ $HOSTTYPE != x86_64 ]] || install_packages g++-aarch64-linux-gnu
+    [[ $HOSTTYPE != x86_64 ]] || install_packages clang-22 binutils-aarch64-linux-gnu
     install_kubernetes
 }
 

@@ -3,23 +3,21 @@
 # Otherwise it names all that is missing, and fails. ./dev calls it where apt cannot install the packages.
 set -euo pipefail
 
-compiler=${CC:-gcc}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 # Bazel hides these from the compiler, so a file that only they lead to would be missing in the build.
 unset CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH
 
-# compiles LANGUAGE TEXT OPTION...
+# compiles TEXT OPTION...
 compiles() {
-    "$compiler" -x "$1" - -o "$work/out" "${@:3}" <<<"$2"
+    "${CC:-gcc}" -x c - -o "$work/out" "${@:2}" <<<"$1"
 }
 
 has() {
     case $1 in
-    compiler:*) compiles "${1#*:}" "int x;" -c ;;
-    \<*) compiles c "#include $1" -E ;;
-    -l*) compiles c "int main(void) { return 0; }" "$1" ;;
-    *\(\)) compiles c "int $1; int main(void) { return $1; }" ;;
+    \<*) compiles "#include $1" -E ;;
+    -l*) compiles "int main(void) { return 0; }" "$1" ;;
+    *\(\)) compiles "int $1; int main(void) { return $1; }" ;;
     /*) [[ -e $1 ]] ;;
     python:*) /usr/bin/python3 -c "import ${1#*:}" ;;
     *) PATH=$PATH:/usr/sbin:/sbin command -v "$1" ;;
@@ -28,7 +26,6 @@ has() {
 
 describe() {
     case $1 in
-    compiler:*) echo "a compiler for ${1#*:} ($compiler, or set CC)" ;;
     \<*) echo "the header $1" ;;
     -l:*) echo "the static library ${1#-l:}" ;;
     -l*) echo "the library lib${1#-l}" ;;
@@ -44,15 +41,12 @@ while read -r package line; do
     needs_of[$package]=$line
 done <tools/build/probes.txt
 
-has_compiler=1
-has compiler:c || has_compiler=0
 missing=()
 unchecked=()
 for package; do
     [[ -n ${needs_of[$package]+listed} ]] || unchecked+=("$package")
     read -ra needs <<<"${needs_of[$package]:-}"
     for need in "${needs[@]}"; do
-        ((has_compiler)) || [[ $need != [-\<]* && $need != *\) ]] || continue
         has "$need" || missing+=("$(describe "$need"), from Debian's $package")
     done
 done
@@ -62,11 +56,7 @@ done
 {
     echo "dev: this machine lacks:"
     printf '    %s\n' "${missing[@]}"
-    ((has_compiler)) || echo "Without a compiler, headers and libraries were not checked."
-    cat <<'END'
-Install them, and run the same command again. Or run torc without building it here (docs/run/first-cluster.md):
-    the container image:  podman build -f packaging/Containerfile -t torc .   (or docker build)
-    the archive:          run ./dev package DIR on Debian 12, and unpack its archive here
-END
+    echo "Install them, and run the same command again. Or run ./dev package DIR on Debian 12, and bring"
+    echo "the archive or the container image here (docs/use/install.md)."
 } >&2
 exit 1

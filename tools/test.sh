@@ -63,8 +63,15 @@ results=$work/results # tools/results.py describes its lines. The last line abou
 ((long == 0)) || results=.long-results
 
 unit_tags=(unit golden property)
+# Bazel's own PATH for tests begins with /bin, where Debian has older versions of these programs. Of the user's PATH, tests
+# get only their folders, since another python3 would lack Debian's modules.
+test_path=
+while read -rd: folder; do
+    [[ ! -x $folder/gcc && ! -x $folder/node && ! -x $folder/cmake ]] || test_path+=$folder:
+done <<<"$PATH:"
 # Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
-bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests')
+bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests'
+    --test_env=PATH="$test_path/bin:/usr/bin:/usr/local/bin")
 if ((long)); then
     bazel_flags+=(--test_timeout=7200 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)

@@ -96,7 +96,8 @@ def make_folder(options: argparse.Namespace) -> Path:
 
 def prepare(options: argparse.Namespace, folder: Path) -> None:
     """Copies the programs, so that a build during the run changes nothing."""
-    programs.call_dev("install_packages", "python3-redis", "iproute2", "nftables", "strace", "gcc", "libc6-dev")
+    programs.call_dev("install_packages", "python3-redis", "iproute2", "nftables", "strace", "libc6-dev")
+    programs.call_dev("need_compiler")
     try:
         run(isolated(["sh", "-ec", "ip link add type bridge; ip link add type veth; nft list ruleset"]))
     except Failure as error:

@@ -63,8 +63,9 @@ def build_old() -> Path:
         try:
             run(["git", "-C", str(ROOT), "archive", "--prefix=tree/", "-o", f"{work}/tree.tar", OLD_COMMIT])
             run(["tar", "-C", work, "-xf", f"{work}/tree.tar"])
-            run(["env", "-C", f"{work}/tree", str(ROOT / "tools/bazel"), "--batch", f"--output_base={work}/output",
-                 "build", *TARGETS], limit=3600)
+            # That version was written for an older compiler, so today's may warn.
+            run(["env", "-C", f"{work}/tree", "TORC_WARNINGS=show", str(ROOT / "tools/bazel"), "--batch",
+                 f"--output_base={work}/output", "build", *TARGETS], limit=3600)
         except Failure as error:
             raise Failure(f"{error}\n{OLD_VERSION} cannot be built here; name older programs with --old") from None
         install(Path(work, "tree/bazel-bin"), Path(work, "bin"))

@@ -44,6 +44,7 @@ elif command == "build" or "--test_tag_filters=cores" in arguments:
 elif command == "test":
     path = next(a for a in arguments if a.startswith("--target_pattern_file=")).partition("=")[2]
     labels = open(path).read().split()
+    print(*arguments, sep="\n", file=open("arguments", "w"), flush=True)
     if "dies" in scenario:
         sys.exit(scenario["dies"])
     events = open(next(a for a in arguments if a.startswith("--build_event_json_file=")).partition("=")[2], "w")
@@ -95,6 +96,7 @@ class DevTest(unittest.TestCase):
         self.script("bin/dpkg-query", FAKE_DPKG_QUERY)
         self.script("bin/apt-get", FAKE_APT_GET)
         self.script("bin/sudo", FAKE_SUDO)
+        self.script("bin/gcc", "#!/bin/bash\necho clang __clang_major__ gcc 16\n")
         self.script("bin/micromamba", "#!/bin/bash\nexit 1\n")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\n")
         self.script("tools/tidy.py", "#!/bin/bash\n")
@@ -171,12 +173,20 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "21 passed, 0 failed")
 
     def test_the_quick_tests_get_only_the_packages_that_they_use(self):
-        missing = "chromium clang-tidy-22 gcc libcriterion-dev prometheus"
+        missing = "chromium clang-tidy-22 git libcriterion-dev prometheus"
         quick = self.run_in(["dev", "test"], FAKE_MISSING=missing).stdout
-        self.assertEqual(re.findall(r"(?m)^dev: (.*)", quick), ["installing gcc libcriterion-dev"])
+        self.assertEqual(re.findall(r"(?m)^dev: (.*)", quick), ["installing git libcriterion-dev"])
         everything = self.run_in(["dev", "test", "--all"], FAKE_MISSING=missing).stdout
-        for words in ("installing chromium clang-tidy-22 gcc", "unpacking prometheus", "valkey-server", "seaweedfs"):
+        for words in ("installing chromium clang-tidy-22 git", "unpacking prometheus", "valkey-server", "seaweedfs"):
             self.assertIn(words, everything)
+
+    def test_tests_find_the_users_compiler_and_node_but_not_their_python(self):
+        for program in "node/node", "python/python3":
+            self.script(program, "#!/bin/bash\n")
+        path = ":".join([self.at("python"), self.at("node"), self.at("bin"), "/usr/bin:/bin"])
+        self.run_in(["dev", "test"], {"tests": {"//a:x": {"tags": ["unit"]}}}, PATH=path)
+        with open(self.at("arguments"), encoding="utf-8") as stream:
+            self.assertIn(f"--test_env=PATH={self.at('node')}:{self.at('bin')}:", stream.read())
 
     def test_a_slow_test_gets_sanitizers_only_with_long(self):
         tests = {"//a:x_test": {"tags": ["unit", "slow"], "log": synthesis(3, 3)}}
@@ -383,17 +393,17 @@ class DevTest(unittest.TestCase):
         self.assertFalse(os.path.exists(self.at("apt.log")))
 
     def test_deps_install_what_is_missing_and_say_so(self):
-        done = self.run_in(["dev", "deps"], FAKE_MISSING="gcc libzmq3-dev")
+        done = self.run_in(["dev", "deps"], FAKE_MISSING="git libzmq3-dev")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("installing gcc libzmq3-dev\n", done.stdout)
+        self.assertIn("installing git libzmq3-dev\n", done.stdout)
         with open(self.at("apt.log"), encoding="utf-8") as stream:
             calls = stream.read().splitlines()
         self.assertTrue(calls[0].endswith(" update"), calls)
-        self.assertTrue(calls[1].endswith(" install --yes --no-install-recommends gcc libzmq3-dev"), calls)
+        self.assertTrue(calls[1].endswith(" install --yes --no-install-recommends git libzmq3-dev"), calls)
 
     def test_a_first_cluster_does_not_wait_for_a_browser(self):
-        done = self.run_in(["dev", "up", "--detach"], FAKE_MISSING="gcc libcriterion-dev chromium")
-        self.assertIn("installing gcc\n", done.stdout)
+        done = self.run_in(["dev", "up", "--detach"], FAKE_MISSING="git libcriterion-dev chromium")
+        self.assertIn("installing git\n", done.stdout)
         self.assertIn("installing chromium\n", self.run_in(["dev", "deps"], FAKE_MISSING="chromium").stdout)
 
     def test_servers_are_unpacked_once_and_never_installed(self):
@@ -406,7 +416,7 @@ class DevTest(unittest.TestCase):
         self.assertEqual(sorted(os.listdir(self.at("tools/build"))), ["packages.txt", "unpacked", "unpacked-nginx"])
 
     def test_deps_fail_when_apt_does(self):
-        done = self.run_in(["dev", "deps"], FAKE_MISSING="gcc", FAKE_APT_STATUS="100")
+        done = self.run_in(["dev", "deps"], FAKE_MISSING="git", FAKE_APT_STATUS="100")
         self.assertEqual(done.returncode, 1)
         self.assertIn("apt-get failed", done.stderr)
 
@@ -444,7 +454,7 @@ class DevTest(unittest.TestCase):
         self.assertGreater(len(commands), 15)
         for command in set(commands) - {"bench", "trial", "help", "version"}:
             for word in ("--help", "-h"):
-                done = self.run_in(["dev", command, word], {"tests": {}, "build": 9}, FAKE_MISSING="gcc")
+                done = self.run_in(["dev", command, word], {"tests": {}, "build": 9}, FAKE_MISSING="git")
                 self.assertEqual((done.returncode, done.stderr), (0, ""), command)
                 self.assertTrue(done.stdout.startswith(f"  {command} "), done.stdout)
         self.assertFalse(os.path.exists(self.at("apt.log")))

@@ -15,9 +15,9 @@ ROOT = Path(__file__).resolve().parents[3]
 COPIED = "dev .bazelversion tools/bazel tools/lib.sh tools/probe.sh tools/compilers.sh tools/build/probes.txt"
 PROGRAMS = "cat comm diff dirname env install mkdir mktemp nproc readlink rm sed sort tail tr wc"
 # Fails if its input or an argument has a word of LACKS.
-GCC = """[ "$1" != --version ] || { echo "$GCC_VERSION"; exit; }
-[ "$1" != -dumpmachine ] || { echo "$HOSTTYPE-linux-gnu"; exit; }
+GCC = """[ "$1" != -dumpmachine ] || { echo "$HOSTTYPE-linux-gnu"; exit; }
 read -r text
+case $text in *__GNUC__*) echo "clang ${CLANG:-__clang_major__} gcc $GNUC"; exit ;; esac
 for word in $LACKS; do case "$text $*" in *"$word"*) exit 1 ;; esac; done"""
 APT_GET = """case " $* " in *" ${UNKNOWN:-none} "*) exit 100 ;; *" --yes "*) echo "$*" >>installed ;; esac"""
 BAZEL = 'if [ "$1" = --version ]; then echo "bazel ${VERSION:-no_version}"; else echo "${0##*/} $*"; fi'
@@ -31,7 +31,7 @@ class SystemsTest(unittest.TestCase):
         (self.folder / "tools/build").mkdir(parents=True)
         for path in COPIED.split():
             shutil.copy(ROOT / path, self.folder / path)
-        (self.folder / "tools/build/packages.txt").write_text("bazel-bootstrap\ngcc\nlibuv1-dev\nlibzmq3-dev\n")
+        (self.folder / "tools/build/packages.txt").write_text("bazel-bootstrap\nlibuv1-dev\nlibzmq3-dev\n")
         self.script("bin/gcc", GCC)
         self.script("bin/bazel", BAZEL)
         self.script("bazel-bin/admin/torc-admin", "echo serving")
@@ -46,13 +46,13 @@ class SystemsTest(unittest.TestCase):
 
     def give_apt(self, system, version):
         self.script("os-release", f"ID={system}\nVERSION_ID={version}")
-        self.script("bin/dpkg-query", "echo installed bazel-bootstrap; echo installed gcc; exit 1")
+        self.script("bin/dpkg-query", "echo installed bazel-bootstrap; exit 1")
         self.script("bin/apt-get", APT_GET)
         self.script("bin/sudo", 'exec "$@"')
 
     def output(self, command, status=0, **environment):
         usual = {"PATH": f"{self.folder}/bin", "TORC_OS_RELEASE": "./os-release", "HOSTTYPE": "x86_64",
-                 "GCC_VERSION": "gcc (Debian 12.2.0-14) 12.2.0"}
+                 "GNUC": "16"}
         done = subprocess.run(command.split(), cwd=self.folder, env=usual | environment, text=True, timeout=120,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, status, done.stdout)
@@ -83,11 +83,19 @@ class SystemsTest(unittest.TestCase):
         (self.folder / "bin/bazel").unlink()
         said = self.output("./dev up", 1, LACKS="uv.h -lzmq")
         self.assertEqual(re.findall(r"the (.*), from", said), ["program bazel", "header <uv.h>", "library libzmq"])
-        self.assertRegex(said, "container image.*\n.*archive")
+        self.assertRegex(said, "archive or the container image")
 
-    def test_a_missing_compiler_is_not_taken_for_missing_libraries(self):
-        said = self.output("./dev up", 1, CC="none")
-        self.assertEqual(re.findall(r"from Debian's (.*)", said), ["gcc"])
+    def test_an_old_or_missing_compiler_gets_one_error_before_anything_is_installed(self):
+        self.give_apt("debian", 12)
+        for environment, found in (({"GNUC": "15"}, "'gcc' is gcc 15"), ({"CC": "none"}, "'none' does not run"),
+                                   ({"CLANG": "14", "GNUC": "4"}, "'gcc' is clang 14")):
+            for command in "./dev up", "./dev build", "tools/bazel build", "tools/bazel --batch test //a":
+                said = self.output(command, 1, **environment)
+                self.assertRegex(said, rf"\Adev: torc needs GCC 16 or later, but {found}.*\n.*get_gcc.sh.*\n.*\n\Z")
+        self.assertFalse((self.folder / "installed").exists())
+
+    def test_bazel_shuts_down_without_a_compiler(self):
+        self.assertIn("shutdown", self.output("tools/bazel shutdown", CC="none"))
 
     def test_every_package_has_a_probe(self):
         packages, probes = (set(re.findall(r"(?m)^\w\S*", (ROOT / "tools/build" / name).read_text()))
@@ -95,15 +103,14 @@ class SystemsTest(unittest.TestCase):
         self.assertEqual(packages - probes, set(), "add these to tools/build/probes.txt")
 
     def test_warnings_fail_only_with_the_compiler_of_ci_or_on_request(self):
-        newer = {"GCC_VERSION": "gcc (GCC) 16.2.0"}
-        for environment in ({}, {"TORC_WARNINGS": "fail", **newer}):
+        newer = {"GNUC": "17"}
+        for environment in ({}, {"CC": "gcc"}, {"TORC_WARNINGS": "fail", **newer}):
             self.assertEqual(self.output("tools/bazel build", **environment), "bazel build\n")
-        for environment in (newer, {"CC": "clang"}, {"HOSTTYPE": "aarch64"}, {"TORC_WARNINGS": "show"}):
+        for environment in (newer, {"CLANG": "22", "GNUC": "4"}, {"HOSTTYPE": "aarch64"}, {"TORC_WARNINGS": "show"}):
             self.assertIn("warnings.bazelrc", self.output("tools/bazel build", **environment))
         self.output("tools/bazel build", 2, TORC_WARNINGS="yes")
 
-    def test_arm64_and_bazel_7_get_their_own_options(self):
-        self.assertIn("arm64.bazelrc build", self.output("tools/bazel build", HOSTTYPE="aarch64"))
+    def test_bazel_7_gets_its_own_options(self):
         self.assertIn("bazel7.bazelrc build", self.output("tools/bazel build", VERSION="7.7.1"))
 
     def test_debians_bazel_runs_although_the_tree_names_another_version(self):
@@ -115,6 +122,8 @@ class SystemsTest(unittest.TestCase):
 
     def test_one_run_that_differs_between_compilers_fails(self):
         self.script("bazel-bin/tests/sim/sim", 'case "$0 $2" in *odd\\ 7) echo hash=2 ;; *) echo hash=1 ;; esac')
+        for name in "one", "two", "odd":
+            self.script(f"bin/{name}", GCC)
         self.assertIn("same hashes", self.output("tools/compilers.sh one two"))
         self.assertIn("the runs differ", self.output("tools/compilers.sh one odd", 1))
 

@@ -6,9 +6,13 @@ sh_test(
     name = "header_test",
     size = "small",
     srcs = ["header_test.sh"],
-    args = ["$(location //router:torc.h)"],
+    args = [
+        "$(CC)",
+        "$(location //router:torc.h)",
+    ],
     data = ["//router:torc.h"],
     tags = ["unit"],
+    toolchains = ["@bazel_tools//tools/cpp:current_cc_toolchain"],
 )
 
 [

@@ -109,6 +109,6 @@ def replicas_stay_equal(cluster):
 if platform.machine() != "x86_64":
     print("SKIPPED: the test needs amd64")
     sys.exit(0)
-systems.begin("aarch64-linux-gnu-g++", "qemu-aarch64", "bazel")
+systems.begin("clang-22", "aarch64-linux-gnu-ld", "qemu-aarch64", "bazel")
 run(Path(__file__).resolve().with_name("cross.sh"), BUILT, cwd=systems.TREE)
 processes.run(replicas_stay_equal, kind=Mixed)

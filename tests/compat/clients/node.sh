@@ -14,14 +14,15 @@ skip() {
 
 if [[ $what != check ]]; then
     [[ -z ${CLIENT_CA_FILE:-} ]] || export NODE_EXTRA_CA_CERTS=$CLIENT_CA_FILE
-    exec env NODE_PATH="$packages/node_modules" node --preserve-symlinks-main "$source/$library.js" "${@:2}"
+    exec node "$packages/$library.js" "${@:2}"
 fi
 
 command -v node >/dev/null || skip "node is not installed"
 command -v npm >/dev/null || skip "npm is not installed"
-(($(node -p 'process.versions.node.split(".")[0]') >= 20)) || skip "node $(node -v) is older than v20"
+(($(node -p 'process.versions.node.split(".")[0]') >= 26)) || skip "node $(node -v) is older than v26"
 mkdir "$packages"
-cp -L "$source/package.json" "$source/package-lock.json" "$source/.npmrc" "$packages"
+# `import` finds only the packages beside a script, so the scripts run from there.
+cp -L "$source"/*.js "$source/package.json" "$source/package-lock.json" "$source/.npmrc" "$packages"
 cd "$packages"
 # The user's own settings say where the registry is; Bazel hides them.
 HOME=$(getent passwd "$EUID" | cut -d: -f6)

@@ -55,7 +55,7 @@ async function rateLimitRedis() {
 }
 
 async function connectRedis() {
-    const { RedisStore } = require("connect-redis");
+    const { RedisStore } = await import("connect-redis");
     const store = new RedisStore({ client: await createClient({ url }).connect() });
     const app = express()
         .use(require("express-session")({ store, secret: "test", resave: false, saveUninitialized: false }))

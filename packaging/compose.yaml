@@ -1,6 +1,7 @@
 # A small cluster for development: three nodes and a router in one container, with their data in a volume.
+# It needs the image `torc`; Containerfile says how to build that.
 #
-#     docker compose -f packaging/compose.yaml up --wait     # the first time, this builds the image
+#     docker compose -f packaging/compose.yaml up --wait
 #     redis-cli -p 7379 SET greeting hello
 #     docker compose -f packaging/compose.yaml exec torc torc-admin status
 #     docker compose -f packaging/compose.yaml down          # with --volumes, this deletes the data too
@@ -10,9 +11,6 @@ name: torc
 services:
   torc:
     image: torc
-    build:
-      context: ..
-      dockerfile: packaging/Containerfile
     # A registry may have a stranger's image of that name.
     pull_policy: never
     # A published port does not arrive on the container's loopback, so the router listens on all addresses.

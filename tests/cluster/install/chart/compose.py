@@ -48,7 +48,6 @@ def main():
     subprocess.run(f"ip link set lo up && ip address add {ADDRESS}/32 dev lo", shell=True, check=True)
     if shutil.which("docker-compose"):
         subprocess.run(["docker-compose", "-f", FILE, "config", "--quiet"], check=True)
-    assert (FILE.parent / SERVICE["build"]["context"] / SERVICE["build"]["dockerfile"]).exists()
     assert SERVICE["volumes"] == [f"data:{SERVICE['working_dir']}"]
     ((host, _, port),) = [published.split(":") for published in SERVICE["ports"]]
     assert host == "127.0.0.1", "the cluster has no password"

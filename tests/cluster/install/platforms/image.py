@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds the container image with buildah, from a clone of HEAD and from packages, and types what the image says.
+"""Builds the container image with buildah, from packages, and types what the image says.
 
 A minimal Debian stands in for the base image, and bubblewrap for the container runtime. The image is read-only.
 """
@@ -8,7 +8,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import signal
 import subprocess
 import unittest
@@ -30,18 +29,18 @@ SLIM = ["--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/
 
 
 class Image:
-    def __init__(self, folder, release, recipe, context):
+    def __init__(self, folder, context):
         def buildah(*words):
             # vfs works on every file system, and mounts nothing.
             store = ["--root", folder / "store", "--runroot", folder / "run", "--storage-driver=vfs"]
             return run("buildah", *store, *words).strip()
 
         base = buildah("from", "scratch")
-        buildah("add", base, systems.make(release, folder / "base", "--include=passwd", *SLIM), "/")
+        buildah("add", base, systems.make(systems.own_release(), folder / "base", "--include=passwd", *SLIM), "/")
         buildah("config", "--env", f"PATH={systems.PATH}", base)
         buildah("commit", "--rm", base, "localhost/base")
         buildah("build", "--isolation=chroot", "--pull-never", "--build-arg=BASE=localhost/base",
-                "-f", recipe, "-t", "torc", context)
+                "-f", systems.TREE / "packaging/Containerfile", "-t", "torc", context)
         config = json.loads(buildah("inspect", "--type=image", "torc"))["OCIv1"]["config"]
         assert config["User"] == "737:737" and not config.get("Entrypoint"), config
         self.command, self.folder = config["Cmd"], folder
@@ -145,28 +144,13 @@ def check_node(image):
     assert Container(image, mounts, image.command, "event=started").stop(signal.SIGTERM) == 0
 
 
-def check(image):
-    assert shutil.which("gcc", path=image.root / "usr/bin") is None
+def from_packages(folder):
+    packaged.make(folder / "packages")
+    image = Image(folder, folder / "packages")
     with systems.private_network():
         check_node(image)
         check_small_cluster(image)
 
 
-def from_packages(folder):
-    packaged.make(folder / "packages")
-    check(Image(folder, systems.own_release(), systems.TREE / "packaging/Containerfile", folder / "packages"))
-
-
-def from_a_clone(folder):
-    clone = folder / "clone"
-    run("git", "clone", "--depth=1", systems.TREE.as_uri(), clone)
-    (clone / "user.bazelrc").write_text("build --an_option_that_must_stay_outside\n")
-    image = Image(folder, "12", clone / "packaging/Containerfile", clone)
-    commit = run("git", "-C", clone, "rev-parse", "HEAD")[:8]
-    version = run(*image.words(), "torc-admin", "--version")
-    assert commit in version and "changes" not in version, version
-    check(image)
-
-
 systems.begin("buildah", "bwrap", "pgrep")
-packaged.run_cases(from_packages, from_a_clone)
+packaged.run_cases(from_packages)

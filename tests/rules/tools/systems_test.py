@@ -110,7 +110,8 @@ class SystemsTest(unittest.TestCase):
             self.assertIn("warnings.bazelrc", self.output("tools/bazel build", **environment))
         self.output("tools/bazel build", 2, TORC_WARNINGS="yes")
 
-    def test_bazel_7_gets_its_own_options(self):
+    def test_arm64_and_bazel_7_get_their_own_options(self):
+        self.assertIn("arm64.bazelrc build", self.output("tools/bazel build", HOSTTYPE="aarch64"))
         self.assertIn("bazel7.bazelrc build", self.output("tools/bazel build", VERSION="7.7.1"))
 
     def test_debians_bazel_runs_although_the_tree_names_another_version(self):

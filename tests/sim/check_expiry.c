@@ -161,7 +161,10 @@ static void note_executed(struct sim_expiry *expiry, const struct sim_put *put)
 static void narrow_expiry(struct sim *sim, const struct sim_key *key, struct sim_put *put,
                           uint64_t version)
 {
-    uint64_t most_ms = clock_ms(sim, key) + put->ttl_ms;
+    /* A batch may have read from an earlier leader, whose clock was ahead of the one that has stamped the commit. */
+    bool has_skew = put->may_count_earlier && sim_has(sim, SIM_FAULT_clocks);
+    uint64_t skew_ms = has_skew ? 2 * sim->options.wall_error_ms_max : 0;
+    uint64_t most_ms = clock_ms(sim, key) + put->ttl_ms + skew_ms;
     put->end_max_ms = most_ms < put->end_max_ms ? most_ms : put->end_max_ms;
     if (version == 0)
         return;
@@ -172,7 +175,7 @@ static void narrow_expiry(struct sim *sim, const struct sim_key *key, struct sim
     check_clock_ttl(sim, key->name, version, put->asked_us);
     uint64_t end_ms = base_hlc_to_ms(version) + put->ttl_ms;
     if (put->may_count_earlier)
-        put->end_max_ms = base_earlier(put->end_max_ms, end_ms);
+        put->end_max_ms = base_earlier(put->end_max_ms, end_ms + skew_ms);
     else
         put->end_min_ms = put->end_max_ms = end_ms;
 }

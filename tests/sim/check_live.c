@@ -92,9 +92,10 @@ void check_outcome_not_early(struct sim *sim, const struct sim_task *task,
                    strncmp(outcome->reason, CLIENT_OVERLOADED, strlen(CLIENT_OVERLOADED)) == 0;
     if (given_up && waited_us < least_wait_us(sim, task, too_late) / (is_shed ? 2 : 1))
         sim_fail(sim, "deadline",
-                 "client %u hears after only %llu us that operation %d on %s was given up",
+                 "client %u hears after only %llu us that operation %d on %s was given up: %s",
                  task->client + 1, (unsigned long long)waited_us, (int)task->op.type,
-                 sim->keys[task->key].name);
+                 sim->keys[task->key].name,
+                 outcome->reason != NULL ? outcome->reason : "no reason");
 }
 
 static bool has_rows(const struct sim_host *host, uint32_t group)

@@ -28,6 +28,7 @@ enum {
 /* How the reasons of these outcomes begin. A request may only be given up before its deadline if
  * the group's clock is ahead, if a nearly full disk refuses it, or if it could no longer finish in time. */
 #define CLIENT_TOO_LATE      "the request arrived too late"
+#define CLIENT_RESULTS_LOST  "its results were lost"
 #define CLIENT_OVERLOADED    "the shard is overloaded"
 #define CLIENT_READ_ONLY     "read-only"
 #define CLIENT_NEEDS_UPGRADE "needs the upgrade"

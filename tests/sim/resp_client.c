@@ -158,6 +158,9 @@ static struct router_outcome outcome_of_error(struct sim *sim, const struct sim_
     const char *reason = memmem(text.data, text.size, CLIENT_TOO_LATE, strlen(CLIENT_TOO_LATE));
     if (reason == NULL)
         reason = memmem(text.data, text.size, CLIENT_OVERLOADED, strlen(CLIENT_OVERLOADED));
+    /* A round's results expire as the records of requests do, so the router has asked too late. */
+    if (memmem(text.data, text.size, CLIENT_RESULTS_LOST, strlen(CLIENT_RESULTS_LOST)) != NULL)
+        reason = CLIENT_TOO_LATE;
     if (!get && resp_begins(text, "UNKNOWN outcome unknown: "))
         return (struct router_outcome){.type = ROUTER_UNKNOWN, .reason = reason};
     if (resp_begins(text, get ? "TIMEOUT no answer: " : "TIMEOUT nothing was done: "))

@@ -49,8 +49,11 @@ static struct right place_right(const Torc__Wire__Place *place)
 /* libtorc publishes the notifications of its writes. Its key could cause any of them by writing. */
 static struct right relay_right(const Torc__Wire__Relay *relay, struct base_bytes payload)
 {
-    bool notifies = relay->step == TORC__WIRE__RELAY__STEP__PUBLISH &&
-                    wire_relay_batch_has_only_events(payload);
+    bool submits = relay->step == TORC__WIRE__RELAY__STEP__SUBMIT && relay->submit != NULL &&
+                   !relay->submit->receives;
+    bool notifies = (submits && payload.size == 0) ||
+                    ((submits || relay->step == TORC__WIRE__RELAY__STEP__PUBLISH) &&
+                     wire_relay_batch_has_only_events(payload));
     return (struct right){(notifies ? CLIENT : 0U) | ROUTER | ADMIN, "publish or subscribe"};
 }
 

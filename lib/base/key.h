@@ -24,6 +24,9 @@
 
 #include "lib/base/bytes.h"
 
+/* Nodes refuse an empty name, so routers store the empty key under this one. */
+#define BASE_KEY_EMPTY_NAME "<torc:empty>"
+
 #define BASE_KEY_MARK "\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
 
 enum {

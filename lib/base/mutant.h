@@ -331,6 +331,14 @@
     X(HOME_TAKES_ANY_USER, "a home runs a transaction without knowing its user's present rules")   \
     X(HOME_TAKES_OLD_HANDOVER, "a home runs a handover that has waited through a stall")           \
     X(RECALL_IGNORES_REPLIES, "a router runs recalled transactions that have taken effect")        \
+    X(TICKET_NOT_AWAITED, "a commit with messages does not wait for its ticket")                   \
+    X(TICKET_LOSS_UNTOLD, "subscribers stay although a publisher with a ticket has fallen silent") \
+    X(MESSAGE_NOT_AWAITED, "a PUBLISH replies before the sequencer has its message")               \
+    X(MESSAGE_GAP_IGNORED, "a router delivers messages although earlier ones were lost")           \
+    X(SUBSCRIBER_OUTLIVES_SESSION, "subscribers stay when their router's session has ended")       \
+    X(SUBSCRIBE_IGNORES_LEASES, "a subscription is confirmed while a router may leave it out")     \
+    X(SEQUENCER_KEEPS_STATE, "the next leader of shard 0 gets no sessions from the sequencer")     \
+    X(EXPIRY_LEFT_TO_SUCCESSOR, "a node publishes no expiry once it has ceased to lead")           \
     X(STANDBY_LATE_LOAD_COUNTS, "a shard applies the LOAD of an earlier loader")                   \
     X(STANDBY_REMOVES_EXPIRED, "a standby removes expired keys by itself")                         \
     X(STANDBY_PROMOTED_MID_LOAD, "a standby is promoted before it has reached its target")         \

@@ -114,6 +114,27 @@ cc_library(
     deps = ["//lib/base"],
 )
 
+# Keyspace notifications, and a process's session with the sequencer. Pure.
+cc_library(
+    name = "publisher",
+    srcs = [
+        "keyspace.c",
+        "publisher.c",
+    ],
+    hdrs = [
+        "keyspace.h",
+        "publisher.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [
+        ":op",
+        ":proto",
+        ":relay",
+        "//lib/base",
+    ],
+)
+
 # Tables of subscriber counts, and their copies on relays and routers. Pure.
 cc_library(
     name = "topics",

@@ -199,7 +199,7 @@ bool wire_topics_want(const struct wire_topics *topics, const struct wire_publis
 {
     enum { LOOKUP_WORK = 32 };
     enum wire_topic_kind kind = wire_topic_kind_of(message);
-    if (!work_spend(work, LOOKUP_WORK + message->channel.size) ||
+    if (message->kind == WIRE_LOST_ALL || !work_spend(work, LOOKUP_WORK + message->channel.size) ||
         wire_topics_count(topics, kind, message->channel) > 0 ||
         wire_topics_count(topics, WIRE_TOPIC_ALL, base_bytes_text("")) > 0)
         return true;

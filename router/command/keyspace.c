@@ -1,12 +1,10 @@
 #include "router/command/keyspace.h"
 
-#include "router/resp/empty_key.h"
 #include "router/resp/keyspace_letters.h"
 
 static const char letters[] = RESP_KEYSPACE_LETTERS;
 
-static_assert(RESP_KEYSPACE_ALIASED + 1 == ROUTER_KEYSPACE_NEW,
-              "A stands for the classes before n");
+static_assert(RESP_KEYSPACE_ALIASED + 1 == WIRE_KEYSPACE_NEW, "A stands for the classes before n");
 
 bool router_keyspace_read(struct base_bytes text, uint32_t *ret_classes)
 {
@@ -27,15 +25,6 @@ void router_keyspace_text(const struct router *router, char text[ROUTER_KEYSPACE
 {
     const struct router_map *map = router_courier_map(router->courier);
     resp_keyspace_spell(map != NULL ? map->keyspace_events : 0, text);
-}
-
-void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,
-                              router_keyspace_sink *sink, void *context)
-{
-    struct router_keyspace_event given = *event;
-    given.key = router_key_given(event->key);
-    router_notifications_make(router_courier_map(router->courier), &given, &router->scratch, sink,
-                              context);
 }
 
 bool router_keyspace_key_of(const struct wire_published *message, struct base_bytes *ret_key)

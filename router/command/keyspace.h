@@ -24,10 +24,6 @@ static inline bool router_keyspace_wants(const struct router *router, uint32_t c
     return router_notifications_are_on(router_courier_map(router->courier), classes);
 }
 
-/* As router_notifications_make, for a key whose name is that of the nodes. Uses router->scratch. */
-void router_keyspace_messages(struct router *router, const struct router_keyspace_event *event,
-                              router_keyspace_sink *sink, void *context);
-
 /* The key that a notification is about, borrowed from the message. False: the message is no notification. */
 bool router_keyspace_key_of(const struct wire_published *message, struct base_bytes *ret_key);
 

@@ -519,6 +519,8 @@ bool router_push_begin_invalidation(const struct router_connection *receiver, bo
 /* Call it after a command has changed the connection's subscriptions. Its reply, and all later output, then waits
  * until the other routers know (docs/use/pubsub.md#promises). */
 void router_push_hold(struct router *router, struct router_connection *connection);
+/* The version of the router's topics that needs no such wait. */
+uint64_t router_push_settled(const struct router *router);
 /* Ends that wait, if there is one. */
 void router_push_release(struct router *router, struct router_connection *connection);
 /* Ends MONITOR, if the client has sent it. */

@@ -49,11 +49,19 @@ bool router_push_begin_invalidation(const struct router_connection *receiver, bo
     return true;
 }
 
+uint64_t router_push_settled(const struct router *router)
+{
+    uint64_t version = router_relay_settled(router->relay);
+    const struct wire_session *session =
+        wire_publisher_session(router_relay_publisher(router->relay));
+    return session->is_open && !router->draining ? base_earlier(version, session->spread) : version;
+}
+
 void router_push_hold(struct router *router, struct router_connection *connection)
 {
     const struct wire_topics *shared = router->subscriptions.shared;
     if (shared == NULL || router_is_closed(connection) ||
-        router_relay_settled(router->relay) == shared->version)
+        router_push_settled(router) == shared->version)
         return;
     if (connection->held_version == 0) {
         connection->held_us = router->now_us;

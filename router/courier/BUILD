@@ -52,6 +52,7 @@ cc_library(
         "//lib/wire:envelope",
         "//lib/wire:op",
         "//lib/wire:proto",
+        "//lib/wire:publisher",
         "//lib/wire:relay",
         "//lib/wire:routers",
         "//lib/wire:topics",

@@ -7,7 +7,6 @@
 
 enum {
     PUBLISHERS_MAX = 4096,
-    BATCH_SIZE = 1 << 20, /* A larger message is sent alone. */
     QUEUE_SIZE_PAUSE = 1 << 20,
     QUEUE_SIZE_MAX = 64 << 20,
     CONFIRM_SIZE = 1 << 20, /* A relay gets an early LISTEN after it has sent so much. */
@@ -28,6 +27,7 @@ struct router_relay *router_relay_new(struct router_courier *courier)
 {
     struct router_relay *relay = base_alloc_zero(courier->allocator, sizeof(*relay));
     relay->courier = courier;
+    relay->publisher = wire_publisher_new(courier->allocator, courier->config.client);
     relay->ready_at_us = BASE_NEVER;
     relay->batch = relay->queue = base_builder_empty(courier->allocator);
     for (size_t i = 0; i < RELAYS_MAX; i++)
@@ -42,6 +42,7 @@ struct router_relay *router_relay_new(struct router_courier *courier)
 void router_relay_free(struct router_relay *relay)
 {
     const struct base_allocator *allocator = relay->batch.allocator;
+    wire_publisher_free(relay->publisher);
     base_builder_fini(&relay->batch);
     base_builder_fini(&relay->queue);
     for (size_t i = 0; i < RELAYS_MAX; i++)
@@ -99,19 +100,21 @@ static void links_update(struct router_relay *relay)
         for (uint32_t i = 0; i < map->groups[0].replica_count; i++)
             link_add(relay, map->groups[0].nodes[i], former, former_count);
     }
+    for (uint32_t i = 0; router_relay_is_sequenced(relay) && i < map->placement.replica_count; i++)
+        link_add(relay, map->placement.nodes[i], former, former_count);
     /* Routers with the former map may not listen at a new relay yet, and another relay would change the order. */
     const struct relay_link *kept = relay_link_find(relay, target);
     relay->target = kept != NULL ? (size_t)(kept - relay->links) : 0;
 }
 
 /* The courier's message borrows the payload. */
-static void link_send(struct router_relay *relay, size_t index, Torc__Wire__Relay *body,
+static void node_send(struct router_relay *relay, uint32_t id, Torc__Wire__Relay *body,
                       struct base_bytes payload)
 {
-    TORC_ASSERT(index < relay->link_count);
     struct router_courier *courier = relay->courier;
-    const struct cluster_map_node *node =
-        router_map_node_find(courier->map, relay->links[index].node);
+    const struct cluster_map_node *node = router_map_node_find(courier->map, id);
+    if (node == NULL) /* A node has named a leader that is not in this map yet. */
+        return;
     uint32_t peer = router_courier_node_peer(courier, node);
     body->knows_access = router_courier_knows_access(courier);
     body->publisher_high = courier->config.client.high;
@@ -136,9 +139,14 @@ bool router_relay_has_room(const struct router_relay *relay)
     return relay->queue.size < QUEUE_SIZE_PAUSE;
 }
 
+static bool has_batch(const struct router_relay *relay)
+{
+    return relay->batch.size > 0 || relay->queue.size > 0;
+}
+
 bool router_relay_is_drained(const struct router_relay *relay)
 {
-    return relay->batch.size == 0 && relay->queue.size == 0;
+    return !has_batch(relay) && wire_publisher_is_drained(relay->publisher);
 }
 
 void router_relay_publish(struct router_relay *relay, const struct wire_published *message)
@@ -148,7 +156,7 @@ void router_relay_publish(struct router_relay *relay, const struct wire_publishe
     if (relay->queue.size + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
-        wire_published_write(message, base_builder_grow(&relay->queue, size));
+        wire_published_append(&relay->queue, message);
 }
 
 static void messages_drop(struct router_relay *relay, struct base_builder *messages)
@@ -162,16 +170,7 @@ static void messages_drop(struct router_relay *relay, struct base_builder *messa
 
 static void batch_begin(struct router_relay *relay)
 {
-    struct wire_published message;
-    struct base_builder *queue = &relay->queue;
-    struct base_bytes rest = base_builder_bytes(queue);
-    size_t size = 0;
-    while (wire_published_next(&rest, &message) &&
-           (size == 0 || size + wire_published_size(&message) <= BATCH_SIZE))
-        size += wire_published_size(&message);
-    TORC_ASSERT(size > 0);
-    base_builder_append(&relay->batch, base_bytes_of(queue->data, size));
-    base_builder_consume(queue, size);
+    wire_batch_take(&relay->queue, &relay->batch);
     relay->number++;
     relay->deadline_us = deadline_of(relay->courier);
     relay->resend_at_us = 0;
@@ -185,7 +184,7 @@ static uint64_t send_batch(struct router_relay *relay)
         messages_drop(relay, &relay->batch);
         messages_drop(relay, &relay->queue);
     }
-    if (router_relay_is_drained(relay))
+    if (!has_batch(relay))
         return BASE_NEVER;
     if (relay->batch.size == 0)
         batch_begin(relay);
@@ -198,7 +197,8 @@ static uint64_t send_batch(struct router_relay *relay)
         if (relay->unanswered)
             target_advance(relay);
         relay->unanswered = true;
-        link_send(relay, relay->target, &body, base_builder_bytes(&relay->batch));
+        node_send(relay, relay->links[relay->target].node, &body,
+                  base_builder_bytes(&relay->batch));
         relay->resend_at_us = courier->now_us + ANSWER_US + relay->batch.size / BYTES_PER_US;
     }
     return base_earlier(relay->resend_at_us, relay->deadline_us);
@@ -224,7 +224,7 @@ static void send_leaves(struct router_relay *relay)
     Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
     body.step = TORC__WIRE__RELAY__STEP__LEAVE;
     for (size_t i = 0; i < relay->link_count; i++)
-        link_send(relay, i, &body, base_bytes_of(NULL, 0));
+        node_send(relay, relay->links[i].node, &body, base_bytes_of(NULL, 0));
     relay->owes_leave = false;
 }
 
@@ -243,7 +243,7 @@ static void send_listen(struct router_relay *relay, size_t index)
     body.step = TORC__WIRE__RELAY__STEP__LISTEN;
     body.position = link->told_position = link->position;
     struct base_bytes payload = router_relay_counts_write(relay, link, &relay->payloads[index]);
-    link_send(relay, index, &body, payload);
+    node_send(relay, link->node, &body, payload);
     if (needs_second_route(relay, link))
         router_outbox_send_directly(relay->courier, link->node, WIRE_TYPE_RELAY, &body.base)
             ->payload = payload;
@@ -279,7 +279,7 @@ static uint64_t send_all(struct router_relay *relay)
 }
 
 /* Most turns have nothing to do here. */
-uint64_t router_relay_send(struct router_relay *relay)
+static uint64_t send_to_relays(struct router_relay *relay)
 {
     const struct router_courier *courier = relay->courier;
     uint64_t map_version = courier->map != NULL ? courier->map->version : 0;
@@ -289,10 +289,37 @@ uint64_t router_relay_send(struct router_relay *relay)
     uint64_t at_us = send_all(relay);
     relay->seen_version = relay->own.version;
     relay->seen_map_version = map_version;
-    bool rests =
-        router_relay_is_drained(relay) && router_relay_settled(relay) == relay->own.version;
+    bool rests = !has_batch(relay) && router_relay_settled(relay) == relay->own.version;
     relay->due_us = rests ? at_us : 0;
     return at_us;
+}
+
+/* ---- The sequencer ---- */
+
+bool router_relay_is_sequenced(const struct router_relay *relay)
+{
+    return relay->courier->map != NULL && relay->courier->map->feature_level >= CLUSTER_LEVEL_SAFE;
+}
+
+struct wire_publisher *router_relay_publisher(const struct router_relay *relay)
+{
+    return relay->publisher;
+}
+
+uint64_t router_relay_send(struct router_relay *relay)
+{
+    const struct router_courier *courier = relay->courier;
+    uint64_t at_us = send_to_relays(relay);
+    struct wire_submission submission;
+    if (!router_relay_is_sequenced(relay))
+        return at_us;
+    if (wire_publisher_turn(relay->publisher, courier->map->placement.nodes,
+                            courier->map->placement.replica_count, courier->now_us, &submission))
+        node_send(relay, submission.node, &submission.body, submission.payload);
+    uint64_t losses = wire_publisher_session(relay->publisher)->lost_count;
+    relay->counters.messages_dropped += losses - relay->counted_losses;
+    relay->counted_losses = losses;
+    return base_earlier(at_us, wire_publisher_wake_at_us(relay->publisher));
 }
 
 /* ---- Receiving ---- */
@@ -377,9 +404,26 @@ static const Torc__Wire__Relay *body_read(struct router_courier *courier,
         return body;
     case TORC__WIRE__RELAY__STEP__DELIVER:
         return wire_relay_batch_is_valid(envelope->payload) ? body : NULL;
+    case TORC__WIRE__RELAY__STEP__SEQUENCED:
+        return body->sequenced != NULL && wire_published_are_whole(envelope->payload) ? body : NULL;
     default:
         return NULL;
     }
+}
+
+/* Returns whether the payload is to be delivered. */
+static bool sequenced_take(struct router_relay *relay, const struct wire_envelope *envelope,
+                           const Torc__Wire__Sequenced *answer)
+{
+    const struct wire_session *session = wire_publisher_session(relay->publisher);
+    uint32_t sequencer = session->node;
+    router_paths_heard(relay->courier, envelope, answer->asked_us <= relay->echoed_us);
+    relay->echoed_us = answer->asked_us;
+    bool delivers =
+        wire_publisher_take(relay->publisher, envelope->node, answer, relay->courier->now_us);
+    if (session->node != sequencer) /* The router must watch the new one. */
+        relay->due_us = 0;
+    return delivers;
 }
 
 struct base_bytes router_relay_receive(struct router_relay *relay,
@@ -389,12 +433,14 @@ struct base_bytes router_relay_receive(struct router_relay *relay,
     const struct base_bytes none = base_bytes_of(NULL, 0);
     struct wire_sync sync;
     const Torc__Wire__Relay *body = body_read(relay->courier, envelope, &sync);
-    relay->due_us = 0;
     relay->courier->counters.messages_received++;
     if (body == NULL) {
         relay->courier->counters.messages_rejected++;
         return none;
     }
+    if (body->step == TORC__WIRE__RELAY__STEP__SEQUENCED)
+        return sequenced_take(relay, envelope, body->sequenced) ? envelope->payload : none;
+    relay->due_us = 0;
     router_paths_heard(relay->courier, envelope, body->step == TORC__WIRE__RELAY__STEP__DELIVER);
     if (body->step == TORC__WIRE__RELAY__STEP__PUBLISHED ||
         body->step == TORC__WIRE__RELAY__STEP__BUSY) {

@@ -6,6 +6,7 @@
 
 struct wire_topics *router_relay_join(struct router_relay *relay)
 {
+    wire_publisher_receive_messages(relay->publisher, true);
     relay->has_joined = true;
     relay->due_us = 0;
     return &relay->own;
@@ -14,6 +15,7 @@ struct wire_topics *router_relay_join(struct router_relay *relay)
 void router_relay_leave(struct router_relay *relay)
 {
     relay->owes_leave |= relay_shares(relay);
+    wire_publisher_receive_messages(relay->publisher, false);
     relay->has_left = true;
     relay->knows_others = false;
     relay->due_us = 0;
@@ -64,6 +66,13 @@ bool router_relay_knows_others(const struct router_relay *relay)
     return relay->knows_others;
 }
 
+bool router_relay_knows_all(const struct router_relay *relay)
+{
+    const struct wire_session *session = wire_publisher_session(relay->publisher);
+    return relay->courier->now_us < session->lease_until_us && relay->source == session->node &&
+           relay->others.whole != 0 && !relay->others.is_cut && !relay->has_left;
+}
+
 bool router_relay_awaits_others(const struct router_relay *relay)
 {
     return !relay->knows_others && relay_shares(relay) &&
@@ -71,10 +80,17 @@ bool router_relay_awaits_others(const struct router_relay *relay)
 }
 
 /* The old sums stay until the new relay has sent all of its own. They go when no relay answers, since no message
- * would reach those subscribers. */
+ * would reach those subscribers. Only the sequencer's sums come with a lease, so its relay comes first. */
 static void source_choose(struct router_relay *relay)
 {
-    const struct relay_link *source = relay_link_find(relay, relay->source);
+    struct relay_link *source =
+        relay_link_find(relay, wire_publisher_session(relay->publisher)->node);
+    if (source != NULL && source->node != relay->source && router_relay_serves(relay, source)) {
+        wire_copy_restart(&relay->others);
+        relay->source = source->node;
+        source->listen_at_us = 0;
+    }
+    source = relay_link_find(relay, relay->source);
     if (source != NULL && router_relay_serves(relay, source))
         return;
     bool hears_any = false;

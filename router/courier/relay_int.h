@@ -10,7 +10,7 @@
 
 enum {
     RELAYS_FIRST = 3, /* So many nodes with the lowest ids are relays, wherever the shards move. */
-    RELAYS_MAX = RELAYS_FIRST + CLUSTER_REPLICAS_MAX,
+    RELAYS_MAX = RELAYS_FIRST + 2 * CLUSTER_REPLICAS_MAX,
     RELAY_RENEW_US = WIRE_RELAY_RENEW_MS * 1000,
     RELAY_GRACE_US = WIRE_SYNC_SILENT_MS * 1000, /* Time for other relays, once one has answered. */
 };
@@ -38,7 +38,11 @@ struct router_relay {
     /* Nothing is to be sent before this time, unless the versions of the own topics or of the map change. */
     uint64_t due_us, seen_version, seen_map_version;
 
-    /* Publishing. */
+    struct wire_publisher *publisher;
+    uint64_t echoed_us;      /* The question that the last SEQUENCED has named. */
+    uint64_t counted_losses; /* The part of its lost_count that `counters` has. */
+
+    /* Publishing through a relay. */
     struct base_builder batch; /* Waits for its answer. Its bytes never change. */
     struct base_builder queue; /* Later messages. */
     uint64_t number;           /* The number of the batch. */

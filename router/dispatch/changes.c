@@ -10,25 +10,11 @@
 #include "router/command/keyspace.h"
 #include "router/command/local/pubsub.h"
 
-static void deliver(void *router, const struct wire_published *message)
+/* Below level 24, each router tells its own subscribers of the expiries that the shards report. */
+static bool publishes_expiries(const struct router *router)
 {
-    (void)router_pubsub_deliver(router, message);
-}
-
-/* Tells only the subscribers of this router. Other routers hear of the expiry from the shard too. */
-static void expiry_publish(struct router *router, const struct wire_change *change)
-{
-    bool is_of_key = change->kind == WIRE_CHANGE_EXPIRED;
-    struct router_keyspace_event event = {
-        is_of_key ? ROUTER_KEYSPACE_EXPIRED : ROUTER_KEYSPACE_HASH,
-        is_of_key ? "expired" : "hexpired", change->database, change->name};
-    if (router->draining || router->subscriptions.entries.count == 0)
-        return;
-    router_keyspace_messages(router, &event, deliver, router);
-    event = (struct router_keyspace_event){ROUTER_KEYSPACE_GENERIC, "del", change->database,
-                                           change->name};
-    if (change->kind == WIRE_CHANGE_ALL_FIELDS_EXPIRED)
-        router_keyspace_messages(router, &event, deliver, router);
+    return router->subscriptions.entries.count > 0 && !router_relay_is_sequenced(router->relay) &&
+           router_keyspace_wants(router, WIRE_KEYSPACE_OF_EXPIRY);
 }
 
 void router_report_take(void *context, uint32_t group, const struct wire_answer *answer)
@@ -39,15 +25,19 @@ void router_report_take(void *context, uint32_t group, const struct wire_answer 
         return;
     bool is_new = router_feed_take(router, group, &report), forgets = false;
     struct base_bytes rest = report.changes;
+    struct base_builder events = base_builder_empty(router->allocator);
     for (struct wire_change change; wire_change_next(&rest, &change);) {
         router_cache_take(router, &change);
         /* After a move, the new owner reports the keys of the vnode. */
         forgets |=
             change.kind == WIRE_CHANGE_ALL ||
             (change.kind == WIRE_CHANGE_VNODE && !router_feed_follows(router, (uint32_t)change.b));
-        if (wire_change_is_expiry(change.kind) && is_new)
-            expiry_publish(router, &change);
+        if (is_new && publishes_expiries(router))
+            wire_keyspace_append_expiry(
+                &events, router_courier_map(router->courier)->keyspace_events, &change);
     }
+    router_pubsub_deliver(router, base_builder_bytes(&events));
+    base_builder_fini(&events);
     if (router->draining) /* It waits until all output is written. */
         return;
     router_tracking_take(router, report.changes);
@@ -76,9 +66,7 @@ uint64_t router_reports_turn(struct router *router)
     uint64_t at_us = router_cache_turn(router);
     if (router->tracker_count > 0 || router->trackers_wait || router_cache_is_used(router->cache))
         want = ROUTER_FEED_ALL;
-    else if (router->subscriptions.entries.count > 0 &&
-             router_keyspace_wants(router, ROUTER_KEYSPACE_EXPIRED | ROUTER_KEYSPACE_HASH |
-                                               ROUTER_KEYSPACE_GENERIC))
+    else if (publishes_expiries(router))
         want = ROUTER_FEED_EXPIRED;
     at_us = base_earlier(at_us, router_feed_turn(router, want));
     router_connections_settle(router); /* Clients may have got invalidations. */

@@ -103,8 +103,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
     enum router_begun begun;
     if (router_pubsub_intercepts(router, connection, command, &begun))
         return begun;
-    bool joins_batch = connection->first_call != NULL &&
-                       router_order_runs_as_in_multi(router, connection, command);
+    bool joins_batch =
+        (connection->first_call != NULL || (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) &&
+        router_order_runs_as_in_multi(router, connection, command);
     if (connection->first_call != NULL && !joins_batch &&
         waits_for_all(router, connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);

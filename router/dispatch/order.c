@@ -15,7 +15,7 @@
  *
  * In the strict order, some commands that would wait for all earlier ones join their batch instead, and run as in a MULTI:
  * LOCAL commands with the flag BATCHED, and blocking commands. If a blocking command finds nothing there, the batch breaks
- * up, and the connection reads that command and all later ones again (router_input_take_back).
+ * up, and the connection reads that command and all later ones again (router_input_take_back). A PUBLISH joins the batch in any order.
  *
  * A connection notes the keys that it has sent each way since it was last idle, as one bit for each hash. A command
  * with a key that the other way may have waits until the connection is idle again. In the strict order every command
@@ -28,6 +28,7 @@
 #include "router/command/handlers.h"
 #include "router/command/key/call.h"
 #include "router/command/local/monitor.h"
+#include "router/command/local/pubsub.h"
 #include "router/command/slots.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/resp/empty_key.h"
@@ -83,6 +84,9 @@ bool router_order_runs_as_in_multi(struct router *router,
                                    const struct router_connection *connection,
                                    const struct router_command *command)
 {
+    if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+        return connection->first_call != NULL ||
+               !router_pubsub_replies_at_once(router, command, connection->resp.args);
     if (router_order_of(router, connection) != ROUTER_ORDER_STRICT)
         return false;
     if (command->local != NULL)
@@ -150,8 +154,10 @@ static bool must_wait(struct router_connection *connection, const struct router_
     const struct router_resp *resp = &connection->resp;
     struct router_key_set *own = &connection->key_sets[is_transaction];
     const struct router_key_set *other = &connection->key_sets[!is_transaction];
-    bool hides_keys = (command->first_key == 0 && command->local == NULL) || /* EXEC, scripts. */
-                      router_command_has_key_patterns(command, resp->args, resp->arg_count);
+    bool hides_keys =
+        (command->first_key == 0 && command->local == NULL) || /* EXEC, scripts. */
+        (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0 ||    /* It follows all writes. */
+        router_command_has_key_patterns(command, resp->args, resp->arg_count);
     own->has_some = true;
     own->has_all |= hides_keys;
     if (connection->noted_order == ROUTER_ORDER_STRICT) {

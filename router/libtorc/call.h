@@ -62,7 +62,8 @@ struct libtorc_call {
     uint16_t op_count;
     uint8_t flags; /* WIRE_REQUEST_*. */
     bool writes;
-    uint8_t probes; /* enum libtorc_probes (events.h). */
+    uint8_t probes;        /* enum libtorc_probes (events.h). */
+    uint64_t ticket, mark; /* For its events (lib/wire/publisher.h). 0: it has none. */
     uint32_t staleness_ms;
     uint64_t deadline_us;
     uint64_t began_us; /* When the library's thread took the call. */

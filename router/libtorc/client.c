@@ -8,7 +8,7 @@
 #include "router/libtorc/reply.h"
 #include "router/libtorc/reports.h"
 
-enum { DRAIN_EVENTS_US = 1000000 }; /* Enough to try each relay. */
+enum { DRAIN_EVENTS_US = 1000000 }; /* Enough to find the sequencer. */
 
 struct libtorc_client {
     const struct base_allocator *allocator;
@@ -23,6 +23,9 @@ struct libtorc_client {
     /* Calls that wait for the map. It names the groups for a walk, and the notifications for a write. */
     struct libtorc_list unbegun;
     uint64_t unbegun_at_us; /* Their first deadline; BASE_NEVER: there are none. */
+    /* Requests with events. They wait for a ticket, or with their reply for the sequencer. */
+    struct libtorc_list publishing;
+    uint64_t publishing_at_us;
     struct libtorc_list done;
     size_t count;         /* Calls that libtorc_client_done has not returned yet. */
     size_t command_count; /* The part of `count` that has commands. */
@@ -160,7 +163,7 @@ static void walk_done(struct libtorc_client *client, struct libtorc_call *call, 
 
 /* ---- Requests and commands ---- */
 
-static void request_begin(struct libtorc_client *client, struct libtorc_call *call)
+static void request_send(struct libtorc_client *client, struct libtorc_call *call)
 {
     struct base_builder probed = base_builder_empty(client->allocator);
     struct router_courier_request request = {
@@ -180,15 +183,80 @@ static void request_begin(struct libtorc_client *client, struct libtorc_call *ca
     base_builder_fini(&probed);
 }
 
-static struct torc_reply *request_reply(struct libtorc_client *client,
-                                        const struct libtorc_call *call,
-                                        const struct router_outcome *outcome)
+static void publishing_add(struct libtorc_client *client, struct libtorc_call *call)
+{
+    libtorc_list_append(&client->publishing, call);
+    client->publishing_at_us = 0;
+}
+
+static void request_begin(struct libtorc_client *client, struct libtorc_call *call)
+{
+    if (!libtorc_events_are_on(router_courier_map(client->courier), call) ||
+        !router_relay_is_sequenced(client->relay)) {
+        request_send(client, call);
+        return;
+    }
+    call->ticket =
+        libtorc_events_ask(client->allocator, call, router_relay_publisher(client->relay));
+    publishing_add(client, call);
+}
+
+static void request_done(struct libtorc_client *client, struct libtorc_call *call,
+                         const struct router_outcome *outcome)
 {
     const struct router_map *map = router_courier_map(client->courier);
-    if (outcome->type == ROUTER_ANSWERED && (call->probes != 0 || libtorc_events_are_on(map, call)))
-        return libtorc_events_reply(client->allocator, map, call, outcome, client->relay);
-    return libtorc_reply_of(base_bytes_of(call->ops, call->ops_size), call->op_count, outcome,
-                            client->closing);
+    struct wire_publisher *publisher = router_relay_publisher(client->relay);
+    struct base_builder messages = base_builder_empty(client->allocator);
+    call->reply =
+        outcome->type == ROUTER_ANSWERED && (call->probes != 0 || libtorc_events_are_on(map, call))
+            ? libtorc_events_reply(client->allocator, map, call, outcome, &messages)
+            : libtorc_reply_of(base_bytes_of(call->ops, call->ops_size), call->op_count, outcome,
+                               client->closing);
+    struct base_bytes rest = base_builder_bytes(&messages);
+    for (struct wire_published message; wire_published_next(&rest, &message);) {
+        if (wire_publisher_has_lost(publisher, call->ticket))
+            message.kind = WIRE_LOST_MESSAGE;
+        if (router_relay_is_sequenced(client->relay))
+            call->mark = wire_publisher_add(publisher, message);
+        else
+            router_relay_publish(client->relay, &message);
+    }
+    base_builder_fini(&messages);
+    if (call->ticket != 0 && outcome->type == ROUTER_UNKNOWN)
+        wire_publisher_lose_events(publisher);
+    wire_publisher_give_back(publisher, call->ticket);
+    if (call->mark != 0)
+        publishing_add(client, call);
+    else
+        libtorc_list_append(&client->done, call);
+}
+
+/* A call cannot wait beyond its deadline. If it has taken effect, its events then follow the reply. */
+static void publishing_turn(struct libtorc_client *client)
+{
+    struct wire_publisher *publisher = router_relay_publisher(client->relay);
+    struct libtorc_list waiting = client->publishing;
+    client->publishing = (struct libtorc_list){NULL, NULL};
+    client->publishing_at_us = BASE_NEVER;
+    for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
+        bool is_late =
+            client->closing || call->deadline_us <= router_courier_now_us(client->courier);
+        if (call->reply != NULL && (is_late || wire_publisher_has_ended(publisher, call->mark))) {
+            libtorc_list_append(&client->done, call);
+        } else if (is_late) {
+            wire_publisher_give_back(publisher, call->ticket);
+            finish(client, call,
+                   libtorc_reply_failed(TORC_DID_NOT_HAPPEN,
+                                        client->closing ? TORC_CLOSED : TORC_TIMEOUT,
+                                        "its notifications have waited for those of other writes, "
+                                        "or for the leader of shard 0"));
+        } else if (call->reply == NULL && wire_publisher_may_commit(publisher, call->ticket)) {
+            request_send(client, call);
+        } else {
+            libtorc_list_append(&client->publishing, call);
+            client->publishing_at_us = base_earlier(client->publishing_at_us, call->deadline_us);
+        }
+    }
 }
 
 static void commands_begin(struct libtorc_client *client, struct libtorc_call *call)
@@ -294,7 +362,7 @@ static void on_outcome(void *context, void *tag, uint32_t part,
     if (call->walk != NULL)
         walk_done(client, call, part, outcome);
     else
-        finish(client, call, request_reply(client, call, outcome));
+        request_done(client, call, outcome);
 }
 
 static void on_wake(void *context, uint64_t token, uint64_t waited_ms)
@@ -389,6 +457,7 @@ size_t libtorc_client_messages(struct libtorc_client *client,
                                const struct router_message **ret_messages)
 {
     unbegun_turn(client);
+    publishing_turn(client);
     libtorc_reports_send(&client->reports, client->courier);
     if (client->engine != NULL)
         return client->engine_type->messages(client->engine, ret_messages, &client->wake_at_us);
@@ -400,8 +469,13 @@ size_t libtorc_client_messages(struct libtorc_client *client,
 
 uint64_t libtorc_client_wake_at_us(const struct libtorc_client *client)
 {
+    if (client->publishing.first != NULL &&
+        (client->publishing_at_us == 0 ||
+         wire_publisher_session(router_relay_publisher(client->relay))->is_down))
+        return 0;
     return base_earlier(
-        base_earlier(client->wake_at_us, client->unbegun_at_us),
+        base_earlier(base_earlier(client->wake_at_us, client->unbegun_at_us),
+                     client->publishing_at_us),
         base_earlier(client->drained_at_us, libtorc_reports_due_us(&client->reports)));
 }
 
@@ -415,7 +489,8 @@ bool libtorc_client_drain(struct libtorc_client *client)
     if (client->drained_at_us == BASE_NEVER || client->command_count > 0)
         client->drained_at_us = now_us + DRAIN_EVENTS_US;
     return client->command_count == 0 &&
-           (router_relay_is_drained(client->relay) || now_us >= client->drained_at_us);
+           ((client->publishing.first == NULL && router_relay_is_drained(client->relay)) ||
+            now_us >= client->drained_at_us);
 }
 
 static void engine_free(struct libtorc_client *client)
@@ -432,6 +507,7 @@ void libtorc_client_close(struct libtorc_client *client)
     unbegun_turn(client);
     engine_free(client);
     router_courier_abandon(client->courier);
+    publishing_turn(client);
 }
 
 /* ---- Beginning and end ---- */
@@ -442,7 +518,7 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
     struct libtorc_client *client = base_alloc_zero(allocator, sizeof(*client));
     client->allocator = allocator;
     client->config = *config;
-    client->unbegun_at_us = client->drained_at_us = BASE_NEVER;
+    client->unbegun_at_us = client->drained_at_us = client->publishing_at_us = BASE_NEVER;
     client->courier =
         router_courier_new(allocator, config,
                            (struct router_courier_sink){.done = on_outcome,

@@ -41,7 +41,7 @@ void libtorc_events_probe(const struct router_map *map, struct libtorc_call *cal
     const struct wire_request own = ops_of(call);
     unsigned probes =
         LIBTORC_PROBES_EXPIRY |
-        (router_notifications_are_on(map, ROUTER_KEYSPACE_NEW) ? LIBTORC_PROBES_NEW : 0U);
+        (router_notifications_are_on(map, WIRE_KEYSPACE_NEW) ? LIBTORC_PROBES_NEW : 0U);
     size_t count = 0, size = WIRE_REQUEST_HEADER_SIZE + call->ops_size;
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(&own, &cursor, &op);) {
@@ -117,20 +117,14 @@ static struct wire_answer answer_strip(const struct libtorc_call *call,
 
 struct publisher {
     const struct router_map *map;
-    struct router_relay *relay;
-    struct base_builder *scratch;
+    struct base_builder *messages;
     struct base_key key;
 };
 
-static void message_publish(void *relay, const struct wire_published *message)
+static void publish(const struct publisher *to, enum wire_keyspace_class class, const char *name)
 {
-    router_relay_publish(relay, message);
-}
-
-static void publish(const struct publisher *to, enum router_keyspace_class class, const char *name)
-{
-    const struct router_keyspace_event event = {class, name, to->key.database, to->key.name};
-    router_notifications_make(to->map, &event, to->scratch, message_publish, to->relay);
+    wire_keyspace_append(to->messages, to->map->keyspace_events,
+                         (struct wire_keyspace_event){class, name, to->key.database, to->key.name});
 }
 
 /* The event of the command that does the same to a string. NULL: the operation writes no value. */
@@ -161,24 +155,35 @@ static void step_publish(const struct publisher *to, const struct wire_op *op, s
         return;
     if (!step.lives) {
         if (step.lived)
-            publish(to, ROUTER_KEYSPACE_GENERIC, "del");
+            publish(to, WIRE_KEYSPACE_GENERIC, "del");
         return;
     }
     if (!step.lived)
-        publish(to, ROUTER_KEYSPACE_NEW, "new");
+        publish(to, WIRE_KEYSPACE_NEW, "new");
     if (name_of(op) != NULL)
-        publish(to, ROUTER_KEYSPACE_STRING, name_of(op));
+        publish(to, WIRE_KEYSPACE_STRING, name_of(op));
     if (sets_expiry(op))
-        publish(to, ROUTER_KEYSPACE_GENERIC, "expire");
+        publish(to, WIRE_KEYSPACE_GENERIC, "expire");
     if (op->type == WIRE_OP_PERSIST)
-        publish(to, ROUTER_KEYSPACE_GENERIC, "persist");
+        publish(to, WIRE_KEYSPACE_GENERIC, "persist");
+}
+
+uint64_t libtorc_events_ask(const struct base_allocator *allocator, const struct libtorc_call *call,
+                            struct wire_publisher *publisher)
+{
+    const struct wire_request ops = ops_of(call);
+    struct base_builder keys = base_builder_empty(allocator);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);)
+        wire_ticket_add_key(&keys, op.key);
+    return wire_publisher_ask(publisher, &keys);
 }
 
 struct torc_reply *libtorc_events_reply(const struct base_allocator *allocator,
                                         const struct router_map *map,
                                         const struct libtorc_call *call,
                                         const struct router_outcome *outcome,
-                                        struct router_relay *relay)
+                                        struct base_builder *messages)
 {
     const struct wire_request ops = ops_of(call);
     struct base_builder scratch = base_builder_empty(allocator);
@@ -190,7 +195,7 @@ struct torc_reply *libtorc_events_reply(const struct base_allocator *allocator,
     for (size_t cursor = 0, at = 0, i = 0; i < reply->count && wire_op_next(&ops, &cursor, &op);
          i++) {
         const struct step step = step_take(call->probes, &op, outcome->answer, &at);
-        const struct publisher to = {map, relay, &scratch, base_key_read(op.key)};
+        const struct publisher to = {map, messages, base_key_read(op.key)};
         if (wire_op_writes(op.type) && reply->results[i].status == TORC_OK)
             step_publish(&to, &op, step);
     }

@@ -22,19 +22,22 @@ static inline bool libtorc_events_are_on(const struct router_map *map,
                                          const struct libtorc_call *call)
 {
     return call->writes &&
-           router_notifications_are_on(map, ROUTER_KEYSPACE_GENERIC | ROUTER_KEYSPACE_STRING |
-                                                ROUTER_KEYSPACE_NEW);
+           router_notifications_are_on(map, WIRE_KEYSPACE_GENERIC | WIRE_KEYSPACE_STRING |
+                                                WIRE_KEYSPACE_NEW);
 }
 
 /* Sets call->probes. If there are some, the request gets other operations, which are kept in `ops`. A request
  * that they would make too large gets none: it has no event `new`, and its expiries count as in the future. */
 void libtorc_events_probe(const struct router_map *map, struct libtorc_call *call,
                           struct base_builder *ops, struct router_courier_request *request);
-/* Like libtorc_reply_of, for a request that was answered. Also publishes its events. */
+/* Asks for a ticket on the keys of the request, and returns it. */
+uint64_t libtorc_events_ask(const struct base_allocator *allocator, const struct libtorc_call *call,
+                            struct wire_publisher *publisher);
+/* Like libtorc_reply_of, for a request that was answered. Also appends the messages of its events. */
 struct torc_reply *libtorc_events_reply(const struct base_allocator *allocator,
                                         const struct router_map *map,
                                         const struct libtorc_call *call,
                                         const struct router_outcome *outcome,
-                                        struct router_relay *relay);
+                                        struct base_builder *messages);
 
 #endif /* TORC_ROUTER_LIBTORC_EVENTS_H */

@@ -1,6 +1,6 @@
 /*
  * router/resp/keyspace_letters -- spells the setting notify-keyspace-events, which the cluster map stores as bits
- * (enum router_keyspace_class). Routers and torc-admin both show the setting.
+ * (enum wire_keyspace_class). Routers and torc-admin both show the setting.
  */
 #ifndef TORC_ROUTER_RESP_KEYSPACE_LETTERS_H
 #define TORC_ROUTER_RESP_KEYSPACE_LETTERS_H

@@ -11,6 +11,7 @@
 #include "router/transaction/retry.h"
 #include "router/transaction/run/pool.h"
 #include "router/transaction/run/slices.h"
+#include "router/transaction/commit/messages.h"
 #include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/blocking/waiters.h"
@@ -27,6 +28,7 @@ void router_attempt_free(struct router_batch *batch)
         at->batch = NULL;
     if (batch->walk != NULL)
         router_call_free(router, batch->walk);
+    router_messages_end(batch);
     router_round_leave(batch);
     router_eval_end(batch);
     router_staging_end(batch);
@@ -88,6 +90,8 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
     struct router_transaction *next = batch->first;
     /* A client must not get an error for a transaction that has taken effect. */
     TORC_ASSERT(failure == NULL || !router_staging_is_committed(batch));
+    if (failure != NULL && failure->type == ROUTER_UNKNOWN)
+        router_messages_lose(batch);
     router_attempt_free(batch);
     for (struct router_transaction *at; (at = next) != NULL;) {
         next = at->next_in_batch;
@@ -377,6 +381,6 @@ void router_attempt_advance(struct router_batch *batch)
         repeat_or_end(batch);
     else if (!router_batch_is_in_last_phase(batch))
         go_on(batch);
-    else if (!router_catalog_holds(batch))
+    else if (!router_messages_hold(batch) && !router_catalog_holds(batch))
         end(batch, NULL);
 }

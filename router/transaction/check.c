@@ -47,13 +47,13 @@ static void members_check(const struct router_batch *batch)
 }
 
 /* The first transaction's call counts the requests, and one more for the transaction. Beside its requests, a
- * batch waits only for a walk, for its round, or for the end of a pause between parts. */
+ * batch waits only for a walk, for its round, for the sequencer, or for the end of a pause between parts. */
 static void pending_check(const struct router_batch *batch)
 {
     size_t requests = batch->first->call->pending - 1;
-    TORC_ASSERT(batch->pending == requests ||
-                (batch->pending == requests + 1 &&
-                 (batch->walk != NULL || batch->staging != NULL || batch->round != NULL)));
+    TORC_ASSERT(batch->pending == requests || (batch->pending == requests + 1 &&
+                                               (batch->walk != NULL || batch->staging != NULL ||
+                                                batch->round != NULL || batch->publishing.waits)));
 }
 
 static bool is_between_commands(const struct router_batch *batch)
@@ -87,6 +87,9 @@ static void phase_check(const struct router_batch *batch)
     switch (batch->phase) {
     case ROUTER_PHASE_FORMING:
     case ROUTER_PHASE_COUNT:
+        break;
+    case ROUTER_PHASE_ASKING:
+        TORC_ASSERT(batch->publishing.tickets[0] != 0 && !batch->publishing.has_published);
         break;
     case ROUTER_PHASE_DIRECT:
     case ROUTER_PHASE_ROUND:
@@ -122,7 +125,8 @@ static void phase_check(const struct router_batch *batch)
         run_through_check(batch);
         break;
     case ROUTER_PHASE_STAGED:
-        TORC_ASSERT(router_staging_is_committed(batch) && batch->pending == 0);
+        TORC_ASSERT(router_staging_is_committed(batch) &&
+                    batch->pending == batch->publishing.waits);
         run_through_check(batch);
         break;
     }

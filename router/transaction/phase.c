@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "router/transaction/commit/direct.h"
+#include "router/transaction/commit/messages.h"
 #include "router/transaction/commit/optimistic.h"
 #include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
@@ -12,12 +13,15 @@
 
 /* The phases that may follow each phase. */
 static const unsigned transitions[ROUTER_PHASE_COUNT] = {
-    [ROUTER_PHASE_FORMING] = TO(DIRECT) | TO(ROUND) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING),
+    [ROUTER_PHASE_FORMING] =
+        TO(ASKING) | TO(DIRECT) | TO(ROUND) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING),
+    [ROUTER_PHASE_ASKING] =
+        TO(DIRECT) | TO(RESERVING) | TO(LOCKING) | TO(RUNNING) | TO(COMMITTING) | TO(STAGING),
     [ROUTER_PHASE_DIRECT] = 0,
     [ROUTER_PHASE_ROUND] = 0,
     [ROUTER_PHASE_RESERVING] = TO(RUNNING),
     [ROUTER_PHASE_LOCKING] = TO(RUNNING),
-    [ROUTER_PHASE_RUNNING] = TO(LOCKING) | TO(COMMITTING) | TO(STAGING),
+    [ROUTER_PHASE_RUNNING] = TO(ASKING) | TO(LOCKING) | TO(COMMITTING) | TO(STAGING),
     [ROUTER_PHASE_COMMITTING] = 0,
     [ROUTER_PHASE_STAGING] = TO(STAGED),
     [ROUTER_PHASE_STAGED] = 0,
@@ -36,22 +40,14 @@ static void enter(struct router_batch *batch, enum router_phase phase)
     batch->phase = phase;
 }
 
-void router_phase_begin(struct router_batch *batch)
+static void work_begin(struct router_batch *batch)
 {
-    if (batch->is_round) {
-        enter(batch, ROUTER_PHASE_ROUND);
-        router_round_begin(batch);
-        return;
-    }
     if (router_direct_runs(batch->traits, batch->count)) {
         enter(batch, ROUTER_PHASE_DIRECT);
         batch->parts_flag = router_round_could_take(batch) ? WIRE_REQUEST_AVOIDS_PARTS : 0;
         router_direct_send(batch);
-        return;
-    }
-    router_optimistic_begin(batch);
-    if (batch->locks_since_unix_us != 0 ||
-        (router_batch_is_long(batch) && batch->first->conflicts > 0)) {
+    } else if (batch->locks_since_unix_us != 0 ||
+               (router_batch_is_long(batch) && batch->first->conflicts > 0)) {
         enter(batch, ROUTER_PHASE_LOCKING);
         router_staging_begin(batch);
     } else if (batch->reserve_ms > 0 && !router_batch_is_long(batch)) {
@@ -59,6 +55,33 @@ void router_phase_begin(struct router_batch *batch)
     } else {
         enter(batch, ROUTER_PHASE_RUNNING);
     }
+}
+
+void router_phase_begin(struct router_batch *batch)
+{
+    if (batch->is_round) {
+        enter(batch, ROUTER_PHASE_ROUND);
+        router_round_begin(batch);
+        return;
+    }
+    if (!router_direct_runs(batch->traits, batch->count))
+        router_optimistic_begin(batch);
+    if (router_messages_ask_first(batch))
+        enter(batch, ROUTER_PHASE_ASKING);
+    else
+        work_begin(batch);
+}
+
+static enum router_progress commit_begin(struct router_batch *batch)
+{
+    if (router_optimistic_commits_in_parts(batch)) {
+        enter(batch, ROUTER_PHASE_STAGING);
+        router_staging_begin(batch);
+        return ROUTER_WAITS;
+    }
+    enter(batch, ROUTER_PHASE_COMMITTING);
+    router_optimistic_commit(batch);
+    return ROUTER_DONE;
 }
 
 static enum router_progress running_advance(struct router_batch *batch)
@@ -79,19 +102,20 @@ static enum router_progress running_advance(struct router_batch *batch)
     TORC_ASSERT(batch->current == NULL);
     TORC_ASSERT(batch->prediction.guess_count == 0);
     router_homes_announce(batch);
-    if (router_optimistic_commits_in_parts(batch)) {
-        enter(batch, ROUTER_PHASE_STAGING);
-        router_staging_begin(batch);
-        return ROUTER_WAITS;
-    }
-    enter(batch, ROUTER_PHASE_COMMITTING);
-    router_optimistic_commit(batch);
-    return ROUTER_DONE;
+    if (!router_messages_ask_after_run(batch))
+        return commit_begin(batch);
+    enter(batch, ROUTER_PHASE_ASKING);
+    return ROUTER_WAITS;
 }
 
 enum router_progress router_phase_advance(struct router_batch *batch)
 {
     enum router_progress progress = ROUTER_DONE;
+    if (batch->phase == ROUTER_PHASE_ASKING && !batch->publishing.waits) {
+        if (batch->current == NULL && batch->space.count > 0) /* It has run. */
+            return commit_begin(batch);
+        work_begin(batch);
+    }
     switch (batch->phase) {
     case ROUTER_PHASE_RESERVING:
         if (router_optimistic_reserve_next(batch))
@@ -109,6 +133,7 @@ enum router_progress router_phase_advance(struct router_batch *batch)
         if ((progress = router_staging_advance(batch)) == ROUTER_DONE)
             router_phase_stop_waiting(batch);
         return progress;
+    case ROUTER_PHASE_ASKING:
     case ROUTER_PHASE_ROUND:
         return ROUTER_WAITS;
     default:

@@ -20,6 +20,7 @@
 #include "router/transaction/run/predictor.h"
 #include "router/transaction/run/slices.h"
 #include "router/transaction/commit/direct.h"
+#include "router/transaction/commit/messages.h"
 #include "router/transaction/commit/round.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/state/events.h"
@@ -132,7 +133,7 @@ static void transaction_free(struct router *router, void *work)
 static size_t transaction_size(const void *work)
 {
     const struct router_transaction *transaction = work;
-    return transaction->reply.capacity + transaction->deferred.capacity +
+    return transaction->reply.capacity + transaction->messages.capacity +
            transaction->monitored.capacity + transaction->called.capacity;
 }
 
@@ -795,6 +796,7 @@ void router_transactions_resume(struct router *router)
     struct router_transactions *all = router_transactions_of(router);
     for (int i = 0; i < YIELDED_PER_TURN && all->yielded.first != NULL; i++)
         router_batch_list_append(&all->ready, list_take(&all->yielded));
+    router_messages_turn(router);
     advance_ready(all);
 }
 
@@ -812,6 +814,8 @@ uint64_t router_transactions_start(struct router *router)
     advance_ready(all);
     router_homes_turn(router);
     uint64_t homes_at_us = base_earlier(router_origin_turn(router), returns_at_us);
+    if (all->publishing.count > 0)
+        homes_at_us = base_earlier(homes_at_us, router_messages_wake_at_us(router));
     uint64_t catalog_at_us = router_catalog_turn(router);
     router_waiters_turn(router);
     uint64_t stagings_at_us = router_stagings_turn(router);

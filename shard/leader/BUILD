@@ -23,6 +23,7 @@ cc_library(
     ],
     hdrs = [
         "clock.h",
+        "expiries.h",
         "feed.h",
         "gap.h",
         "gate.h",
@@ -53,6 +54,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/wire:op",
+        "//lib/wire:publisher",
         "//ring",
         "//ring/balancer",
         "//ring/cluster",

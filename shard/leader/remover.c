@@ -16,8 +16,17 @@ enum {
     SWEEP_REST_MAX_MS = 1000,
 };
 
+void shard_remover_drop_request(struct shard_remover *remover)
+{
+    if (remover->request.size > 0)
+        shard_expiries_proposed(remover->expiries, 0 /* slot */);
+    remover->request.allocator = remover->allocator;
+    base_builder_fini(&remover->request);
+}
+
 void shard_remover_reset(struct shard_remover *remover)
 {
+    shard_remover_drop_request(remover);
     shard_removal_end(remover->machine);
     for (enum shard_removal_kind kind = 0; kind < SHARD_REMOVAL_KIND_COUNT; kind++) {
         struct shard_removal_info info = shard_removal_info(remover->machine, kind);
@@ -28,6 +37,8 @@ void shard_remover_reset(struct shard_remover *remover)
 
 void shard_remover_update(struct shard_remover *remover)
 {
+    if (remover->is_held) /* Its ticket would hold writers up. */
+        shard_remover_drop_request(remover);
     for (enum shard_removal_kind kind = 0; kind <= SHARD_REMOVAL_GARBAGE; kind++) {
         struct shard_removal_info info = shard_removal_info(remover->machine, kind);
         shard_pace_update(&remover->kinds[kind].pace, &info);
@@ -43,6 +54,8 @@ static uint64_t kind_due_at(const struct shard_remover *remover, enum shard_remo
     uint64_t clock_ms = base_hlc_to_ms(stamp), at_ms = now_ms;
     if (kind == SHARD_REMOVAL_KEYS && remover->is_held)
         return BASE_NEVER;
+    if (kind == SHARD_REMOVAL_KEYS && remover->request.size > 0)
+        return shard_expiries_may_remove(remover->expiries) ? now_ms : BASE_NEVER;
     if (info.is_running)
         return info.is_waiting ? BASE_NEVER : now_ms;
     if (info.due_ms == 0)
@@ -67,7 +80,7 @@ bool shard_remover_is_searching(const struct shard_remover *remover)
         if (shard_removal_info(remover->machine, kind).is_running)
             return true;
     }
-    return false;
+    return remover->request.size > 0;
 }
 
 static void sweep_rest(struct shard_remover *remover, uint64_t now_ms)
@@ -91,6 +104,25 @@ static enum torc_status request_write(struct shard_remover *remover, enum shard_
     return shard_sweep_write(machine, SWEEP_ROWS, at, capacity, ret_size);
 }
 
+static uint64_t request_propose(struct shard_remover *remover, enum shard_removal_kind kind,
+                                struct base_bytes request, const struct shard_leader_sink *sink)
+{
+    if (kind != SHARD_REMOVAL_KEYS || remover->expiries == NULL ||
+        !shard_expiries_ask(remover->expiries, request))
+        return sink->propose_entry(sink->context, request);
+    remover->request.allocator = remover->allocator;
+    base_builder_append(&remover->request, request);
+    return 0;
+}
+
+static uint64_t waiting_propose(struct shard_remover *remover, const struct shard_leader_sink *sink)
+{
+    uint64_t slot = sink->propose_entry(sink->context, base_builder_bytes(&remover->request));
+    shard_expiries_proposed(remover->expiries, slot);
+    base_builder_fini(&remover->request);
+    return slot;
+}
+
 static uint64_t kind_propose(struct shard_remover *remover, enum shard_removal_kind kind,
                              uint64_t now_ms, const struct shard_leader_sink *sink)
 {
@@ -98,6 +130,8 @@ static uint64_t kind_propose(struct shard_remover *remover, enum shard_removal_k
     struct shard_removal_info info = shard_removal_info(remover->machine, kind);
     struct shard_machine_info machine;
     shard_machine_info(remover->machine, &machine);
+    if (kind == SHARD_REMOVAL_KEYS && remover->request.size > 0)
+        return waiting_propose(remover, sink);
     if (kind == SHARD_REMOVAL_KEYS && !info.is_running &&
         base_hlc_to_ms(machine.clock) < info.due_ms) {
         uint8_t tick[256];
@@ -110,7 +144,8 @@ static uint64_t kind_propose(struct shard_remover *remover, enum shard_removal_k
     capacity = capacity < remover->request_size_max ? capacity : remover->request_size_max;
     uint8_t *request = base_alloc(remover->allocator, capacity);
     enum torc_status status = request_write(remover, kind, request, capacity, &size);
-    uint64_t slot = size > 0 ? sink->propose_entry(sink->context, base_bytes_of(request, size)) : 0;
+    uint64_t slot =
+        size > 0 ? request_propose(remover, kind, base_bytes_of(request, size), sink) : 0;
     base_free(remover->allocator, request, capacity);
     if (status != TORC_IO)
         own->at_ms = now_ms + GATHER_MS;

@@ -50,7 +50,12 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                            &service->leadership, allocator);
     service->upkeep = (struct shard_upkeep){
         .allocator = allocator, .birth = birth, .map = config->map, .machine = machine};
+    service->expiries = (struct shard_expiries){.publisher = config->publisher,
+                                                .map = config->map,
+                                                .machine = machine,
+                                                .noted = base_builder_empty(allocator)};
     service->upkeep.remover = (struct shard_remover){.allocator = allocator,
+                                                     .expiries = &service->expiries,
                                                      .machine = machine,
                                                      .request_size_max = config->entry_bytes_max -
                                                                          WIRE_ENTRY_HEADER_SIZE};
@@ -94,6 +99,8 @@ void shard_service_free(struct shard_service *service)
     shard_reservations_free(service->reservations);
     shard_listeners_clear(&service->listeners);
     shard_feed_free(service->feed);
+    shard_remover_drop_request(&service->upkeep.remover);
+    shard_expiries_end(&service->expiries);
     shard_owners_free(service->owners);
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
@@ -620,6 +627,7 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
 {
     shard_machine_applied(service->machine);
     shard_feed_report(service->feed, turn);
+    shard_expiries_publish(&service->expiries);
     size_t cursor = 0;
     struct shard_outcome outcome;
     while (shard_outcomes_next(service->outcomes, &cursor, &outcome)) {
@@ -652,9 +660,13 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
 {
     enum shard_group_event event;
     struct shard_group_output output;
+    struct consensus_info info;
+    shard_group_info(service->group, &info);
+    shard_expiries_follow(&service->expiries, &info, turn->now_ms);
     service->fetch.awaited = NULL;
     while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
         if (event == SHARD_GROUP_DECIDED) {
+            shard_expiries_applying(&service->expiries, &output.apply);
             enum torc_status status = service_fetch_apply(service, &output, turn->now_ms);
             shard_turn_add_work(turn, shard_machine_take_work(service->machine));
             shard_group_applied(service->group, status);
@@ -670,6 +682,11 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
     if (shard_group_trouble(service->group) != TORC_OK)
         shard_machine_drop_lookahead(service->machine);
     service_fetch_ahead(service, turn->now_ms);
+}
+
+bool shard_service_may_publish(const struct shard_service *service)
+{
+    return service->expiries.last_slot != 0;
 }
 
 bool shard_service_awaits_rows(const struct shard_service *service)

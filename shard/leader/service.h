@@ -19,6 +19,7 @@
 
 #include "ring/cluster/codec.h"
 #include "shard/leader/clock.h"
+#include "shard/leader/expiries.h"
 #include "shard/leader/limit.h"
 #include "shard/group/group.h"
 #include "shard/machine/machine.h"
@@ -45,7 +46,8 @@ struct shard_service_config {
     const struct cluster_map *map; /* Newest map that the node has. Borrowed. */
     /* The number of the recovery for which the node holds, or 0. Borrowed. NULL: there never is one. */
     const uint32_t *hold;
-    uint64_t seed; /* Randomizes the pauses of transactions. */
+    struct wire_publisher *publisher; /* For expiries.h. Borrowed. It may be NULL. */
+    uint64_t seed;                    /* Randomizes the pauses of transactions. */
 };
 
 /* Opens the group's state in `kv`. `birth` has the vnodes for GENESIS. Borrows birth, kv, pool and
@@ -57,6 +59,9 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
 void shard_service_free(struct shard_service *service); /* NULL is a no-op. */
 /* Frees each idle buffer that has more than keep_max bytes. Call it between turns. */
 void shard_service_trim(struct shard_service *service, size_t keep_max);
+
+/* Whether it has proposed entries whose expiries it has not published yet. */
+bool shard_service_may_publish(const struct shard_service *service);
 
 /* Lends the service the group that it drives. Call it once, before any request or turn. */
 void shard_service_attach(struct shard_service *service, struct shard_group *group);

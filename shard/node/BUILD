@@ -5,13 +5,9 @@ load("//lib/base:counters.bzl", "torc_counters_from_files")
 # A storage node: hands messages, news and turns to its parts (README.md has their order). Pure.
 cc_library(
     name = "node",
-    srcs = glob(["*.c"]) + [
-        "node_int.h",
-        "relay_int.h",
-    ],
+    srcs = glob(["*.c"]) + ["node_int.h"],
     hdrs = [
         "node.h",
-        "relay.h",
         "state_facts.h",
     ],
     copts = TORC_CORE_COPTS,
@@ -26,9 +22,7 @@ cc_library(
         "//lib/monitor",
         "//lib/wire:body",
         "//lib/wire:envelope",
-        "//lib/wire:relay",
         "//lib/wire:routers",
-        "//lib/wire:topics",
         "//ring",
         "//ring/balancer",
         "//ring/cluster",
@@ -43,6 +37,7 @@ cc_library(
         "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/pace",
+        "//shard/node/pubsub",
         "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/routers",
@@ -75,6 +70,7 @@ filegroup(
         "//shard/node/hot:sources",
         "//shard/node/lifecycle:sources",
         "//shard/node/pace:sources",
+        "//shard/node/pubsub:sources",
         "//shard/node/recover:sources",
         "//shard/node/repair:sources",
         "//shard/node/routers:sources",

@@ -140,7 +140,7 @@ bool shard_node_is_drained(const struct shard_node *node)
         if (info.transferring || node_stop_awaits(node->health, replica))
             return false;
     }
-    return true;
+    return node_pubsub_is_drained(node->pubsub);
 }
 
 const struct cluster_map *shard_node_map(const struct shard_node *node)

@@ -5,9 +5,6 @@
 
 enum { NODE_ARENA_SIZE_MAX = 32 * 1024 * 1024 };
 
-static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
-              "each router may listen");
-
 /* ---- Start and end ---- */
 
 /* Whether replicas can run with this timing. A node without replicas refuses it too. */
@@ -27,12 +24,6 @@ static bool timing_fits(const struct shard_node_config *config)
     return consensus_config_check(&consensus) == TORC_OK &&
            config->timing.message_bytes_max <=
                SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry);
-}
-
-static void send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
-                         struct base_bytes payload)
-{
-    node_send(context, 0, route, WIRE_TYPE_RELAY, &body->base, payload);
 }
 
 enum torc_status shard_node_new(const struct shard_node_config *config,
@@ -65,11 +56,7 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
                                         .routers = node->routers,
                                         .reports = node_backups_reports(node->backups),
                                         .started_ms = now_ms};
-    node->relay =
-        (struct shard_relay){.allocator = allocator, .send = send_relayed, .context = core};
-    shard_relay_init(&node->relay, config->seed, config->incarnation);
-    if (config->incarnation > 1)
-        node->relay.serves_at_ms = BASE_NEVER;
+    node->pubsub = node_pubsub_new(core);
     node->arena = wire_arena_new(allocator, NODE_ARENA_SIZE_MAX);
     node->entries = base_alloc(allocator, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     node_hand_on_map(node);
@@ -118,7 +105,7 @@ void shard_node_free(struct shard_node *node)
     base_free(allocator, node->entries, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     wire_arena_free(node->arena);
     wire_arena_free(node->forwarding.arena);
-    shard_relay_fini(&node->relay);
+    node_pubsub_free(node->pubsub);
     node_status_fini(&node->status);
     node_routers_free(node->routers);
     node_balancer_free(node->balancer);
@@ -302,6 +289,7 @@ void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
 {
     shard_clocks_stood(&node->core.clocks, now_ms);
     node_set_time(&node->core, now_ms);
+    node_pubsub_clock_stood(node->pubsub);
     for (size_t i = 0; i < node->core.replica_count; i++) {
         struct node_replica *replica = node->core.replicas[i];
         if (replica->consensus != NULL)
@@ -320,6 +308,7 @@ void shard_node_stop(struct shard_node *node, uint64_t now_ms)
             node_hand_over_to(&node->core, replica, 0 /* any voter */, NODE_STOP_WHY);
     }
     node_stop_begin(node->health);
+    node_pubsub_stop(node->pubsub);
 }
 
 /* ---- The turn ---- */
@@ -384,6 +373,7 @@ static uint64_t turn_parts(struct shard_node *node)
         at_ms = core->now_ms; /* The damaged replica must give up leading. */
     if (node_serves(core))
         at_ms = base_earlier(at_ms, turn_changes(node));
+    at_ms = base_earlier(at_ms, node_pubsub_turn(node->pubsub));
     if (core->requesters.push_at_ms <= core->now_ms)
         node_requesters_push_map(core);
     node_flush_turn(core);
@@ -453,9 +443,6 @@ void shard_node_work(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms)
 {
     struct node_core *core = &node->core;
     node_begin_turn(core, now_ms, wall_ms);
-    /* A start may take long, and routers can connect only from the first turn on. */
-    if (node->relay.serves_at_ms == BASE_NEVER)
-        node->relay.serves_at_ms = now_ms + SHARD_RELAY_WARM_UP_MS;
     node->given_up = core->fatal == NULL ? node_renewal_turn(node->lifecycle) : NULL;
     if (core->fatal != NULL || node->given_up != NULL)
         return;

@@ -13,7 +13,7 @@
 #include "shard/node/lifecycle/lifecycle.h"
 #include "shard/node/node.h"
 #include "shard/node/pace/pace.h"
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/pubsub.h"
 #include "shard/node/repair/repair.h"
 #include "shard/node/routers/routers.h"
 #include "shard/node/status/status.h"
@@ -48,7 +48,7 @@ struct shard_node {
     struct node_status status;
     struct node_pace pace;
     struct node_recounts recounts;
-    struct shard_relay relay;
+    struct node_pubsub *pubsub;
     struct node_forwarding forwarding;
     struct node_watch watch;
 

@@ -250,23 +250,29 @@ static enum torc_status receive_requests(struct shard_node *node, const struct n
     return TORC_OK;
 }
 
-static enum torc_status receive_relay(struct shard_node *node, const struct node_sender *sender,
+static enum torc_status receive_relay(struct shard_node *node, const struct node_peer *peer,
+                                      const struct node_sender *sender,
                                       const struct wire_envelope *envelope,
                                       const Torc__Wire__Relay *body)
 {
     /* The routers of an old cluster must turn to a relay of their own version. */
     if (node_awaits_upgrade(&node->core) ||
-        node_refuses_old_router(&node->core, sender, body->knows_access))
+        (peer == NULL && node_refuses_old_router(&node->core, sender, body->knows_access)))
         return TORC_DENIED;
+    if (envelope->node != 0 && peer == NULL) {
+        node->core.counters.refused_foreign++;
+        return TORC_FOREIGN;
+    }
     /* A second copy of an old LISTEN could make the relay filter by topics that are out of date. */
-    struct node_requester *requester = node_requester_heard(&node->core, sender->route);
+    struct node_requester *requester =
+        peer == NULL ? node_requester_heard(&node->core, sender->route) : NULL;
     if (requester != NULL &&
         !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
         node->core.counters.refused_repeated++;
         return TORC_STALE;
     }
-    enum torc_status status = shard_relay_receive(&node->relay, sender->route, body,
-                                                  envelope->payload, node->core.now_ms);
+    enum torc_status status =
+        node_pubsub_receive(node->pubsub, peer, sender->route, body, envelope->payload);
     node->core.counters.refused_malformed += status == TORC_MALFORMED;
     return status;
 }
@@ -409,7 +415,7 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         receive_recover(node, sender, (const Torc__Wire__Recover *)body);
         return TORC_OK;
     case WIRE_TYPE_RELAY:
-        return receive_relay(node, sender, envelope, (const Torc__Wire__Relay *)body);
+        return receive_relay(node, peer, sender, envelope, (const Torc__Wire__Relay *)body);
     case WIRE_TYPE_STATUS_REQUEST:
         node_handle_status(&node->status, route, (const Torc__Wire__StatusRequest *)body);
         return TORC_OK;

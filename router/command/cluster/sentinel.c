@@ -204,7 +204,7 @@ void router_sentinel_follow(struct router *router)
     const struct wire_published message = {.channel = base_bytes_text("+switch-master"),
                                            .text = base_builder_bytes(&text)};
     router->tells_of_master = true;
-    (void)router_pubsub_deliver(router, &message);
+    router_pubsub_tell(router, &message);
     router->tells_of_master = false;
     base_builder_fini(&text);
 }

@@ -1,6 +1,7 @@
 #include "router/command/local/pubsub.h"
 
 #include "lib/base/glob.h"
+#include "lib/base/mutant.h"
 #include "router/cache/forwarding.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
@@ -31,24 +32,52 @@ static bool is_for_subscribers(const struct router_command *command)
            command->local == router_local_quit;
 }
 
+static const struct wire_session *session_of(const struct router *router)
+{
+    return wire_publisher_session(router_relay_publisher(router->relay));
+}
+
+/* Messages would pass a subscription unnoticed while its router has no session. */
+static bool lacks_session(const struct router *router)
+{
+    return router_relay_is_sequenced(router->relay) && !session_of(router)->is_open;
+}
+
+static bool subscribers_must_wait(const struct router *router)
+{
+    return !router_relay_is_listening(router->relay) ||
+           (lacks_session(router) && !session_of(router)->is_down);
+}
+
+/* Without a map, the router does not know which way messages take. */
+static bool publishers_must_wait(const struct router *router)
+{
+    return !router_relay_has_room(router->relay) ||
+           !wire_publisher_has_room(router_relay_publisher(router->relay)) ||
+           (router_courier_map(router->courier) == NULL &&
+            !router_relay_is_listening(router->relay));
+}
+
+static bool publishes(const struct router_command *command)
+{
+    return (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
+}
+
 static enum router_wait wait_of(struct router *router, const struct router_connection *connection,
                                 const struct router_command *command)
 {
-    /* PUBLISH must follow earlier writes. And messages overtake replies that wait for their turn, so
-     * the replies to SUBSCRIBE and HELLO must not be among those. */
-    if (command->local != NULL && connection->first_call != NULL)
+    /* Messages overtake replies that wait for their turn, so the replies to SUBSCRIBE and HELLO must not be among those. */
+    if (command->local != NULL && !publishes(command) && connection->first_call != NULL)
         return ROUTER_WAIT_REPLIES;
-    bool publishes =
-        command->local == router_local_publish || command->local == router_local_spublish;
     bool counts = (command->flags & ROUTER_FLAG_PUBSUB) != 0 && !changes_subscriptions(command);
-    if (publishes && router->pause != ROUTER_PAUSE_NOTHING)
+    if (publishes(command) && router->pause != ROUTER_PAUSE_NOTHING)
         return ROUTER_WAIT_PAUSE;
-    if ((publishes && !router_relay_has_room(router->relay)) ||
+    if ((publishes(command) && publishers_must_wait(router)) ||
         (counts && router_relay_awaits_others(router->relay))) {
         router->publishers_wait = true;
         return ROUTER_WAIT_RELAY;
     }
-    if (subscribes(command) && !router_relay_is_listening(router->relay)) {
+    if (subscribes(command) && subscribers_must_wait(router)) {
         router->subscribers_wait = true;
         return ROUTER_WAIT_RELAY;
     }
@@ -75,9 +104,14 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
         return true;
     }
     connection->wait = wait_of(router, connection, command);
-    if (connection->wait == ROUTER_WAIT_NOTHING)
+    bool fails = (subscribes(command) || publishes(command)) && session_of(router)->is_down;
+    if (connection->wait == ROUTER_WAIT_NOTHING && !fails)
         return false;
-    *ret_begun = ROUTER_BEGUN_LATER;
+    *ret_begun = connection->wait != ROUTER_WAIT_NOTHING
+                     ? ROUTER_BEGUN_LATER
+                     : router_fail_text(router, connection,
+                                        "TIMEOUT nothing was done: messages need the leader of "
+                                        "shard 0, which does not answer");
     return true;
 }
 
@@ -93,6 +127,19 @@ static bool is_for_port(const struct router *router, const struct router_connect
            router_share_has(&router_layout_of(router->layout, router->roster)->share, key);
 }
 
+BASE_COUNTER(
+    router_stats, subscribers_closed, "pubsub_subscribers_closed", TOTAL, "connections",
+    "Subscribers whose connections the router has closed, because they may have missed a message.");
+
+static void subscriber_close(struct router *router, struct router_connection *connection)
+{
+    if (connection->state != ROUTER_CONNECTION_OPEN)
+        return;
+    router->stats.subscribers_closed++;
+    connection->state = ROUTER_CONNECTION_KILLED;
+    router_connection_touch(router, connection);
+}
+
 static void topic_deliver(struct router *router, const struct router_topic *topic,
                           enum router_topic_kind kind, const struct wire_published *message)
 {
@@ -104,6 +151,8 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         struct base_builder *out = &connection->output;
         if (router->cluster_port != NULL && !is_for_port(router, connection, message))
             continue;
+        if (message->kind != WIRE_MESSAGE)
+            subscriber_close(router, connection);
         if (!router_push_fits(router, connection, size))
             continue;
         router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);
@@ -164,21 +213,41 @@ size_t router_pubsub_receivers(const struct router *router,
     return count + remote_receivers(router, publisher, message);
 }
 
-size_t router_pubsub_deliver(struct router *router, const struct wire_published *message)
+void router_pubsub_tell(struct router *router, const struct wire_published *message)
 {
     const struct router_link *cursor = patterns_of(router, message);
     const struct router_topic *topic =
         router_subscriptions_find(&router->subscriptions, kind_of(message), message->channel);
-    size_t count = 0;
-    if (topic != NULL) {
+    if (topic != NULL)
         topic_deliver(router, topic, kind_of(message), message);
-        count = topic->subscribers.count;
-    }
-    while ((topic = pattern_next(&cursor, message->channel)) != NULL) {
+    while ((topic = pattern_next(&cursor, message->channel)) != NULL)
         topic_deliver(router, topic, ROUTER_PATTERN, message);
-        count += topic->subscribers.count;
+}
+
+/* Whether the topic may have a channel with this beginning. */
+static bool may_begin_with(enum router_topic_kind kind, struct base_bytes name,
+                           struct base_bytes prefix)
+{
+    for (size_t i = 0; i < prefix.size; i++) {
+        if (i < name.size && kind == ROUTER_PATTERN && memchr("*?[\\", name.data[i], 4) != NULL)
+            return true;
+        if (i == name.size || name.data[i] != prefix.data[i])
+            return false;
     }
-    return count;
+    return true;
+}
+
+static void loss_deliver(struct router *router, struct base_bytes prefix)
+{
+    for (enum router_topic_kind kind = 0; kind < ROUTER_TOPIC_KINDS; kind++) {
+        for (const struct router_link *link = router->subscriptions.topics[kind].first;
+             link != NULL; link = link->next) {
+            const struct router_topic *topic = link->item;
+            for (const struct router_link *at = topic->subscribers.first;
+                 at != NULL && may_begin_with(kind, topic->name, prefix); at = at->next)
+                subscriber_close(router, ((const struct router_subscriber *)at->item)->connection);
+        }
+    }
 }
 
 /* ---- Publishing ---- */
@@ -197,6 +266,37 @@ const char *router_pubsub_refusal(const struct wire_published *message)
     return NULL;
 }
 
+static bool has_no_subscriber(const struct router *router, const struct wire_published *message)
+{
+    const struct router_link *cursor = patterns_of(router, message);
+    return router_relay_knows_all(router->relay) &&
+           !wire_topics_want(router_relay_others(router->relay), message, &(size_t){SIZE_MAX}) &&
+           router_subscriptions_find(&router->subscriptions, kind_of(message), message->channel) ==
+               NULL &&
+           pattern_next(&cursor, message->channel) == NULL;
+}
+
+bool router_pubsub_replies_at_once(const struct router *router,
+                                   const struct router_command *command,
+                                   const struct base_bytes *args)
+{
+    const struct wire_published message = router_pubsub_message(command, args);
+    return !router_relay_is_sequenced(router->relay) || router_pubsub_refusal(&message) != NULL ||
+           has_no_subscriber(router, &message);
+}
+
+uint64_t router_pubsub_publish(struct router *router, const struct wire_published *message)
+{
+    if (router_relay_is_sequenced(router->relay))
+        return has_no_subscriber(router, message)
+                   ? 0
+                   : wire_publisher_add(router_relay_publisher(router->relay), *message);
+    router_relay_publish(router->relay, message);
+    router_pubsub_tell(router, message);
+    return 0;
+}
+
+/* Any PUBLISH that has to wait for the sequencer runs as a transaction. */
 void router_local_publish(struct router_local *local)
 {
     const struct wire_published message = router_pubsub_message(local->command, local->args);
@@ -205,10 +305,10 @@ void router_local_publish(struct router_local *local)
         router_local_fail(local, refusal);
         return;
     }
-    router_relay_publish(local->router->relay, &message);
-    size_t count = router_pubsub_deliver(local->router, &message) +
-                   remote_receivers(local->router, local->connection, &message);
-    router_reply_integer(local->out, (int64_t)count);
+    if (!router_relay_is_sequenced(local->router->relay))
+        (void)router_pubsub_publish(local->router, &message);
+    router_reply_integer(
+        local->out, (int64_t)router_pubsub_receivers(local->router, local->connection, &message));
 }
 
 void router_local_spublish(struct router_local *local)
@@ -250,17 +350,35 @@ static void remote_take(struct router *router, const struct wire_published *publ
         question_answer(router, &message);
 }
 
-void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope)
+void router_pubsub_deliver(struct router *router, struct base_bytes messages)
 {
-    struct wire_published message;
-    struct base_bytes batch = router_relay_receive(router->relay, envelope);
     /* A router that drains waits until all output is written, which a busy channel would prevent. */
-    while (!router->draining && wire_published_next(&batch, &message)) {
+    for (struct wire_published message;
+         !router->draining && wire_published_next(&messages, &message);) {
         if (message.is_for_clients)
             remote_take(router, &message);
-        else
-            router_pubsub_deliver(router, &message);
+        else if (message.kind == WIRE_LOST_ALL)
+            loss_deliver(router, message.channel);
+        else if (message.kind <= WIRE_LOST_MESSAGE)
+            router_pubsub_tell(router, &message);
     }
+}
+
+/* The subscriber of a standby sends no command that could get LOADING, so only a closed connection makes it move to the
+ * open site. Returns whether it has closed any. */
+static bool subscribers_close(struct router *router)
+{
+    uint64_t closed = router->stats.subscribers_closed;
+    if (router->subscriptions.entries.count > 0 &&
+        (router_is_standby(router) ||
+         (lacks_session(router) && !TORC_MUTANT(SUBSCRIBER_OUTLIVES_SESSION))))
+        loss_deliver(router, base_bytes_of(NULL, 0));
+    return router->stats.subscribers_closed != closed;
+}
+
+void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope)
+{
+    router_pubsub_deliver(router, router_relay_receive(router->relay, envelope));
 }
 
 /* Lets all connections that wait for the relays try their commands again in the next turn. */
@@ -270,32 +388,22 @@ static void waiting_resume(struct router *router)
     router_connections_resume(router, ROUTER_WAIT_RELAY);
 }
 
-/* A subscriber sends no command that could get LOADING, so only a closed connection makes it move to the open site.
- * Returns whether it has found any. */
-static bool subscribers_close(struct router *router)
-{
-    bool has_found = false;
-    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
-        if (at->state != ROUTER_CONNECTION_OPEN || router_subscriber_count(&at->subscriber) == 0)
-            continue;
-        at->state = ROUTER_CONNECTION_KILLED;
-        router_connection_touch(router, at);
-        has_found = true;
-    }
-    return has_found;
-}
-
 /* Writes the output of the connections whose subscriptions the other routers know. Their next commands run in the
  * next turn, since those could hold the output again. Returns when the next turn is due. */
 static uint64_t held_release(struct router *router)
 {
     const uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
-    const uint64_t settled = router_relay_settled(router->relay);
+    const uint64_t settled = router_push_settled(router);
     uint64_t at_us = BASE_NEVER;
     while (router->held.first != NULL) {
         struct router_connection *connection = router->held.first->item;
         if (connection->held_version > settled && router->now_us < connection->held_us + timeout_us)
             return base_earlier(at_us, connection->held_us + timeout_us);
+        if (router_relay_is_sequenced(router->relay) && !router->draining &&
+            connection->held_version > session_of(router)->spread &&
+            router_subscriber_count(&connection->subscriber) > 0) {
+            subscriber_close(router, connection);
+        }
         bool waits = connection->wait == ROUTER_WAIT_RELAY;
         router_push_release(router, connection);
         router_connection_touch(router, connection);
@@ -311,19 +419,20 @@ static uint64_t held_release(struct router *router)
 
 uint64_t router_pubsub_send(struct router *router)
 {
-    if (router->subscribers_wait || router->subscriptions.entries.count > 0) {
-        if (router_is_standby(router) && subscribers_close(router))
-            return router->now_us;
+    if (router->subscribers_wait || router->publishers_wait ||
+        router->subscriptions.entries.count > 0)
         router_relay_await(router->relay);
-    }
     router_remote_claim_ids(router);
     uint64_t at_us = base_earlier(router_forwarding_turn(router), router_client_ids_turn(router));
+    bool was_down = session_of(router)->is_down;
     at_us = base_earlier(at_us, router_relay_send(router->relay));
+    if (subscribers_close(router) || session_of(router)->is_down != was_down)
+        at_us = router->now_us;
     if (router->held.count > 0)
         at_us = base_earlier(at_us, held_release(router));
-    if ((router->subscribers_wait && (router_relay_is_listening(router->relay) ||
-                                      router_courier_awaits_upgrade(router->courier))) ||
-        (router->publishers_wait && router_relay_has_room(router->relay) &&
+    if ((router->subscribers_wait &&
+         (!subscribers_must_wait(router) || router_courier_awaits_upgrade(router->courier))) ||
+        (router->publishers_wait && !publishers_must_wait(router) &&
          !router_relay_awaits_others(router->relay))) {
         waiting_resume(router);
         return router->now_us;

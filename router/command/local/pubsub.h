@@ -3,7 +3,7 @@
  * begin, and how messages reach the subscribers of this router. subscribe.c has the commands that
  * change and list subscriptions.
  *
- * PUBLISH appends to the output of subscribers at once, and the publisher may be one of them. So do
+ * Below level 24, PUBLISH appends to the output of subscribers at once, and the publisher may be one of them. So do
  * not call its function while a connection's output ends in half a reply.
  */
 #ifndef TORC_ROUTER_COMMAND_LOCAL_PUBSUB_H
@@ -25,8 +25,16 @@ const char *router_pubsub_refusal(const struct wire_published *message);
 size_t router_pubsub_receivers(const struct router *router,
                                const struct router_connection *publisher,
                                const struct wire_published *message);
-/* Gives the message to the subscriptions of this router, and returns their number. */
-size_t router_pubsub_deliver(struct router *router, const struct wire_published *message);
+/* Whether a PUBLISH with these words needs no answer of a node, and so can reply at once. */
+bool router_pubsub_replies_at_once(const struct router *router,
+                                   const struct router_command *command,
+                                   const struct base_bytes *args);
+/* Sends the message on its way. Returns its mark (lib/wire/publisher.h), or 0 if nothing has to wait for it. */
+uint64_t router_pubsub_publish(struct router *router, const struct wire_published *message);
+/* Gives a message to the subscribers of this router, or closes them if it is lost. */
+void router_pubsub_tell(struct router *router, const struct wire_published *message);
+/* The same for all items of a batch. */
+void router_pubsub_deliver(struct router *router, struct base_bytes messages);
 
 /* Takes a message of the type RELAY, and delivers what other routers have published or asked. */
 void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope);

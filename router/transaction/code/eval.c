@@ -264,8 +264,7 @@ static enum router_progress call(struct router_batch *batch)
         return ROUTER_WAITS;
     enum router_progress progress = ROUTER_DONE;
     if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
-        router_execute_later(
-            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
+        router_transaction_publish(batch->router, batch->current, &statement, &eval->reply);
     } else if (router_command_is_local(statement.command)) {
         call_local(batch, &statement);
     } else {

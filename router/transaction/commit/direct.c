@@ -138,6 +138,8 @@ static void transaction_reply(struct router_batch *batch, struct router_transact
         struct router_statement *statement = &transaction->statements.list[i];
         if (statement->command->plan != NULL)
             statement_reply(batch, transaction, statement, reader);
+        else if ((statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+            router_transaction_publish(batch->router, transaction, statement, &transaction->reply);
         statement->reply_end = transaction->reply.size;
     }
 }

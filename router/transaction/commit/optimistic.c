@@ -287,7 +287,7 @@ static enum router_progress statement_run(struct router_batch *batch,
     if (command->script != ROUTER_NO_SCRIPT)
         return router_eval_run(&execution);
     if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
-        router_execute_later(&execution);
+        router_transaction_publish(batch->router, transaction, statement, &transaction->reply);
     if (command->code != NULL)
         return code_run(&execution);
     if (transaction->waiter != NULL || transaction->receipt != NULL)
@@ -424,7 +424,8 @@ static void checks_add(const struct router_batch *batch, struct router_commit *c
 /* A single read is of one instant by itself. */
 static bool checks_reads(const struct router_batch *batch)
 {
-    return batch->read_count > 1 && (batch->needs_check || batch->staging != NULL);
+    return (batch->read_count > 1 && (batch->needs_check || batch->staging != NULL)) ||
+           (batch->read_count > 0 && batch->publishing.checks_reads);
 }
 
 /* Checks alone need neither locks nor the log, as long as one request has room for them. */

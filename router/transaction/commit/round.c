@@ -214,7 +214,7 @@ bool router_round_admits(const struct router *router, const struct router_transa
         ROUTER_WRITES |
         (transaction->is_pipelined || transaction->reads_and_removes ? 0 : ROUTER_RETURNS_VALUES);
     return (transaction->traits & ~allowed) == 0 && !transaction->takes &&
-           !transaction->avoids_company && transaction->waiter == NULL &&
+           !transaction->publishes && !transaction->avoids_company && transaction->waiter == NULL &&
            transaction->receipt == NULL && router_round_has_time(router, transaction) &&
            !(transaction->has_ranges && transaction->call->connection->has_large_ranges);
 }

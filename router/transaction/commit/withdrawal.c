@@ -9,7 +9,7 @@ static bool only_takes(const struct router_transaction *transaction)
 {
     return transaction->only_takes ||
            (transaction->may_only_take && transaction->has_taken && !transaction->has_written &&
-            transaction->deferred.size == 0);
+            transaction->messages.size == 0);
 }
 
 /* A client that is still there must learn the outcome of a commit that may have run. */

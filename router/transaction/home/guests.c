@@ -151,7 +151,7 @@ static bool has_effect(const struct router_batch *batch)
             return true;
     }
     const struct router_transaction *at = batch->first;
-    while (at != NULL && at->deferred.size == 0)
+    while (at != NULL && at->messages.size == 0)
         at = at->next_in_batch;
     return at != NULL;
 }
@@ -227,7 +227,6 @@ void router_guest_end(struct router *router, struct router_transaction *guest,
         TORC_ASSERT(has_reply);
         guests->done_size = guests->replies.size - rest.size;
         guests->flags |= router_transaction_hands_out(guest) ? ROUTER_REPLIES_HAND_OUT : 0;
-        router_transaction_run_deferred(router, guest);
         router_transaction_count_run(router, guest);
         router->stats.guests++;
         guests->done_count++;

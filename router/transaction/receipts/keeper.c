@@ -294,7 +294,6 @@ void router_keeper_end_step(struct router *router, struct router_transaction *tr
     if (failure == NULL) {
         router->stats.elements_returned += receipt->returned_count;
         router->stats.receipts_discarded += receipt->is_discarded;
-        router_transaction_run_deferred(router, transaction);
     } else if (receipt->step == ROUTER_RECEIPT_DROP) {
         transaction->receipt = NULL;
         enlist(&keeper->failed, receipt, router->now_us + RETRY_US);

@@ -5,7 +5,6 @@
 #include "router/command/computation.h"
 #include "router/command/key/call.h"
 #include "router/command/keyspace.h"
-#include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 #include "router/transaction/run/collections.h"
 #include "router/transaction/run/listing.h"
@@ -414,21 +413,4 @@ enum router_progress router_execute(const struct router_execution *execution)
         router_command_is_tracked(execution->statement->command))
         script_track(batch, execution->statement);
     return ROUTER_DONE;
-}
-
-void router_execute_later(const struct router_execution *execution)
-{
-    const struct router_statement *statement = execution->statement;
-    struct router_batch *batch = execution->batch;
-    const struct wire_published message =
-        router_pubsub_message(statement->command, statement->args);
-    if (router_pubsub_refusal(&message) != NULL) { /* It only fails. */
-        router_statement_run_local(batch->router, batch->current->call->connection, statement,
-                                   execution->out);
-        return;
-    }
-    router_statement_append(router_table(batch->router), &batch->current->deferred, statement);
-    router_reply_integer(execution->out,
-                         (int64_t)router_pubsub_receivers(
-                             batch->router, batch->current->call->connection, &message));
 }

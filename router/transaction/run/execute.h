@@ -11,7 +11,5 @@
 void router_execute_want(struct router_batch *batch, const struct router_statement *statement);
 /* Runs a command on keys. Not for scripts and LOCAL commands. */
 enum router_progress router_execute(const struct router_execution *execution);
-/* Keeps a PUBLISH for after the commit, and replies what it would reply now. */
-void router_execute_later(const struct router_execution *execution);
 
 #endif /* TORC_ROUTER_TRANSACTION_RUN_EXECUTE_H */

@@ -106,7 +106,7 @@ bool router_batch_overflows(struct router_batch *batch)
     size_t replies =
         batch->current == NULL
             ? 0
-            : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
+            : batch->current->reply.size + batch->current->messages.size + batch->eval.reply.size;
     size_t most = batch->router->config.transaction_size_max;
     batch->has_too_many_bytes |= size > most;
     /* These bytes take no memory here. But without a limit, a short script could make a shard stage gigabytes. */

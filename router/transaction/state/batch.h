@@ -14,6 +14,7 @@
 /* Only phase.c changes the phase of a batch. It has the table of transitions, and README.md draws them. */
 enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
+    ROUTER_PHASE_ASKING,  /* It waits for a ticket, before or after its run (commit/messages.h). */
     ROUTER_PHASE_DIRECT,  /* Nodes run its operations, as one request. */
     ROUTER_PHASE_ROUND, /* The same as a round (commit/round.h). The later phases are for other batches. */
     ROUTER_PHASE_RESERVING,
@@ -25,7 +26,7 @@ enum router_phase {
     ROUTER_PHASE_COUNT,
 };
 
-enum { ROUTER_SAMPLES_MAX = 4 };
+enum { ROUTER_SAMPLES_MAX = 4, ROUTER_TICKETS_MAX = 2 };
 
 /* The script that a batch runs now. */
 struct router_eval {
@@ -85,6 +86,20 @@ struct router_prediction {
     struct router_habits *early; /* Not NULL: this script has guessed after a single wait. */
     size_t guessed_size;         /* Bytes of the last of first->stops, if its reply was guessed. */
     bool has_later_stop;         /* A script behind the first one has stopped for pages. */
+};
+
+/* The part of a batch that belongs to commit/messages.c. */
+struct router_publishing {
+    uint64_t
+        tickets[ROUTER_TICKETS_MAX]; /* In the order in which it has asked for them. 0: none. */
+    size_t covered_count; /* It has asked for so many first rows of its workspace before its run. */
+    bool
+        checks_reads; /* It has read other rows, so even a commit without writes must check them. */
+    bool has_published;
+    uint64_t mark; /* The replies wait for the messages up to here. */
+    bool waits;
+    uint64_t until_us;
+    struct router_link link;
 };
 
 /* Transactions that run one after the other, and take effect by one request. */
@@ -156,6 +171,8 @@ struct router_batch {
     bool has_walked;
     size_t listed_count;   /* Keys that its walks have seen. */
     uint64_t walked_swaps; /* How often databases were swapped before its walks. */
+
+    struct router_publishing publishing;
 
     /* For catalog.c. After the commit, the replies wait for these. */
     bool changes_code; /* All routers must notice that. */

@@ -7,13 +7,13 @@
 #include "router/command/keyspace.h"
 
 enum {
-    GENERIC = ROUTER_KEYSPACE_GENERIC,
-    STRING = ROUTER_KEYSPACE_STRING,
-    LIST = ROUTER_KEYSPACE_LIST,
-    SET = ROUTER_KEYSPACE_SET,
-    HASH = ROUTER_KEYSPACE_HASH,
-    ZSET = ROUTER_KEYSPACE_ZSET,
-    STREAM = ROUTER_KEYSPACE_STREAM,
+    GENERIC = WIRE_KEYSPACE_GENERIC,
+    STRING = WIRE_KEYSPACE_STRING,
+    LIST = WIRE_KEYSPACE_LIST,
+    SET = WIRE_KEYSPACE_SET,
+    HASH = WIRE_KEYSPACE_HASH,
+    ZSET = WIRE_KEYSPACE_ZSET,
+    STREAM = WIRE_KEYSPACE_STREAM,
 };
 
 enum traits {
@@ -115,40 +115,31 @@ bool router_events_wanted(const struct router *router, const struct router_comma
     if (!router_keyspace_wants(router, UINT32_MAX))
         return false;
     if (reads_keys(command))
-        return router_keyspace_wants(router, ROUTER_KEYSPACE_MISS);
+        return router_keyspace_wants(router, WIRE_KEYSPACE_MISS);
     const struct row *row = row_of(command);
     return row != NULL &&
            router_keyspace_wants(
-               router, row->class | ((row->traits & ADDS) != 0 ? ROUTER_KEYSPACE_NEW : 0U) |
+               router, row->class | ((row->traits & ADDS) != 0 ? WIRE_KEYSPACE_NEW : 0U) |
                            ((row->traits & (REMOVES | DELETES | EXPIRES)) != 0 ? GENERIC : 0U));
 }
 
 bool router_events_need_old_key(const struct router *router, const struct router_command *command)
 {
     return (command->flags & ROUTER_FLAG_WRITE) != 0 &&
-           router_keyspace_wants(router, ROUTER_KEYSPACE_NEW |
-                                             (command->computation != NULL ? GENERIC : 0U));
+           router_keyspace_wants(router,
+                                 WIRE_KEYSPACE_NEW | (command->computation != NULL ? GENERIC : 0U));
 }
 
 /* ---- Events ---- */
-
-static void publish_later(void *context, const struct wire_published *message)
-{
-    const struct router_batch *batch = context;
-    const struct router_command_table *table = router_table(batch->router);
-    const struct base_bytes args[] = {base_bytes_text("publish"), message->channel, message->text};
-    const struct router_statement statement = {
-        .command = router_command_find(table, args[0]), .args = args, .arg_count = 3};
-    router_statement_append(table, &batch->current->deferred, &statement);
-}
 
 static void add(struct router_batch *batch, const struct router_row *key, uint32_t class,
                 const char *name)
 {
     struct base_key read = base_key_read(key->key);
-    const struct router_keyspace_event event = {class, name, read.database, read.name};
+    const struct wire_keyspace_event event = {class, name, read.database, read.name};
     if (name != NULL)
-        router_keyspace_messages(batch->router, &event, publish_later, batch);
+        wire_keyspace_append(&batch->current->messages,
+                             router_courier_map(batch->router->courier)->keyspace_events, event);
 }
 
 static struct router_row *key_at(const struct router_execution *execution, size_t word)
@@ -169,7 +160,7 @@ static void misses_add(const struct router_execution *execution)
     for (size_t i = 0; i < keys.count; i++) {
         const struct router_row *key = key_at(execution, router_key_word(keys, i));
         if (key != NULL && !key->now.live && (key->written || key->read != ROUTER_DEPTH_NONE))
-            add(execution->batch, key, ROUTER_KEYSPACE_MISS, "keymiss");
+            add(execution->batch, key, WIRE_KEYSPACE_MISS, "keymiss");
     }
 }
 
@@ -187,7 +178,7 @@ static void key_events_add(const struct router_execution *execution, const struc
     struct router_batch *batch = execution->batch;
     bool is_gone = key->lived && !key->now.live;
     if (!key->lived && key->now.live)
-        add(batch, key, ROUTER_KEYSPACE_NEW, "new");
+        add(batch, key, WIRE_KEYSPACE_NEW, "new");
     if (batch->has_made_consumer)
         add(batch, key, STREAM, "xgroup-createconsumer");
     if (key->now.live || (is_gone && (row->traits & REMOVES) != 0))
@@ -211,7 +202,7 @@ static void field_events_add(const struct router_execution *execution)
     if (key == NULL)
         return;
     if (!key->is_noted || !key->lived)
-        add(batch, key, ROUTER_KEYSPACE_NEW, "new");
+        add(batch, key, WIRE_KEYSPACE_NEW, "new");
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         add(batch, key, HASH, (batch->field_events >> i & 1) != 0 ? names[i] : NULL);
     if (!key->now.live)
@@ -230,14 +221,14 @@ static void move_events_add(const struct router_execution *execution, const stru
         to = NULL;
     bool is_new = to != NULL && to->now.live && (!to->lived || row->class == GENERIC);
     if (is_new && row->class != SET)
-        add(batch, to, ROUTER_KEYSPACE_NEW, "new");
+        add(batch, to, WIRE_KEYSPACE_NEW, "new");
     if (row->class == LIST)
         add(batch, to, LIST, name_at(row, statement, 1));
     add(batch, from, row->class, name_at(row, statement, 0));
     if ((row->traits & REMOVES) != 0 && !from->now.live)
         add(batch, from, GENERIC, "del");
     if (is_new && row->class == SET)
-        add(batch, to, ROUTER_KEYSPACE_NEW, "new");
+        add(batch, to, WIRE_KEYSPACE_NEW, "new");
     if (row->class != LIST && to != NULL)
         add(batch, to, row->class, name_at(row, statement, 1));
 }
@@ -247,8 +238,7 @@ void router_events_add(const struct router_execution *execution)
     const struct router_command *command = execution->statement->command;
     const struct router_row *first = execution->batch->space.noted;
     const struct row *row = first != NULL ? row_of(command) : NULL;
-    if (reads_keys(command) &&
-        router_keyspace_wants(execution->batch->router, ROUTER_KEYSPACE_MISS))
+    if (reads_keys(command) && router_keyspace_wants(execution->batch->router, WIRE_KEYSPACE_MISS))
         misses_add(execution);
     if (execution->batch->field_events != 0) {
         field_events_add(execution);

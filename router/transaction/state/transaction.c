@@ -9,6 +9,7 @@
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
+#include "router/command/local/pubsub.h"
 #include "router/command/routers/routers.h"
 #include "router/command/users/users.h"
 #include "router/resp/reply.h"
@@ -290,6 +291,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
             router_track_keys(router, transaction->call, statement->command, statement->args,
                               statement->arg_count);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
+        transaction->publishes |= (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
         transaction->code_needs |= code_needs_of(statement->command);
         if (statement->command->code != NULL)
             code_claim(router, transaction);
@@ -306,7 +308,8 @@ static void analyse(struct router *router, struct router_transaction *transactio
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
     transaction->writes_to_shards = takes_locks && transaction->traits == ROUTER_WRITES;
-    transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;
+    transaction->takes_turns =
+        takes_locks || transaction->publishes || (transaction->traits & ROUTER_COMPUTES) != 0;
     for (size_t i = 0; i < transaction->claim_count && has_collections &&
                        (transaction->traits & ROUTER_WRITES) != 0;
          i++)
@@ -369,7 +372,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
     base_builder_fini(&transaction->last_keys);
     base_builder_fini(&transaction->stops);
     base_builder_fini(&transaction->reply);
-    base_builder_fini(&transaction->deferred);
+    base_builder_fini(&transaction->messages);
     base_builder_fini(&transaction->monitored);
     base_builder_fini(&transaction->called);
     base_free(router->allocator, transaction, sizeof(*transaction));
@@ -435,7 +438,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .last_keys = empty,
         .stops = empty,
         .reply = empty,
-        .deferred = empty,
+        .messages = empty,
         .monitored = empty,
         .called = empty,
     };
@@ -472,7 +475,7 @@ void router_transaction_forget_run(struct router_transaction *transaction)
     transaction->script_has_removed = false;
     if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
         transaction->reply.size = 0;
-    transaction->deferred.size = transaction->monitored.size = transaction->called.size = 0;
+    transaction->messages.size = transaction->monitored.size = transaction->called.size = 0;
     transaction->lookups = (struct router_lookups){0};
 }
 
@@ -563,8 +566,7 @@ static void exec_complete(struct router *router, struct router_transaction *tran
         if (size > LOCAL_REPLIES_SIZE_MAX)
             router_local_fail(&(struct router_local){.router = router, .out = &list},
                               "ERR not run: replies to commands without keys have passed 16 MiB");
-        else if (!router_is_closed(connection) ||
-                 (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+        else if (!router_is_closed(connection))
             router_statement_run_local(router, connection, statement, &list);
         /* The stand-in of a denied command has no name, and no row in the table. */
         if (list.size > first && list.data[first] == '-' && statement->command->name[0] != '\0')
@@ -588,16 +590,19 @@ static void reply_give(struct base_builder *reply, struct base_builder *out)
     *reply = empty;
 }
 
-void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction)
+void router_transaction_publish(struct router *router, struct router_transaction *transaction,
+                                const struct router_statement *statement, struct base_builder *out)
 {
     struct router_connection *connection = transaction->call->connection;
-    struct router_statements deferred =
-        router_statements_take(router_table(router), &transaction->deferred);
-    for (size_t i = 0; i < deferred.count && !transaction->is_void; i++) {
-        base_builder_clear(&router->discarded);
-        router_statement_run_local(router, connection, &deferred.list[i], &router->discarded);
+    const struct wire_published message =
+        router_pubsub_message(statement->command, statement->args);
+    const char *refusal = router_pubsub_refusal(&message);
+    if (refusal != NULL) {
+        router_reply_error(out, refusal);
+        return;
     }
-    router_statements_fini(&deferred);
+    wire_published_append(&transaction->messages, &message);
+    router_reply_integer(out, (int64_t)router_pubsub_receivers(router, connection, &message));
 }
 
 void router_transaction_count_run(struct router *router,
@@ -614,8 +619,6 @@ void router_transaction_count_run(struct router *router,
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
 {
     struct router_connection *connection = transaction->call->connection;
-    if (transaction->deferred.size > 0)
-        router_transaction_run_deferred(router, transaction);
     if (transaction->is_exec && !transaction->is_void)
         exec_complete(router, transaction);
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
@@ -624,7 +627,8 @@ void router_transaction_succeed(struct router *router, struct router_transaction
                                           connection->batched_reply_size / REPLY_SIZE_WEIGHT;
     connection->progress_us = router->now_us;
     transaction->call->has_failed = router_error_count_at(router, &transaction->reply, 0 /* at */);
-    if (transaction->is_pipelined && transaction->call->command->local != NULL) {
+    if (transaction->is_pipelined && transaction->call->command->local != NULL &&
+        !transaction->publishes) {
         router_statement_run_local(router, connection, &transaction->statements.list[0],
                                    &transaction->reply);
         transaction->call->has_failed = transaction->reply.data[0] == '-';

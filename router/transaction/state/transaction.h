@@ -94,6 +94,7 @@ struct router_transaction {
     bool may_block, must_wait;
     bool
         expects_small_values; /* So it lacks ROUTER_RETURNS_VALUES, and shards refuse it if they are large. */
+    bool publishes;           /* Its words show a PUBLISH, or an earlier run has had messages. */
     bool has_ranges; /* Shards refuse it if one is beyond their budget. */
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
@@ -150,7 +151,7 @@ struct router_transaction {
 
     /* The results of the present run. */
     struct base_builder reply;     /* It lacks the statements that run after the commit. */
-    struct base_builder deferred;  /* Statements of scripts that run after the commit. */
+    struct base_builder messages;  /* To be published after the commit (lib/wire/relay.h). */
     struct base_builder monitored; /* The commands of its scripts, as lines of MONITOR. */
     struct base_builder called;    /* The same as notes for INFO (activity.h). */
     struct router_lookups lookups;
@@ -183,6 +184,8 @@ struct router_transactions {
     uint64_t lapse_at_us; /* When claims lapse for which one waits. */
     /* The batches that wait for no outcome. Held ones have committed, and their replies wait (catalog.h). */
     struct router_batch_list ready, yielded, held;
+    struct router_list
+        publishing; /* The batches that wait for the sequencer (commit/messages.h). */
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
     struct base_hash_table claimed_by_hash;
@@ -275,8 +278,9 @@ bool router_transaction_found_nothing(const struct router_transaction *transacti
 /* Adds the run of a transaction that has taken effect to the statistics. */
 void router_transaction_count_run(struct router *router,
                                   const struct router_transaction *transaction);
-/* Publishes the messages and notifications of a transaction that has taken effect. */
-void router_transaction_run_deferred(struct router *router, struct router_transaction *transaction);
+/* Runs a PUBLISH: keeps its message for after the commit, and writes its reply. */
+void router_transaction_publish(struct router *router, struct router_transaction *transaction,
+                                const struct router_statement *statement, struct base_builder *out);
 /* Both end a transaction that is in no batch, and free it. */
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction);
 void router_transaction_fail(struct router *router, struct router_transaction *transaction,

@@ -62,6 +62,17 @@ static enum torc_status index_next(struct store_iterator *iterator, uint64_t *re
     return status;
 }
 
+bool shard_removal_next_key(struct base_bytes request, size_t *cursor, struct base_bytes *ret_key)
+{
+    struct shard_index_row item;
+    if (!shard_removal_item_next(
+            base_bytes_of(request.data + REQUEST_HEAD_SIZE, request.size - REQUEST_HEAD_SIZE),
+            cursor, &item))
+        return false;
+    *ret_key = item.key;
+    return true;
+}
+
 /* ---- Lifecycle ---- */
 
 void shard_removal_init(struct shard_machine *machine)

@@ -35,6 +35,9 @@ enum torc_status shard_garbage_write(struct shard_machine *machine, uint32_t sha
 enum torc_status shard_sweep_write(struct shard_machine *machine, uint32_t rows_max, uint8_t *at,
                                    size_t capacity, size_t *ret_size) TORC_MUST_CHECK;
 
+/* Gets the next key of a request that shard_removal_write has made. *cursor starts as 0. False: there is none. */
+bool shard_removal_next_key(struct base_bytes request, size_t *cursor, struct base_bytes *ret_key);
+
 /* Gives up all searches. */
 void shard_removal_end(struct shard_machine *machine);
 

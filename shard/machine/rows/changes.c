@@ -8,6 +8,11 @@ void shard_machine_note_changes(struct shard_machine *machine, struct shard_chan
     machine->changes = changes;
 }
 
+void shard_machine_note_expiries(struct shard_machine *machine, struct base_builder *expiries)
+{
+    machine->expiries = expiries;
+}
+
 void shard_changes_origin(const struct shard_machine *machine, const struct wire_request *request)
 {
     if (machine->changes != NULL)
@@ -32,14 +37,14 @@ void shard_changes_vnode(const struct shard_machine *machine, uint32_t vnode)
         wire_change_append(&machine->changes->list, &change);
 }
 
-static void key_append(const struct shard_machine *machine, enum wire_change_kind kind,
-                       struct base_key key)
+static void key_append(const struct shard_machine *machine, struct base_builder *list,
+                       enum wire_change_kind kind, struct base_key key)
 {
     const struct wire_change change = {.kind = kind,
                                        .database =
                                            shard_database_given(&machine->databases, key.database),
                                        .name = key.name};
-    wire_change_append(&machine->changes->list, &change);
+    wire_change_append(list, &change);
 }
 
 static void key_written(const struct shard_machine *machine, struct base_key key)
@@ -54,26 +59,29 @@ static void key_written(const struct shard_machine *machine, struct base_key key
         wire_change_append(&changes->list, &changes->origin);
     changes->listed_a = changes->origin.a;
     changes->listed_b = changes->origin.b;
-    key_append(machine, WIRE_CHANGE_WRITTEN, key);
+    key_append(machine, &changes->list, WIRE_CHANGE_WRITTEN, key);
 }
 
 static void expiry_append(const struct shard_machine *machine, enum wire_change_kind kind,
                           struct base_key key)
 {
     struct shard_changes *changes = machine->changes;
+    if (machine->expiries != NULL)
+        key_append(machine, machine->expiries, kind, key);
+    if (changes == NULL)
+        return;
     if (changes->list.size >= 2 * (size_t)SHARD_CHANGES_SIZE_MAX) {
         shard_changes_all(machine);
         return;
     }
-    key_append(machine, kind, key);
+    key_append(machine, &changes->list, kind, key);
     if (kind != WIRE_CHANGE_EXPIRED) /* Older routers see another origin (lib/wire/changes.h). */
         changes->listed_a = changes->listed_b = UINT64_MAX;
 }
 
 void shard_changes_fields(const struct shard_machine *machine, struct base_bytes key)
 {
-    if (machine->changes != NULL)
-        expiry_append(machine, WIRE_CHANGE_FIELDS_EXPIRED, base_key_read(key));
+    expiry_append(machine, WIRE_CHANGE_FIELDS_EXPIRED, base_key_read(key));
 }
 
 void shard_changes_row(const struct shard_machine *machine, uint64_t token, struct base_bytes key,
@@ -93,7 +101,7 @@ void shard_changes_row(const struct shard_machine *machine, uint64_t token, stru
         expiry_append(machine,
                       old->ended_by_fields ? WIRE_CHANGE_ALL_FIELDS_EXPIRED : WIRE_CHANGE_EXPIRED,
                       read);
-    if (!changes->is_commit && !(has_expired && is_deleted))
+    if (changes != NULL && !changes->is_commit && !(has_expired && is_deleted))
         key_written(machine, read);
 }
 

@@ -25,5 +25,7 @@ struct shard_changes {
 
 /* The machine notes changes there from now on. NULL: it notes none. */
 void shard_machine_note_changes(struct shard_machine *machine, struct shard_changes *changes);
+/* The same for a list of only the expiries, which has no limit. */
+void shard_machine_note_expiries(struct shard_machine *machine, struct base_builder *expiries);
 
 #endif /* TORC_SHARD_MACHINE_ROWS_CHANGES_H */

@@ -285,7 +285,7 @@ static void row_written(struct shard_run *run, uint64_t token, struct base_bytes
     if (run->tentative != NULL)
         return;
     report_written(run, token, key);
-    if (run->machine->changes != NULL)
+    if (run->machine->changes != NULL || run->machine->expiries != NULL)
         shard_changes_row(run->machine, token, key, old, false /* is_deleted */);
     if (old != NULL && (old->expiry_ms | old->fields_ms) != 0 && old->stored) {
         expiry_count(run->machine, token, key, old);
@@ -495,7 +495,7 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
         fields_load_add(run->machine, token, -(int64_t)old->fields_count);
     if (old != NULL && old->head.size > 0)
         collection_written(run, token);
-    if (run->machine->changes != NULL)
+    if (run->machine->changes != NULL || run->machine->expiries != NULL)
         shard_changes_row(run->machine, token, key, old, true /* is_deleted */);
     shard_deleted_keys_add(run, key, clock);
     shard_vnode_deleted(run, ring_vnode(token, run->machine->config.vnode_bits), clock);

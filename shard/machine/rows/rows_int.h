@@ -183,7 +183,7 @@ uint64_t shard_deleted_keys_last(const struct shard_machine *machine, uint32_t v
 enum torc_status shard_deleted_keys_open(struct shard_machine *machine) TORC_MUST_CHECK;
 void shard_deleted_keys_close(struct shard_machine *machine);
 
-/* ---- changes.c. Call shard_changes_row only with machine->changes; the other shard_changes_* check it. ---- */
+/* ---- changes.c ---- */
 
 /* Says which request the next changes are of. */
 void shard_changes_origin(const struct shard_machine *machine, const struct wire_request *request);

@@ -181,6 +181,7 @@ struct shard_machine {
     uint64_t vnodes_version; /* Rises whenever the state of a vnode's move or ownership changes. */
     struct shard_vnodes_watch watch;
     struct shard_changes *changes; /* Borrowed. NULL: nobody wants to know which keys change. */
+    struct base_builder *expiries; /* The same for the expiries alone. */
     struct shard_deletion deletion;
     struct shard_arrivals arrivals;
     struct shard_sums *sums;

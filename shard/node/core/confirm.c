@@ -15,17 +15,25 @@ static bool may_confirm(const struct node_core *node, const struct node_replica 
            (!info->amnesiac || TORC_MUTANT(CONFIRM_AMNESIAC));
 }
 
+bool node_confirmed_generation(const struct node_core *node, uint32_t group,
+                               struct base_generation *ret_generation)
+{
+    struct consensus_info info;
+    if (!node_replica_info(node, group, &info) ||
+        !may_confirm(node, node_find_replica(node, group), &info))
+        return false;
+    *ret_generation = info.generation;
+    return true;
+}
+
 BASE_COUNTER(shard_node_counters, confirmations, "confirmations", TOTAL, "answers",
              "How often a replica here has told a router which leader it follows.");
 
 void node_confirm(struct node_core *node, uint64_t route, uint64_t question, uint32_t group)
 {
     struct wire_confirmation confirmation = {.question = question, .group = group};
-    const struct node_replica *replica = node_find_replica(node, group);
-    struct consensus_info info;
-    if (node_replica_info(node, group, &info) && may_confirm(node, replica, &info)) {
-        confirmation.replica = replica->replica;
-        confirmation.generation = info.generation;
+    if (node_confirmed_generation(node, group, &confirmation.generation)) {
+        confirmation.replica = node_find_replica(node, group)->replica;
         node->counters.confirmations++;
     }
     shard_replies_add_confirmation(&node->turn.replies, node->allocator, route, &confirmation);

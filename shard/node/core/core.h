@@ -237,6 +237,7 @@ struct node_core {
     struct shard_node_config config;
     struct shard_node_counters counters;
     struct shard_records_budget records_budget;
+    struct wire_publisher *publisher; /* The replicas publish their expiries through it. */
     const char *fatal;
     uint64_t fatal_expected, fatal_found;
 
@@ -593,6 +594,9 @@ void node_requesters_free(struct node_core *node);
 /* confirm.c */
 /* Tells a requester in this turn which leader the group's replica follows, or that it confirms nothing. */
 void node_confirm(struct node_core *node, uint64_t route, uint64_t question, uint32_t group);
+/* Gets the generation of the leader that the replica follows, or is. False: it can vouch for none. */
+bool node_confirmed_generation(const struct node_core *node, uint32_t group,
+                               struct base_generation *ret_generation);
 
 /* explain.c */
 /* See shard_node_was_busy. */

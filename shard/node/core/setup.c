@@ -1,6 +1,7 @@
 /*
  * Starts and ends the core, and keeps its time.
  */
+#include "lib/wire/publisher.h"
 #include "shard/node/core/core.h"
 
 void node_core_init(struct node_core *node, const struct shard_node_config *config,
@@ -29,6 +30,9 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
     node->turn.log = node_take_batch(node);
     node->sends.bundle_body = node->sends.bundle_payload = base_builder_empty(allocator);
     node->explanations = base_builder_empty(allocator);
+    node->publisher = wire_publisher_new(
+        allocator, (struct wire_client_id){base_get_le64(config->storage.bytes),
+                                           (uint64_t)config->id << 32 | config->incarnation});
     cluster_map_init(&node->map, allocator);
     access_record_init(&node->access.record, allocator);
     node_leases_init(node);
@@ -44,6 +48,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
 void node_core_fini(struct node_core *node)
 {
     node_free_replicas(node);
+    wire_publisher_free(node->publisher);
     node_free_peers(node);
     wire_paths_fini(&node->paths, node->allocator);
     node_free_origins(node);

@@ -77,6 +77,7 @@ static enum torc_status open_state(struct node_core *node, struct node_replica *
         .move_chunk_bytes = node->config.move_chunk_bytes,
         .map = &node->map,
         .hold = &node->fence.hold,
+        .publisher = node->publisher,
         .seed = node->config.seed ^ replica->replica};
     give_settings(&node->config, &config.machine);
     enum torc_status status =

@@ -6,7 +6,7 @@
 #define TORC_TESTS_UNIT_ROUTER_WITH_RELAYS_H
 
 #include "router/router.h"
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 
 enum { WITH_RELAYS_ROUTERS = 3, WITH_RELAYS_NODES = 6, WITH_RELAYS_CLIENTS = 9 };
 

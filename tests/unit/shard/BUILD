@@ -100,7 +100,7 @@ torc_unit_test(
         "node/lifecycle/publish_test",
         "node/forward_test",
         "node/receive_test",
-        "node/relay_test",
+        "node/pubsub/relay_test",
         "node/lifecycle/removals_test",
         "node/repair/repair_test",
         "node/repair/backlogs_test",

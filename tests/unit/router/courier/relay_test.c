@@ -4,7 +4,7 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/prng.h"
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 

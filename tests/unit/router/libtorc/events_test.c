@@ -5,7 +5,7 @@
 
 #include "router/libtorc/request.h"
 
-enum { USUAL = ROUTER_KEYSPACE_BY_KEY | ROUTER_KEYSPACE_STRING | ROUTER_KEYSPACE_GENERIC };
+enum { USUAL = WIRE_KEYSPACE_BY_KEY | WIRE_KEYSPACE_STRING | WIRE_KEYSPACE_GENERIC };
 
 /* The call has a GET, a PUT, an EXPIRE and a CHECK. */
 static struct libtorc_call *call_new(void)
@@ -40,7 +40,7 @@ Test(libtorc_events, only_some_writes_get_probes)
     cr_assert_eq(sent_count(call, USUAL, (uint32_t)call->ops_size + WIRE_REQUEST_HEADER_SIZE), 4);
     cr_assert_eq(call->probes, 0);
     cr_assert_eq(sent_count(call, USUAL, 1000), 6);
-    cr_assert_eq(sent_count(call, USUAL | ROUTER_KEYSPACE_NEW, 1000), 7);
+    cr_assert_eq(sent_count(call, USUAL | WIRE_KEYSPACE_NEW, 1000), 7);
     libtorc_call_free(call);
 }
 
@@ -50,7 +50,7 @@ Test(libtorc_events, a_failed_check_keeps_its_index)
     struct libtorc_call *call = call_new();
     const struct wire_answer answer = {.status = WIRE_CHECK_FAILED,
                                        .detail =
-                                           sent_count(call, USUAL | ROUTER_KEYSPACE_NEW, 1000) - 1};
+                                           sent_count(call, USUAL | WIRE_KEYSPACE_NEW, 1000) - 1};
     call->reply = libtorc_events_reply(
         base_allocator_system(), NULL /* map */, call,
         &(struct router_outcome){.type = ROUTER_ANSWERED, .answer = &answer}, NULL /* relay */);

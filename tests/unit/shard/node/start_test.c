@@ -6,7 +6,7 @@
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/node/node.h"
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 #include "tests/lib/trio.h"
 
 static uint64_t number;

@@ -1,6 +1,6 @@
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 
-#include "shard/node/relay_int.h"
+#include "shard/node/pubsub/relay_int.h"
 
 /* Added to the size of each batch, so that the limits also bound the number of queued messages. */
 enum { BATCH_OVERHEAD = 1024 };
@@ -106,10 +106,9 @@ static void receive_leave(struct shard_relay *relay, const Torc__Wire__Relay *le
 
 /* ---- Batches ---- */
 
-/* Returns the messages that the router wants. It gets all of them while its topics are not all here. */
-static struct base_bytes batch_filter(struct shard_relay *relay,
-                                      const struct shard_relay_listener *listener,
-                                      struct base_bytes batch, size_t *work)
+struct base_bytes shard_relay_filter(struct shard_relay *relay,
+                                     const struct shard_relay_listener *listener,
+                                     struct base_bytes batch, size_t *work)
 {
     struct wire_published message;
     struct base_bytes rest = batch;
@@ -142,7 +141,7 @@ static void deliver_batch(struct shard_relay *relay, const Torc__Wire__Relay *pu
         struct shard_relay_listener *listener = &relay->listeners[i];
         if (is_sender(listener, publish))
             continue;
-        struct base_bytes wanted = batch_filter(relay, listener, batch, &work);
+        struct base_bytes wanted = shard_relay_filter(relay, listener, batch, &work);
         uint64_t size = wanted.size + BATCH_OVERHEAD;
         listener->batches += wanted.size > 0;
         if (wanted.size == 0 || listener->unread + size > SHARD_RELAY_UNREAD_MAX ||

@@ -1,4 +1,4 @@
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 
 #include <criterion/criterion.h>
 

@@ -1,10 +1,10 @@
 /*
- * shard/node/relay -- passes the messages that one router publishes on to the routers that want them, and tells each
+ * shard/node/pubsub/relay -- passes the messages that one router publishes on to the routers that want them, and tells each
  * router how many subscribers the others have (docs/understand/messages.md#published-messages). It keeps no
  * message, and needs no timer.
  */
-#ifndef TORC_SHARD_NODE_RELAY_H
-#define TORC_SHARD_NODE_RELAY_H
+#ifndef TORC_SHARD_NODE_PUBSUB_RELAY_H
+#define TORC_SHARD_NODE_PUBSUB_RELAY_H
 
 #include "lib/base/alloc.h"
 #include "lib/base/status.h"
@@ -40,6 +40,8 @@ struct shard_relay {
     struct shard_relay_listener *listeners;
     size_t count, capacity;
     struct wire_topics sum; /* It adds up the topics of all listeners. */
+    uint64_t spread_sum;    /* Its version when a `spread` last rose. */
+    uint64_t leases_until_ms;
     struct base_builder payload;
 };
 
@@ -51,4 +53,4 @@ enum torc_status shard_relay_receive(struct shard_relay *relay, uint64_t route,
                                      const Torc__Wire__Relay *body, struct base_bytes payload,
                                      uint64_t now_ms) TORC_MUST_CHECK;
 
-#endif /* TORC_SHARD_NODE_RELAY_H */
+#endif /* TORC_SHARD_NODE_PUBSUB_RELAY_H */

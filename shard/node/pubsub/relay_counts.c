@@ -1,8 +1,9 @@
 /*
- * shard/node/relay_counts -- adds up the topics of the routers, and hands the sums to the routers that watch
+ * shard/node/pubsub/relay_counts -- adds up the topics of the routers, and hands the sums to the routers that watch
  * this relay (docs/understand/messages.md#subscriptions).
  */
-#include "shard/node/relay_int.h"
+#include "lib/base/mutant.h"
+#include "shard/node/pubsub/relay_int.h"
 
 void shard_relay_counts_forget(struct shard_relay *relay, struct shard_relay_listener *listener)
 {
@@ -42,7 +43,7 @@ void shard_relay_counts_take(struct shard_relay *relay, struct shard_relay_liste
 
 /* ---- Telling ---- */
 
-/* The two lowest versions of the sum among the routers that watch and answer. */
+/* The two lowest versions of the sum among the routers that have a lease, or watch and answer. */
 struct slowest {
     const struct shard_relay_listener *listener;
     uint64_t version, next_version;
@@ -55,13 +56,22 @@ static bool is_silent(const struct shard_relay_listener *listener, uint64_t now_
             now_ms - listener->sender.asked_ms >= WIRE_SYNC_SILENT_MS);
 }
 
+bool shard_relay_counts_are_current(const struct shard_relay *relay,
+                                    const struct shard_relay_listener *listener, uint64_t now_ms)
+{
+    return listener->watches && !is_silent(listener, now_ms) && listener->sender.whole != 0 &&
+           listener->sender.whole >= relay->spread_sum;
+}
+
 static struct slowest slowest_of(const struct shard_relay *relay, uint64_t now_ms)
 {
     struct slowest slowest = {NULL, UINT64_MAX, UINT64_MAX};
     for (size_t i = 0; i < relay->count; i++) {
         const struct shard_relay_listener *listener = &relay->listeners[i];
         uint64_t version = listener->sender.whole;
-        if (!listener->watches || is_silent(listener, now_ms))
+        bool has_lease =
+            now_ms < listener->lease_until_ms && !TORC_MUTANT(SUBSCRIBE_IGNORES_LEASES);
+        if (!has_lease && (!listener->watches || is_silent(listener, now_ms)))
             continue;
         if (version < slowest.version)
             slowest = (struct slowest){listener, version, slowest.version};
@@ -72,7 +82,7 @@ static struct slowest slowest_of(const struct shard_relay *relay, uint64_t now_m
 }
 
 /* All other routers have the sum's version `reached`. Returns whether `spread` has changed. */
-static bool spread_advance(const struct shard_relay *relay, struct shard_relay_listener *listener,
+static bool spread_advance(struct shard_relay *relay, struct shard_relay_listener *listener,
                            uint64_t reached)
 {
     uint64_t before = listener->spread;
@@ -84,6 +94,8 @@ static bool spread_advance(const struct shard_relay *relay, struct shard_relay_l
     }
     if (reached >= listener->spreading_at)
         listener->spread = listener->spreading;
+    if (listener->spread != before)
+        relay->spread_sum = relay->sum.version;
     return listener->spread != before;
 }
 

@@ -1,10 +1,10 @@
 /*
- * shard/node/relay_int -- what relay.c and relay_counts.c share.
+ * shard/node/pubsub/relay_int -- what the relay shares with its counts and the sequencer.
  */
-#ifndef TORC_SHARD_NODE_RELAY_INT_H
-#define TORC_SHARD_NODE_RELAY_INT_H
+#ifndef TORC_SHARD_NODE_PUBSUB_RELAY_INT_H
+#define TORC_SHARD_NODE_PUBSUB_RELAY_INT_H
 
-#include "shard/node/relay.h"
+#include "shard/node/pubsub/relay.h"
 
 struct shard_relay_listener {
     uint64_t route;
@@ -25,7 +25,15 @@ struct shard_relay_listener {
     /* Versions of its table: the other routers have `spread`, and have `spreading` once they have the sum's version
      * `spreading_at`. Later changes wait until then, so that a router whose topics keep changing gets on too. */
     uint64_t spread, spreading, spreading_at;
+    uint64_t
+        lease_until_ms; /* Until then the router publishes nothing for which its sums have no subscriber. */
 };
+
+/* Returns the messages that the router wants, valid until the next call. It gets all of them while its topics are not
+ * all here, or once no work is left. */
+struct base_bytes shard_relay_filter(struct shard_relay *relay,
+                                     const struct shard_relay_listener *listener,
+                                     struct base_bytes batch, size_t *work);
 
 /* ---- relay_counts.c ---- */
 
@@ -34,8 +42,11 @@ void shard_relay_counts_take(struct shard_relay *relay, struct shard_relay_liste
                              const struct wire_sync *sync, uint64_t now_ms);
 /* Its subscribers no longer count, and it holds no memory. */
 void shard_relay_counts_forget(struct shard_relay *relay, struct shard_relay_listener *listener);
+/* Whether the router watches, answers, and has all subscriptions that have been confirmed. */
+bool shard_relay_counts_are_current(const struct shard_relay *relay,
+                                    const struct shard_relay_listener *listener, uint64_t now_ms);
 /* Sends LISTENING to the asker, which may be NULL, and to each other router for which there is news. */
 void shard_relay_counts_tell(struct shard_relay *relay, const struct shard_relay_listener *asker,
                              uint64_t now_ms);
 
-#endif /* TORC_SHARD_NODE_RELAY_INT_H */
+#endif /* TORC_SHARD_NODE_PUBSUB_RELAY_INT_H */

@@ -1,0 +1,227 @@
+#include "router/transaction/commit/messages.h"
+
+#include "lib/base/assert.h"
+#include "lib/base/mutant.h"
+#include "router/command/local/pubsub.h"
+#include "router/resp/reply.h"
+#include "router/transaction/commit/direct.h"
+
+/* A batch that holds locks or a ticket may wait for a commit that waits for it. So after this time it begins again. */
+enum { GIVE_WAY_US = 100 * 1000 };
+
+static struct wire_publisher *publisher_of(const struct router *router)
+{
+    return router_relay_publisher(router->relay);
+}
+
+static void wait_begin(struct router_batch *batch, uint64_t until_us)
+{
+    batch->pending++;
+    batch->publishing.until_us = until_us;
+    batch->publishing.waits = true;
+    router_list_append(&router_transactions_of(batch->router)->publishing, &batch->publishing.link,
+                       batch);
+}
+
+static void wait_end(struct router_batch *batch)
+{
+    batch->publishing.waits = false;
+    router_list_remove(&router_transactions_of(batch->router)->publishing, &batch->publishing.link);
+}
+
+/* ---- Tickets ---- */
+
+/* Takes the memory of the keys. */
+static bool ask(struct router_batch *batch, struct base_builder *keys, uint64_t until_us)
+{
+    struct router_publishing *own = &batch->publishing;
+    if (keys->size == 0)
+        return false;
+    own->tickets[own->tickets[0] != 0] = wire_publisher_ask(publisher_of(batch->router), keys);
+    wait_begin(batch, base_earlier(until_us, batch->deadline_us));
+    return true;
+}
+
+static void words_keys_add(struct router *router, const struct router_transaction *transaction,
+                           struct base_builder *keys)
+{
+    struct wire_op watch;
+    for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);)
+        wire_ticket_add_key(keys, watch.key);
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        const struct router_statement *statement = &transaction->statements.list[i];
+        struct router_key_words words =
+            router_command_keys(statement->command, statement->args, statement->arg_count);
+        for (size_t k = 0; k < words.count; k++)
+            wire_ticket_add_key(keys, router_key_in(router, statement->database,
+                                                    statement->args[router_key_word(words, k)]));
+    }
+}
+
+/* A PUBLISH of a pipeline has no keys, and only has to follow the earlier commands. */
+static bool needs_ticket(const struct router_transaction *transaction)
+{
+    return transaction->publishes && !transaction->is_pipelined;
+}
+
+bool router_messages_ask_first(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    struct base_builder keys = base_builder_empty(router->allocator);
+    bool is_direct = router_direct_runs(batch->traits, batch->count);
+    const struct router_transaction *at = batch->first;
+    while (at != NULL && !needs_ticket(at))
+        at = at->next_in_batch;
+    if (at == NULL || !router_relay_is_sequenced(router->relay))
+        return false;
+    for (; is_direct && at != NULL; at = at->next_in_batch) {
+        if (needs_ticket(at))
+            words_keys_add(router, at, &keys);
+    }
+    for (size_t i = 0; i < batch->space.count; i++)
+        wire_ticket_add_key(&keys, batch->space.rows[i]->key);
+    batch->publishing.covered_count = batch->space.count;
+    return ask(batch, &keys, BASE_NEVER);
+}
+
+/* A key that was read without a ticket may have changed since, and the message of that change may be out. */
+bool router_messages_ask_after_run(struct router_batch *batch)
+{
+    struct base_builder keys = base_builder_empty(batch->router->allocator);
+    bool publishes = false;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->publishes |= at->messages.size > 0 && !at->is_void;
+        publishes |= needs_ticket(at) && at->messages.size > 0 && !at->is_void;
+    }
+    if (!publishes || !router_relay_is_sequenced(batch->router->relay))
+        return false;
+    for (size_t i = batch->publishing.covered_count; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->observed || row->written)
+            wire_ticket_add_key(&keys, row->key);
+    }
+    batch->publishing.checks_reads = keys.size > 0;
+    bool holds = batch->publishing.tickets[0] != 0 || batch->staging != NULL;
+    return ask(batch, &keys, holds ? batch->router->now_us + GIVE_WAY_US : BASE_NEVER);
+}
+
+static void tickets_give_back(struct router_batch *batch)
+{
+    for (size_t i = 0; i < ROUTER_TICKETS_MAX; i++) {
+        wire_publisher_give_back(publisher_of(batch->router), batch->publishing.tickets[i]);
+        batch->publishing.tickets[i] = 0;
+    }
+}
+
+void router_messages_end(struct router_batch *batch)
+{
+    if (batch->publishing.waits)
+        wait_end(batch);
+    tickets_give_back(batch);
+}
+
+/* ---- Publishing ---- */
+
+static void publish(struct router_batch *batch, bool is_lost)
+{
+    struct router_publishing *own = &batch->publishing;
+    own->has_published = true;
+    for (size_t i = 0; i < ROUTER_TICKETS_MAX; i++)
+        is_lost |= wire_publisher_has_lost(publisher_of(batch->router), own->tickets[i]);
+    for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        struct base_bytes rest = base_builder_bytes(&at->messages);
+        for (struct wire_published message; !at->is_void && wire_published_next(&rest, &message);) {
+            message.kind = is_lost ? WIRE_LOST_MESSAGE : WIRE_MESSAGE;
+            uint64_t mark = router_pubsub_publish(batch->router, &message);
+            own->mark = mark != 0 ? mark : own->mark;
+        }
+    }
+    tickets_give_back(batch);
+}
+
+/* A batch that the shards run makes its messages only from their answer. */
+void router_messages_lose(struct router_batch *batch)
+{
+    if (batch->publishing.tickets[0] == 0)
+        return;
+    for (struct router_transaction *at = batch->first;
+         batch->phase == ROUTER_PHASE_DIRECT && at != NULL; at = at->next_in_batch) {
+        for (size_t i = 0; i < at->statements.count; i++) {
+            if ((at->statements.list[i].command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+                router_transaction_publish(batch->router, at, &at->statements.list[i], &at->reply);
+        }
+    }
+    publish(batch, true /* is_lost */);
+}
+
+/* Any other transaction has taken effect, so it must not get an error. */
+static void publish_commands_fail(const struct router_batch *batch)
+{
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        if (at->messages.size == 0 || (at->call->command->flags & ROUTER_FLAG_AFTER_COMMIT) == 0)
+            continue;
+        at->reply.size = 0;
+        router_reply_error(&at->reply,
+                           "UNKNOWN the leader of shard 0 has not confirmed the message; "
+                           "subscribers that have missed it lose their connections");
+    }
+}
+
+bool router_messages_hold(struct router_batch *batch)
+{
+    const struct wire_publisher *publisher = publisher_of(batch->router);
+    struct router_publishing *own = &batch->publishing;
+    if (!own->has_published)
+        publish(batch, false /* is_lost */);
+    if (own->mark == 0 || TORC_MUTANT(MESSAGE_NOT_AWAITED))
+        return false;
+    if (!wire_publisher_has_ended(publisher, own->mark)) {
+        wait_begin(batch, BASE_NEVER);
+        return true;
+    }
+    if (wire_publisher_has_failed(publisher, own->mark))
+        publish_commands_fail(batch);
+    own->mark = 0;
+    return false;
+}
+
+/* ---- Waiting ---- */
+
+static bool is_over(const struct router_batch *batch)
+{
+    const struct wire_publisher *publisher = publisher_of(batch->router);
+    const struct router_publishing *own = &batch->publishing;
+    return own->has_published
+               ? wire_publisher_has_ended(publisher, own->mark)
+               : wire_publisher_may_commit(publisher, own->tickets[own->tickets[1] != 0]);
+}
+
+void router_messages_turn(struct router *router)
+{
+    for (struct router_link *at = router_transactions_of(router)->publishing.first, *next;
+         at != NULL; at = next) {
+        struct router_batch *batch = at->item;
+        bool has_ended = is_over(batch);
+        next = at->next;
+        if (!has_ended && router->now_us < batch->publishing.until_us)
+            continue;
+        if (!has_ended && router->now_us < batch->deadline_us)
+            batch->conflicts = true;
+        else if (!has_ended)
+            router_batch_time_out(batch, "its messages have waited for those of other transactions "
+                                         "on its keys, or for the leader of shard 0");
+        wait_end(batch);
+        router_batch_settle(batch, NULL);
+    }
+}
+
+uint64_t router_messages_wake_at_us(const struct router *router)
+{
+    uint64_t at_us = BASE_NEVER;
+    for (const struct router_link *at = router_transactions_of(router)->publishing.first;
+         at != NULL; at = at->next) {
+        const struct router_batch *batch = at->item;
+        at_us = base_earlier(at_us, is_over(batch) ? router->now_us : batch->publishing.until_us);
+    }
+    return at_us;
+}

@@ -1,0 +1,51 @@
+/*
+ * shard/leader/expiries -- publishes the keyspace notifications of expired keys and fields
+ * (docs/understand/pubsub.md#expiries).
+ *
+ * Each entry lies behind the barrier of one leader. That leader's node publishes the entry's expiries when it has
+ * applied them, even if it has ceased to lead by then. So each event is published once, however the leaders change.
+ */
+#ifndef TORC_SHARD_LEADER_EXPIRIES_H
+#define TORC_SHARD_LEADER_EXPIRIES_H
+
+#include "lib/base/builder.h"
+#include "paxos/consensus.h"
+#include "ring/cluster/map.h"
+#include "shard/machine/machine.h"
+
+struct wire_publisher;
+
+/* Open, so that it can be embedded. The owner sets the first four fields, and zeroes the others. */
+struct shard_expiries {
+    struct wire_publisher *publisher; /* NULL: nothing is published. */
+    const struct cluster_map *map;
+    struct shard_machine *machine;
+    struct base_builder noted; /* The expiries of applied entries, as in struct wire_report. */
+
+    struct base_generation generation; /* The last one at which this replica has led. */
+    uint64_t last_slot;                /* Its last entry. 0: all of its entries are published. */
+    uint64_t led_ms;
+    bool is_replaced;     /* The barrier of a later leader is applied. */
+    uint64_t ticket;      /* For one removal. 0: there is none. */
+    uint64_t ticket_slot; /* That removal. 0: it is not proposed yet. */
+};
+
+bool shard_expiries_are_on(const struct cluster_map *map);
+
+/* Asks for a ticket on the keys of a request that removes them. False: it needs none. */
+bool shard_expiries_ask(struct shard_expiries *expiries, struct base_bytes request);
+bool shard_expiries_may_remove(const struct shard_expiries *expiries);
+/* That request has become the entry `slot`, or with 0 none. */
+void shard_expiries_proposed(struct shard_expiries *expiries, uint64_t slot);
+
+/* Call it in each turn, after the replica has proposed its entries and before it applies any. */
+void shard_expiries_follow(struct shard_expiries *expiries, const struct consensus_info *info,
+                           uint64_t now_ms);
+/* Call it before an entry is applied. */
+void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply);
+/* Call it when the applied changes are written. */
+void shard_expiries_publish(struct shard_expiries *expiries);
+/* Frees the memory. The events of own entries that are not applied yet count as lost. */
+void shard_expiries_end(struct shard_expiries *expiries);
+
+#endif /* TORC_SHARD_LEADER_EXPIRIES_H */

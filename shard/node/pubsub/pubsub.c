@@ -1,0 +1,454 @@
+#include "shard/node/pubsub/pubsub.h"
+
+#include "lib/base/mutant.h"
+#include "lib/wire/keyspace.h"
+#include "lib/wire/publisher.h"
+#include "shard/node/pubsub/sequencer.h"
+
+enum {
+    TERM_MS = 2000,
+    TERM_WAIT_MS = TERM_MS + TERM_MS / 10, /* The clocks of two nodes may differ in their rates. */
+    CONFIRM_MS = 250,
+    HURRY_MS = 20,       /* The same for a leader that has no state yet. */
+    BYTES_PER_MS = 8000, /* The state is sent again after the time that its bytes may take. */
+};
+
+static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
+              "each router may listen");
+
+struct voter {
+    uint32_t node;
+    uint64_t asked_ms; /* The last question that it has confirmed. */
+    bool is_free;
+};
+
+struct node_pubsub {
+    struct node_core *node;
+    struct shard_relay relay;
+    uint64_t stop_until_ms; /* BASE_NEVER: the node does not stop. */
+
+    /* As a voter: the generation that it has last confirmed, and when that term and all other terms end. */
+    struct base_generation followed;
+    uint64_t followed_until_ms, others_until_ms;
+    uint32_t predecessor; /* The node of the generation before that. */
+    uint64_t members_order;
+
+    /* As the leader. */
+    struct base_generation generation; /* None: it does not lead. */
+    struct voter voters[CONSENSUS_MEMBERS_MAX];
+    uint64_t ask_at_ms, wanted_until_ms;
+    uint64_t confirmed_ms; /* A majority has confirmed a question of this time. 0: none has. */
+    uint64_t free_ms;      /* Since when it has known that all other terms have ended. */
+    bool has_begun;
+
+    struct shard_sequencer sequencer;
+    struct base_generation owner; /* The generation that has the state. None: there is none here. */
+    uint64_t term_until_ms;
+    uint64_t resend_at_ms; /* For a state that belongs to another node by now. */
+};
+
+static void send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                         struct base_bytes payload)
+{
+    node_send(context, 0, route, WIRE_TYPE_RELAY, &body->base, payload);
+}
+
+static bool peer_receive(struct node_pubsub *pubsub, uint32_t from, const Torc__Wire__Relay *body,
+                         struct base_bytes payload);
+
+/* The node takes its own messages at once. */
+static void send_to(void *context, struct shard_publisher_address to, const Torc__Wire__Relay *body,
+                    struct base_bytes payload)
+{
+    struct node_pubsub *pubsub = context;
+    if (to.node == pubsub->node->config.id)
+        (void)peer_receive(pubsub, to.node, body, payload);
+    else if (to.node == 0 || node_find_peer(pubsub->node, to.node) != NULL)
+        node_send(pubsub->node, to.node, to.route, WIRE_TYPE_RELAY, &body->base, payload);
+}
+
+struct node_pubsub *node_pubsub_new(struct node_core *node)
+{
+    const struct shard_node_config *config = &node->config;
+    struct node_pubsub *pubsub = base_alloc_zero(node->allocator, sizeof(*pubsub));
+    pubsub->node = node;
+    pubsub->stop_until_ms = BASE_NEVER;
+    pubsub->relay =
+        (struct shard_relay){.allocator = node->allocator, .send = send_relayed, .context = node};
+    shard_relay_init(&pubsub->relay, config->seed, config->incarnation);
+    if (config->incarnation > 1)
+        pubsub->relay.serves_at_ms = pubsub->others_until_ms = BASE_NEVER;
+    pubsub->sequencer = (struct shard_sequencer){
+        .relay = &pubsub->relay,
+        .send = send_to,
+        .context = pubsub,
+        .prng = base_prng_seeded(config->seed ^ (uint64_t)config->id << 32 ^ config->incarnation)};
+    shard_sequencer_clear(&pubsub->sequencer);
+    return pubsub;
+}
+
+void node_pubsub_free(struct node_pubsub *pubsub)
+{
+    shard_sequencer_clear(&pubsub->sequencer);
+    shard_relay_fini(&pubsub->relay);
+    base_free(pubsub->node->allocator, pubsub, sizeof(*pubsub));
+}
+
+static bool is_in_term(const struct node_pubsub *pubsub)
+{
+    return !base_generation_is_none(pubsub->owner) && pubsub->node->now_ms < pubsub->term_until_ms;
+}
+
+static bool is_sequencer(const struct node_pubsub *pubsub)
+{
+    return is_in_term(pubsub) && pubsub->owner.node == pubsub->node->config.id;
+}
+
+static uint32_t leader_node(const struct node_pubsub *pubsub)
+{
+    struct consensus_info info;
+    return node_replica_info(pubsub->node, CLUSTER_PLACEMENT_GROUP, &info) ? info.leader_node : 0;
+}
+
+static void state_drop(struct node_pubsub *pubsub)
+{
+    shard_sequencer_clear(&pubsub->sequencer);
+    pubsub->owner = (struct base_generation){0};
+}
+
+/* ---- As a voter, and as the predecessor ---- */
+
+static void wait_for_others(struct node_pubsub *pubsub, uint64_t until_ms)
+{
+    if (until_ms > pubsub->others_until_ms)
+        pubsub->others_until_ms = until_ms;
+}
+
+/* Majorities before and after several changes of the members need not meet. So each change counts as a term. */
+static void follow(struct node_pubsub *pubsub, struct base_generation generation,
+                   Torc__Wire__Confirm *answer)
+{
+    const struct node_core *node = pubsub->node;
+    struct base_generation followed;
+    if (!node_confirmed_generation(node, CLUSTER_PLACEMENT_GROUP, &followed) ||
+        !base_generation_equal(followed, generation))
+        return;
+    uint64_t order =
+        shard_group_members(node_find_replica(node, CLUSTER_PLACEMENT_GROUP)->consensus)->order;
+    if (order != pubsub->members_order)
+        wait_for_others(pubsub, node->now_ms + TERM_WAIT_MS);
+    pubsub->members_order = order;
+    if (!base_generation_equal(generation, pubsub->followed)) {
+        wait_for_others(pubsub, pubsub->followed_until_ms);
+        pubsub->predecessor = pubsub->followed.node;
+        pubsub->followed = generation;
+    }
+    pubsub->followed_until_ms = node->now_ms + TERM_WAIT_MS;
+    answer->follows = true;
+    answer->is_free = node->now_ms >= pubsub->others_until_ms;
+}
+
+static void sessions_redirect(const struct node_pubsub *pubsub)
+{
+    const struct shard_sequencer *sequencer = &pubsub->sequencer;
+    for (size_t i = 0; i < sequencer->count; i++) {
+        const struct shard_session *session = &sequencer->sessions[i];
+        Torc__Wire__Submit last = TORC__WIRE__SUBMIT__INIT;
+        last.attempt = session->state.attempt;
+        if (session->is_known)
+            shard_sequencer_redirect(sequencer, session->address, &last, pubsub->owner.node);
+    }
+}
+
+/* The successor was confirmed before this term has ended. So no leader in between can have begun without the state. */
+static void confirm_receive(struct node_pubsub *pubsub, uint32_t from,
+                            const Torc__Wire__Confirm *question)
+{
+    const uint64_t now_ms = pubsub->node->now_ms;
+    const struct base_generation generation = {question->round, from, question->incarnation};
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    Torc__Wire__Confirm answer = TORC__WIRE__CONFIRM__INIT;
+    answer.round = question->round;
+    answer.incarnation = question->incarnation;
+    answer.asked_ms = question->asked_ms;
+    follow(pubsub, generation, &answer);
+    bool gives = question->wants_state && is_sequencer(pubsub) &&
+                 base_generation_compare(generation, pubsub->owner) > 0 &&
+                 !TORC_MUTANT(SEQUENCER_KEEPS_STATE);
+    if (gives) {
+        pubsub->owner = generation;
+        pubsub->resend_at_ms = 0;
+    }
+    bool is_given =
+        from != pubsub->node->config.id && base_generation_equal(generation, pubsub->owner);
+    if (is_given && question->has_state) {
+        state_drop(pubsub);
+    } else if (is_given && now_ms >= pubsub->resend_at_ms) {
+        pubsub->resend_at_ms = now_ms + CONFIRM_MS + pubsub->sequencer.stream.size / BYTES_PER_MS;
+        shard_sequencer_send_state(&pubsub->sequencer, from, answer, now_ms);
+        sessions_redirect(pubsub);
+        return;
+    }
+    body.step = TORC__WIRE__RELAY__STEP__CONFIRMED;
+    body.confirm = &answer;
+    send_to(pubsub, (struct shard_publisher_address){.node = from}, &body, base_bytes_of(NULL, 0));
+}
+
+/* ---- As the leader ---- */
+
+static const struct consensus_members *members_of(const struct node_pubsub *pubsub)
+{
+    return shard_group_members(node_find_replica(pubsub->node, CLUSTER_PLACEMENT_GROUP)->consensus);
+}
+
+static void leadership_follow(struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    struct consensus_info info;
+    struct base_generation generation = {0};
+    if (node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) && info.serving &&
+        node->map.feature_level >= CLUSTER_LEVEL_SAFE)
+        generation = info.generation;
+    if (!base_generation_equal(generation, pubsub->generation) &&
+        !(base_generation_is_none(generation) && base_generation_is_none(pubsub->generation))) {
+        pubsub->generation = generation;
+        memset(pubsub->voters, 0, sizeof(pubsub->voters));
+        pubsub->ask_at_ms = pubsub->confirmed_ms = 0;
+        pubsub->free_ms = BASE_NEVER;
+        pubsub->has_begun = base_generation_equal(generation, pubsub->owner);
+    }
+    if (!base_generation_is_none(pubsub->owner) && !is_in_term(pubsub) &&
+        !base_generation_equal(pubsub->owner, pubsub->generation))
+        state_drop(pubsub);
+}
+
+/* Whether a majority has confirmed a question of this time or later, and is free if that is wanted. */
+static bool has_majority(const struct node_pubsub *pubsub, uint64_t asked_ms, bool wants_free)
+{
+    const struct consensus_members *members = members_of(pubsub);
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct voter *voter = &pubsub->voters[i];
+        present |= (uint32_t)(voter->node == members->list[i].node && voter->asked_ms >= asked_ms &&
+                              (voter->is_free || !wants_free))
+                   << i;
+    }
+    return consensus_members_have_quorum(members, present);
+}
+
+static void begin(struct node_pubsub *pubsub)
+{
+    pubsub->owner = pubsub->generation;
+    pubsub->has_begun = true;
+    pubsub->ask_at_ms = 0; /* The predecessor may wait for the news. */
+}
+
+/* A leader without a state needs a majority after the other terms have ended. An earlier majority would not show that
+ * the predecessor has handed its state to no later leader. */
+static void confirmed_receive(struct node_pubsub *pubsub, uint32_t from,
+                              const Torc__Wire__Confirm *answer, struct base_bytes stream)
+{
+    const uint64_t now_ms = pubsub->node->now_ms;
+    leadership_follow(pubsub);
+    if (base_generation_is_none(pubsub->generation) || answer->round != pubsub->generation.round ||
+        answer->incarnation != pubsub->generation.incarnation || answer->asked_ms > now_ms + 1)
+        return;
+    const struct consensus_members *members = members_of(pubsub);
+    for (uint32_t i = 0; answer->follows && i < members->count; i++) {
+        if (members->list[i].node == from && answer->asked_ms >= pubsub->voters[i].asked_ms)
+            pubsub->voters[i] = (struct voter){from, answer->asked_ms, answer->is_free};
+    }
+    bool was_confirmed = pubsub->confirmed_ms != 0;
+    if (answer->asked_ms > pubsub->confirmed_ms && has_majority(pubsub, answer->asked_ms, false))
+        pubsub->confirmed_ms = answer->asked_ms;
+    if (pubsub->confirmed_ms == 0)
+        return;
+    if (!was_confirmed)
+        pubsub->ask_at_ms = 0;
+    if (pubsub->free_ms == BASE_NEVER && has_majority(pubsub, 1, true)) {
+        pubsub->free_ms = now_ms + 1;
+        pubsub->ask_at_ms = now_ms + 1;
+    }
+    if (!pubsub->has_begun && answer->state != NULL) {
+        state_drop(pubsub);
+        if (shard_sequencer_take_state(&pubsub->sequencer, answer->state, stream, now_ms))
+            begin(pubsub);
+    } else if (!pubsub->has_begun && is_sequencer(pubsub)) { /* It has been elected again. */
+        begin(pubsub);
+    } else if (!pubsub->has_begun && pubsub->confirmed_ms > pubsub->free_ms) {
+        state_drop(pubsub);
+        begin(pubsub);
+    }
+    if (base_generation_equal(pubsub->owner, pubsub->generation))
+        pubsub->term_until_ms = pubsub->confirmed_ms - 1 + TERM_MS;
+}
+
+/* An idle cluster needs no sequencer. Returns when the next question is due. */
+static uint64_t ask(struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    bool succeeds = !pubsub->has_begun && node->now_ms < pubsub->followed_until_ms;
+    if (base_generation_is_none(pubsub->generation) ||
+        (!succeeds && pubsub->sequencer.count == 0 && node->now_ms >= pubsub->wanted_until_ms))
+        return BASE_NEVER;
+    if (node->now_ms < pubsub->ask_at_ms)
+        return pubsub->ask_at_ms;
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    Torc__Wire__Confirm question = TORC__WIRE__CONFIRM__INIT;
+    body.step = TORC__WIRE__RELAY__STEP__CONFIRM;
+    body.confirm = &question;
+    question.round = pubsub->generation.round;
+    question.incarnation = pubsub->generation.incarnation;
+    question.asked_ms = node->now_ms + 1; /* The clock may begin at 0. */
+    question.has_state = pubsub->has_begun;
+    question.wants_state = !pubsub->has_begun && pubsub->confirmed_ms != 0;
+    pubsub->ask_at_ms = node->now_ms + (pubsub->has_begun ? CONFIRM_MS : HURRY_MS);
+    const struct consensus_members *members = members_of(pubsub);
+    uint32_t predecessor = node->now_ms < pubsub->others_until_ms ? pubsub->predecessor : 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        predecessor = predecessor == members->list[i].node ? 0 : predecessor;
+        send_to(pubsub, (struct shard_publisher_address){.node = members->list[i].node}, &body,
+                base_bytes_of(NULL, 0));
+    }
+    if (predecessor != 0) /* Its replica has been removed. */
+        send_to(pubsub, (struct shard_publisher_address){.node = predecessor}, &body,
+                base_bytes_of(NULL, 0));
+    return pubsub->ask_at_ms;
+}
+
+/* ---- Messages ---- */
+
+/* The three functions return false for a malformed message. */
+static bool submit_receive(struct node_pubsub *pubsub, struct shard_publisher_address from,
+                           const Torc__Wire__Relay *body, struct base_bytes batch)
+{
+    const uint64_t now_ms = pubsub->node->now_ms;
+    if (body->submit == NULL || (batch.size > 0 && !wire_relay_batch_is_valid(batch)))
+        return false;
+    pubsub->wanted_until_ms = now_ms + WIRE_SESSION_SILENT_MS;
+    if (is_sequencer(pubsub))
+        shard_sequencer_submit(&pubsub->sequencer, from, body, batch, now_ms,
+                               pubsub->term_until_ms);
+    else
+        shard_sequencer_redirect(&pubsub->sequencer, from, body->submit,
+                                 is_in_term(pubsub) ? pubsub->owner.node : leader_node(pubsub));
+    return true;
+}
+
+static bool peer_receive(struct node_pubsub *pubsub, uint32_t from, const Torc__Wire__Relay *body,
+                         struct base_bytes payload)
+{
+    const struct node_core *node = pubsub->node;
+    if (body->step == TORC__WIRE__RELAY__STEP__SUBMIT)
+        return submit_receive(pubsub, (struct shard_publisher_address){.node = from}, body,
+                              payload);
+    if (body->step == TORC__WIRE__RELAY__STEP__SEQUENCED && body->sequenced != NULL)
+        (void)wire_publisher_take(node->publisher, from, body->sequenced, node->now_ms * 1000);
+    else if (body->step == TORC__WIRE__RELAY__STEP__CONFIRM && body->confirm != NULL)
+        confirm_receive(pubsub, from, body->confirm);
+    else if (body->step == TORC__WIRE__RELAY__STEP__CONFIRMED && body->confirm != NULL)
+        confirmed_receive(pubsub, from, body->confirm, payload);
+    else
+        return false;
+    return true;
+}
+
+static bool router_receive(struct node_pubsub *pubsub, uint64_t route,
+                           const Torc__Wire__Relay *body, struct base_bytes payload)
+{
+    const uint64_t now_ms = pubsub->node->now_ms;
+    if (body->step == TORC__WIRE__RELAY__STEP__SUBMIT)
+        return submit_receive(pubsub, (struct shard_publisher_address){.route = route}, body,
+                              payload);
+    if (body->step !=
+        TORC__WIRE__RELAY__STEP__PUBLISH) /* A subscription may be confirmed by now. */
+        pubsub->sequencer.due_ms = base_earlier(pubsub->sequencer.due_ms, now_ms);
+    return shard_relay_receive(&pubsub->relay, route, body, payload, now_ms) == TORC_OK;
+}
+
+enum torc_status node_pubsub_receive(struct node_pubsub *pubsub, const struct node_peer *peer,
+                                     uint64_t route, const Torc__Wire__Relay *body,
+                                     struct base_bytes payload)
+{
+    bool is_valid = peer != NULL ? peer_receive(pubsub, peer->id, body, payload)
+                                 : router_receive(pubsub, route, body, payload);
+    return is_valid ? TORC_OK : TORC_MALFORMED;
+}
+
+/* ---- The turn ---- */
+
+static bool owes_expiries(const struct node_core *node)
+{
+    for (size_t i = 0; i < node->replica_count; i++) {
+        if (node->replicas[i]->service != NULL &&
+            shard_service_may_publish(node->replicas[i]->service))
+            return true;
+    }
+    return false;
+}
+
+/* Any write may meet an expired key, so a node can owe an event without a ticket. */
+static void publisher_turn(struct node_pubsub *pubsub)
+{
+    struct node_core *node = pubsub->node;
+    struct wire_submission submission;
+    uint32_t nodes[CLUSTER_REPLICAS_MAX];
+    wire_publisher_bind(node->publisher,
+                        shard_expiries_are_on(&node->map) &&
+                            (pubsub->stop_until_ms == BASE_NEVER || owes_expiries(node)));
+    if (wire_publisher_wake_at_us(node->publisher) > node->now_ms * 1000)
+        return;
+    const struct cluster_map_group *placement =
+        cluster_map_find_group(&node->map, CLUSTER_PLACEMENT_GROUP);
+    for (uint32_t i = 0; i < placement->replica_count; i++)
+        nodes[i] = placement->replicas[i].node;
+    if (wire_publisher_turn(node->publisher, nodes, placement->replica_count, node->now_ms * 1000,
+                            &submission))
+        send_to(pubsub, (struct shard_publisher_address){.node = submission.node}, &submission.body,
+                submission.payload);
+}
+
+uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    /* A start may take long, and routers can connect only from the first turn on. The last process may have confirmed a term. */
+    if (pubsub->relay.serves_at_ms == BASE_NEVER) {
+        pubsub->relay.serves_at_ms = node->now_ms + SHARD_RELAY_WARM_UP_MS;
+        pubsub->others_until_ms = node->now_ms + TERM_WAIT_MS;
+    }
+    if (!node_serves(node))
+        return BASE_NEVER;
+    leadership_follow(pubsub);
+    publisher_turn(pubsub);
+    uint64_t at_ms = ask(pubsub);
+    if (is_sequencer(pubsub) && pubsub->sequencer.due_ms <= node->now_ms)
+        shard_sequencer_turn(&pubsub->sequencer, node->now_ms);
+    if (is_sequencer(pubsub))
+        at_ms = base_earlier(at_ms, pubsub->sequencer.due_ms);
+    uint64_t publisher_us = wire_publisher_wake_at_us(node->publisher);
+    if (publisher_us != BASE_NEVER)
+        at_ms = base_earlier(at_ms, (publisher_us + 999) / 1000);
+    return at_ms > node->now_ms ? at_ms : node->now_ms;
+}
+
+void node_pubsub_clock_stood(struct node_pubsub *pubsub)
+{
+    pubsub->term_until_ms = pubsub->confirmed_ms = 0;
+    memset(pubsub->voters, 0, sizeof(pubsub->voters));
+}
+
+void node_pubsub_stop(struct node_pubsub *pubsub)
+{
+    pubsub->stop_until_ms = pubsub->node->now_ms + TERM_MS;
+}
+
+bool node_pubsub_is_drained(const struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    uint32_t leader = leader_node(pubsub);
+    bool has_successor =
+        is_in_term(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
+    return node->now_ms >= pubsub->stop_until_ms || pubsub->stop_until_ms == BASE_NEVER ||
+           (leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL) ||
+           (!has_successor && wire_publisher_is_drained(node->publisher));
+}

@@ -1,0 +1,79 @@
+/*
+ * shard/node/pubsub/sequencer_state -- hands the sessions, the tickets and the stream to the next sequencer.
+ */
+#include "shard/node/pubsub/sequencer.h"
+
+#include "lib/base/deadline.h"
+
+void shard_sequencer_send_state(struct shard_sequencer *sequencer, uint32_t node,
+                                Torc__Wire__Confirm confirm, uint64_t now_ms)
+{
+    const struct base_allocator *allocator = sequencer->relay->allocator;
+    const struct shard_tickets *tickets = &sequencer->tickets;
+    Torc__Wire__SequencerState state = TORC__WIRE__SEQUENCER_STATE__INIT;
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    size_t sessions_size = (sequencer->count + 1) * sizeof(void *);
+    size_t pointers_size = (tickets->count + 1) * sizeof(void *);
+    size_t list_size = (tickets->count + 1) * sizeof(Torc__Wire__SequencerState__Ticket);
+    Torc__Wire__SequencerState__Ticket *list = base_alloc(allocator, list_size);
+    state.sessions = (Torc__Wire__SequencerState__Session **)base_alloc(allocator, sessions_size);
+    state.tickets = (Torc__Wire__SequencerState__Ticket **)base_alloc(allocator, pointers_size);
+    for (; state.n_sessions < sequencer->count; state.n_sessions++) {
+        struct shard_session *session = &sequencer->sessions[state.n_sessions];
+        session->state.silent_ms = now_ms - session->heard_ms;
+        state.sessions[state.n_sessions] = &session->state;
+    }
+    for (size_t i = 0; i < tickets->count; i++) {
+        list[i] = (Torc__Wire__SequencerState__Ticket)TORC__WIRE__SEQUENCER_STATE__TICKET__INIT;
+        list[i].session = tickets->list[i].session;
+        list[i].id = tickets->list[i].id;
+        list[i].keys =
+            (ProtobufCBinaryData){tickets->list[i].keys.size, tickets->list[i].keys.data};
+        state.tickets[state.n_tickets++] = &list[i];
+    }
+    state.first = sequencer->first;
+    confirm.state = &state;
+    body.step = TORC__WIRE__RELAY__STEP__CONFIRMED;
+    body.confirm = &confirm;
+    sequencer->send(sequencer->context, (struct shard_publisher_address){.node = node}, &body,
+                    base_builder_bytes(&sequencer->stream));
+    base_free(allocator, (void *)state.sessions, sessions_size);
+    base_free(allocator, (void *)state.tickets, pointers_size);
+    base_free(allocator, list, list_size);
+}
+
+bool shard_sequencer_take_state(struct shard_sequencer *sequencer,
+                                const Torc__Wire__SequencerState *state, struct base_bytes stream,
+                                uint64_t now_ms)
+{
+    bool is_valid = state->n_sessions <= SHARD_SESSIONS_MAX && state->first < UINT64_MAX / 2 &&
+                    wire_published_are_whole(stream);
+    shard_sequencer_clear(sequencer);
+    sequencer->sessions =
+        base_array_reserve(sequencer->relay->allocator, sequencer->sessions, &sequencer->capacity,
+                           state->n_sessions + 1, sizeof(*sequencer->sessions));
+    for (size_t i = 0; is_valid && i < state->n_sessions; i++) {
+        const Torc__Wire__SequencerState__Session *given = state->sessions[i];
+        struct shard_session *session = &sequencer->sessions[sequencer->count++];
+        *session =
+            (struct shard_session){.state = *given,
+                                   .heard_ms = now_ms - base_earlier(given->silent_ms, now_ms),
+                                   .progress_ms = now_ms};
+        /* Unknown fields lie in the memory of the message. */
+        session->state.base = (ProtobufCMessage)PROTOBUF_C_MESSAGE_INIT(given->base.descriptor);
+        is_valid = !given->receives || given->confirmed - state->first <= stream.size;
+    }
+    for (size_t i = 0; is_valid && i < state->n_tickets; i++) {
+        const Torc__Wire__SequencerState__Ticket *ticket = state->tickets[i];
+        is_valid = shard_tickets_add(&sequencer->tickets, ticket->session, ticket->id,
+                                     base_bytes_of(ticket->keys.data, ticket->keys.len));
+    }
+    if (!is_valid) {
+        shard_sequencer_clear(sequencer);
+        return false;
+    }
+    base_builder_append(&sequencer->stream, stream);
+    sequencer->first = state->first;
+    shard_sequencer_turn(sequencer, now_ms);
+    return true;
+}

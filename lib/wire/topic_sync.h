@@ -1,6 +1,6 @@
 /*
  * lib/wire/topic_sync -- keeps a copy of a table of topics up to date, in the payloads of LISTEN and LISTENING
- * (docs/understand/messages.md#subscriptions).
+ * (docs/understand/pubsub.md#subscriptions).
  *
  * The sender has one chunk under way, with the present counts of the topics that changed behind the copy's version.
  * So a lost, repeated or late message does no harm. A *pass* begins at version 0. A new one is needed when the

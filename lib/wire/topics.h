@@ -1,5 +1,5 @@
 /*
- * lib/wire/topics -- a table of subscriber counts that knows the order of its changes (ADR 123).
+ * lib/wire/topics -- a table of subscriber counts that knows the order of its changes (docs/understand/pubsub.md#subscriptions).
  *
  * A topic is a name that routers want messages for. Each change gives the table a new version, and moves the topic
  * to the end of the log. So the topics behind a version are all that a copy of that version lacks (topic_sync.h).

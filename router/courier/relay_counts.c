@@ -1,6 +1,6 @@
 /*
  * router/courier/relay_counts -- tells all relays the router's topics, and gets the sums of the other routers from
- * one of them (docs/understand/messages.md#subscriptions).
+ * one of them (docs/understand/pubsub.md#subscriptions).
  */
 #include "router/courier/relay_int.h"
 

@@ -30,7 +30,7 @@ static void ticket_give_back(struct shard_expiries *expiries)
 
 bool shard_expiries_ask(struct shard_expiries *expiries, struct base_bytes request)
 {
-    struct base_builder keys = base_builder_empty(expiries->noted.allocator);
+    struct base_builder keys = base_builder_empty(expiries->allocator);
     struct base_bytes key;
     ticket_give_back(expiries);
     for (size_t cursor = 0; is_on(expiries) && shard_removal_next_key(request, &cursor, &key);)
@@ -57,46 +57,105 @@ void shard_expiries_proposed(struct shard_expiries *expiries, uint64_t slot)
 void shard_expiries_follow(struct shard_expiries *expiries, const struct consensus_info *info,
                            uint64_t now_ms)
 {
-    if (info->role == CONSENSUS_LEADER) {
+    expiries->leads = info->role == CONSENSUS_LEADER;
+    if (expiries->leads) {
         expiries->generation = info->generation;
         expiries->last_slot = info->last > info->applied ? info->last : 0;
         expiries->led_ms = now_ms;
     } else if (expiries->last_slot != 0 && now_ms >= expiries->led_ms + GIVE_UP_MS) {
         shard_expiries_end(expiries);
-    } else if (TORC_MUTANT(EXPIRY_LEFT_TO_SUCCESSOR)) {
-        expiries->generation.incarnation = 0;
     }
 }
 
 void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply)
 {
     bool is_own = apply->barrier.node == expiries->generation.node &&
-                  apply->barrier.incarnation == expiries->generation.incarnation;
+                  apply->barrier.incarnation == expiries->generation.incarnation &&
+                  (expiries->leads || !TORC_MUTANT(EXPIRY_LEFT_TO_SUCCESSOR));
     expiries->is_replaced = base_generation_compare(apply->barrier, expiries->generation) > 0;
-    shard_machine_note_expiries(expiries->machine,
-                                is_own && is_on(expiries) ? &expiries->noted : NULL);
+    struct base_builder *list =
+        apply->slot == expiries->ticket_slot ? &expiries->removed : &expiries->met;
+    list->allocator = expiries->allocator;
+    shard_machine_note_expiries(expiries->machine, is_own && is_on(expiries) ? list : NULL);
 }
 
-void shard_expiries_publish(struct shard_expiries *expiries)
+/* Empties the list. Returns the mark of its last message, or 0. */
+static uint64_t list_publish(struct shard_expiries *expiries, struct base_builder *list,
+                             bool is_lost)
 {
-    uint64_t applied = shard_machine_applied_slot(expiries->machine);
-    struct base_builder messages = base_builder_empty(expiries->noted.allocator);
-    struct base_bytes rest = base_builder_bytes(&expiries->noted);
+    struct base_builder messages = base_builder_empty(expiries->allocator);
+    struct base_bytes rest = base_builder_bytes(list);
+    uint64_t mark = 0;
+    if (list->size == 0)
+        return 0;
     for (struct wire_change change; wire_change_next(&rest, &change);)
         wire_keyspace_append_expiry(&messages, expiries->map->keyspace_events, &change);
     rest = base_builder_bytes(&messages);
     for (struct wire_published message; wire_published_next(&rest, &message);) {
-        if (wire_publisher_has_lost(expiries->publisher, expiries->ticket))
-            message.kind = WIRE_LOST_MESSAGE;
-        (void)wire_publisher_add(expiries->publisher, message);
+        message.kind = is_lost ? WIRE_LOST_MESSAGE : WIRE_MESSAGE;
+        mark = wire_publisher_add(expiries->publisher, message);
     }
     base_builder_fini(&messages);
-    base_builder_clear(&expiries->noted);
+    base_builder_fini(list);
+    return mark;
+}
+
+uint64_t shard_expiries_publish(struct shard_expiries *expiries)
+{
+    enum { OF_WRITES = WIRE_KEYSPACE_BY_KEY - 1 - WIRE_KEYSPACE_EXPIRED };
+    uint64_t applied = shard_machine_applied_slot(expiries->machine);
+    (void)list_publish(expiries, &expiries->removed,
+                       wire_publisher_has_lost(expiries->publisher, expiries->ticket));
+    uint64_t mark = list_publish(expiries, &expiries->met, false /* is_lost */);
     if (applied >= expiries->last_slot || expiries->is_replaced)
         expiries->last_slot = 0;
     if (expiries->ticket_slot != 0 &&
         (applied >= expiries->ticket_slot || expiries->last_slot == 0))
         ticket_give_back(expiries);
+    return mark != 0 && wire_keyspace_is_on(expiries->map->keyspace_events, OF_WRITES) ? mark : 0;
+}
+
+/* ---- Answers ---- */
+
+struct held { /* The answer follows. */
+    uint64_t mark;
+    struct wire_client_id client;
+    uint64_t number, size;
+};
+
+void shard_expiries_hold(struct shard_expiries *expiries, uint64_t mark,
+                         const struct shard_outcome *answered)
+{
+    const struct held held = {mark, answered->client, answered->number, answered->answer.size};
+    expiries->held.allocator = expiries->allocator;
+    base_builder_append(&expiries->held, base_bytes_of(&held, sizeof(held)));
+    base_builder_append(&expiries->held, answered->answer);
+}
+
+static bool is_due(const struct shard_expiries *expiries, size_t at, struct held *ret_held)
+{
+    if (at == expiries->held.size)
+        return false;
+    memcpy(ret_held, expiries->held.data + at, sizeof(*ret_held));
+    return wire_publisher_has_ended(expiries->publisher, ret_held->mark);
+}
+
+bool shard_expiries_have_answer(const struct shard_expiries *expiries)
+{
+    return is_due(expiries, 0, &(struct held){0});
+}
+
+void shard_expiries_release(struct shard_expiries *expiries,
+                            void (*answer)(void *context, struct wire_client_id client,
+                                           uint64_t number, struct base_bytes bytes),
+                            void *context)
+{
+    size_t at = 0;
+    for (struct held held; is_due(expiries, at, &held); at += sizeof(held) + held.size)
+        answer(context, held.client, held.number,
+               base_bytes_of(expiries->held.data + at + sizeof(held), held.size));
+    if (at > 0)
+        base_builder_consume(&expiries->held, at);
 }
 
 void shard_expiries_end(struct shard_expiries *expiries)
@@ -104,7 +163,9 @@ void shard_expiries_end(struct shard_expiries *expiries)
     if (expiries->last_slot != 0 && is_on(expiries))
         wire_publisher_lose_events(expiries->publisher);
     ticket_give_back(expiries);
-    base_builder_fini(&expiries->noted);
+    base_builder_fini(&expiries->removed);
+    base_builder_fini(&expiries->met);
+    base_builder_fini(&expiries->held);
     expiries->generation = (struct base_generation){0};
     expiries->last_slot = 0;
 }

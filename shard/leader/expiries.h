@@ -4,6 +4,9 @@
  *
  * Each entry lies behind the barrier of one leader. That leader's node publishes the entry's expiries when it has
  * applied them, even if it has ceased to lead by then. So each event is published once, however the leaders change.
+ *
+ * A removal holds a ticket on its keys. A write that meets an expired key first may hold that ticket itself, so its
+ * answer waits until the event is out. Otherwise `expired` could follow the write's own event, when the key lives again.
  */
 #ifndef TORC_SHARD_LEADER_EXPIRIES_H
 #define TORC_SHARD_LEADER_EXPIRIES_H
@@ -20,11 +23,16 @@ struct shard_expiries {
     struct wire_publisher *publisher; /* NULL: nothing is published. */
     const struct cluster_map *map;
     struct shard_machine *machine;
-    struct base_builder noted; /* The expiries of applied entries, as in struct wire_report. */
+    const struct base_allocator *allocator;
+
+    /* The expiries of applied entries, as in struct wire_report: those of the removal with the ticket, and all others. */
+    struct base_builder removed, met;
+    struct base_builder held; /* The answers that wait. */
 
     struct base_generation generation; /* The last one at which this replica has led. */
     uint64_t last_slot;                /* Its last entry. 0: all of its entries are published. */
     uint64_t led_ms;
+    bool leads;
     bool is_replaced;     /* The barrier of a later leader is applied. */
     uint64_t ticket;      /* For one removal. 0: there is none. */
     uint64_t ticket_slot; /* That removal. 0: it is not proposed yet. */
@@ -43,8 +51,19 @@ void shard_expiries_follow(struct shard_expiries *expiries, const struct consens
                            uint64_t now_ms);
 /* Call it before an entry is applied. */
 void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply);
-/* Call it when the applied changes are written. */
-void shard_expiries_publish(struct shard_expiries *expiries);
+/* Call it when the applied changes are written. Returns the mark for which their answers must wait, or 0. */
+uint64_t shard_expiries_publish(struct shard_expiries *expiries);
+
+/* Keeps a copy of the answer until the events up to the mark are out. */
+void shard_expiries_hold(struct shard_expiries *expiries, uint64_t mark,
+                         const struct shard_outcome *answered);
+bool shard_expiries_have_answer(const struct shard_expiries *expiries);
+/* Gives `answer` those that need not wait any longer. */
+void shard_expiries_release(struct shard_expiries *expiries,
+                            void (*answer)(void *context, struct wire_client_id client,
+                                           uint64_t number, struct base_bytes bytes),
+                            void *context);
+
 /* Frees the memory. The events of own entries that are not applied yet count as lost. */
 void shard_expiries_end(struct shard_expiries *expiries);
 

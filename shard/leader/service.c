@@ -53,7 +53,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->expiries = (struct shard_expiries){.publisher = config->publisher,
                                                 .map = config->map,
                                                 .machine = machine,
-                                                .noted = base_builder_empty(allocator)};
+                                                .allocator = allocator};
     service->upkeep.remover = (struct shard_remover){.allocator = allocator,
                                                      .expiries = &service->expiries,
                                                      .machine = machine,
@@ -627,11 +627,13 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
 {
     shard_machine_applied(service->machine);
     shard_feed_report(service->feed, turn);
-    shard_expiries_publish(&service->expiries);
+    uint64_t mark = shard_expiries_publish(&service->expiries);
     size_t cursor = 0;
     struct shard_outcome outcome;
     while (shard_outcomes_next(service->outcomes, &cursor, &outcome)) {
-        if (outcome.kind == SHARD_ANSWERED)
+        if (outcome.kind == SHARD_ANSWERED && mark != 0)
+            shard_expiries_hold(&service->expiries, mark, &outcome);
+        else if (outcome.kind == SHARD_ANSWERED)
             service_answer_pending(service, outcome.client, outcome.number, outcome.answer, turn);
         else if (outcome.kind == SHARD_COLLECTION_WRITTEN)
             shard_listeners_wake(&service->listeners, outcome.number, turn->now_ms, wake_send,
@@ -693,7 +695,7 @@ bool shard_service_awaits_rows(const struct shard_service *service)
 {
     return service->reads_parked > 0 || service->fetch.awaited != NULL ||
            service->walks.count > 0 || shard_moves_await_rows(service->moves) ||
-           shard_remover_is_searching(&service->upkeep.remover);
+           shard_remover_is_searching(&service->upkeep.remover) || service->expiries.held.size > 0;
 }
 
 /* ---- Other leaders, and status ---- */

@@ -339,6 +339,8 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     shard_group_info(service->group, &info);
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     service_walks_turn(service, turn);
+    shard_expiries_release(&service->expiries, sink_answer,
+                           &(struct lead_turn){service, clocks, turn});
     bool leads = service_follow_leadership(service, &info, turn);
     service_follow_hold(service, turn->now_ms);
     if (!leads || !may_act(service, &info))
@@ -406,7 +408,7 @@ static uint64_t removal_wake_at(const struct shard_service *service,
 uint64_t shard_service_wake_at(const struct shard_service *service,
                                const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    if (service_walks_are_ready(service) ||
+    if (service_walks_are_ready(service) || shard_expiries_have_answer(&service->expiries) ||
         (service->fetch.awaited != NULL && store_hold_is_ready(service->fetch.awaited) &&
          !shard_machine_looks_ahead(service->machine)))
         return now_ms;

@@ -533,6 +533,8 @@ void trio_pass_messages(struct trio *trio, void (*take)(void *context, struct ba
 void trio_receive_from_router(struct trio *trio, uint32_t index,
                               const struct wire_envelope *envelope)
 {
+    if (trio->hosts[envelope->to_node - 1].node == NULL)
+        return;
     enum torc_status status = shard_node_receive(trio->hosts[envelope->to_node - 1].node,
                                                  NULL /* caller */, TRIO_FIRST_ROUTER_ROUTE + index,
                                                  false /* on_dealer */, envelope, trio->now_ms);

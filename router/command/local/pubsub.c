@@ -392,7 +392,10 @@ static void waiting_resume(struct router *router)
  * next turn, since those could hold the output again. Returns when the next turn is due. */
 static uint64_t held_release(struct router *router)
 {
-    const uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    /* The leases of other routers may outlast a short timeout of requests. */
+    const uint64_t timeout_us = UINT64_C(1000) * (router_relay_is_sequenced(router->relay)
+                                                      ? WIRE_SESSION_SILENT_MS
+                                                      : router->config.courier.request_timeout_ms);
     const uint64_t settled = router_push_settled(router);
     uint64_t at_us = BASE_NEVER;
     while (router->held.first != NULL) {

@@ -142,7 +142,7 @@ static void publish(struct router_batch *batch, bool is_lost)
 /* A batch that the shards run makes its messages only from their answer. */
 void router_messages_lose(struct router_batch *batch)
 {
-    if (batch->publishing.tickets[0] == 0)
+    if (!router_relay_is_sequenced(batch->router->relay))
         return;
     for (struct router_transaction *at = batch->first;
          batch->phase == ROUTER_PHASE_DIRECT && at != NULL; at = at->next_in_batch) {

@@ -1,6 +1,6 @@
 /*
  * shard/node/pubsub/relay -- passes the messages that one router publishes on to the routers that want them, and tells each
- * router how many subscribers the others have (docs/understand/messages.md#published-messages). It keeps no
+ * router how many subscribers the others have (docs/understand/pubsub.md#relays). It keeps no
  * message, and needs no timer.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_RELAY_H

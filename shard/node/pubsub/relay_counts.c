@@ -1,6 +1,6 @@
 /*
  * shard/node/pubsub/relay_counts -- adds up the topics of the routers, and hands the sums to the routers that watch
- * this relay (docs/understand/messages.md#subscriptions).
+ * this relay (docs/understand/pubsub.md#subscriptions).
  */
 #include "lib/base/mutant.h"
 #include "shard/node/pubsub/relay_int.h"

@@ -23,7 +23,7 @@ struct shard_ticket {
 struct shard_tickets {
     struct shard_ticket *list; /* The oldest first. */
     size_t count, capacity;
-    size_t size;                    /* Of all keys. */
+    size_t size;                    /* The bytes of all keys. */
     struct base_hash_table granted; /* The keys of the granted tickets. */
     bool has_changed;
 };

@@ -234,6 +234,7 @@ cc_library(
     testonly = True,
     srcs = ["two_routers.c"],
     hdrs = ["two_routers.h"],
+    visibility = ["//tests/unit/shard:__pkg__"],
     deps = [
         ":small_router",
         "//lib/base:criterion",
@@ -254,6 +255,7 @@ cc_library(
         ],
     )
     for name in [
+        "transaction/commit/messages_test",
         "transaction/commit/round_routers_test",
         "transaction/home/guests_test",
         "transaction/home/handover_test",
@@ -393,15 +395,28 @@ cc_library(
 # ---- Whole routers with relays ----
 
 cc_library(
+    name = "lone_sequencer",
+    testonly = True,
+    srcs = ["lone_sequencer.c"],
+    hdrs = ["lone_sequencer.h"],
+    visibility = ["//tests/unit:__subpackages__"],
+    deps = [
+        "//lib/base:criterion",
+        "//shard/node/pubsub",
+    ],
+)
+
+cc_library(
     name = "with_relays",
     testonly = True,
     srcs = ["with_relays.c"],
     hdrs = ["with_relays.h"],
+    visibility = ["//tests/unit/shard:__pkg__"],
     deps = [
+        ":lone_sequencer",
         ":small_router",
         "//lib/base:criterion",
         "//router",
-        "//shard/node",
         "//tests/lib:simple_map",
     ],
 )
@@ -434,6 +449,7 @@ cc_library(
     hdrs = ["with_shard.h"],
     visibility = ["//tests/unit/router/libtorc:__pkg__"],
     deps = [
+        ":lone_sequencer",
         ":small_router",
         "//lib/base:criterion",
         "//lib/collection",

@@ -83,6 +83,7 @@ static bool end_turn(struct two_router *at)
     }
     for (size_t i = 0; i < ready.action_count; i++) {
         const struct router_action *action = &ready.actions[i];
+        at->is_closed[action->connection] |= action->type == ROUTER_CLOSE;
         if (action->type != ROUTER_WRITE)
             continue;
         char *output = at->outputs[action->connection];

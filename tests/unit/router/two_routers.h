@@ -17,11 +17,12 @@ struct two_router {
     bool is_stopped;                    /* It takes no turns, and its messages wait. */
     bool holds_requests, loses_answers; /* Neither touches the messages between routers. */
     bool loses_requests;
-    bool loses_relayed; /* The messages of the other router. */
+    bool loses_relayed; /* The messages of the other router, and those of the sequencer. */
 
     struct counting counting;
     struct base_builder sent, received; /* Whole messages, each behind its size. */
     uint64_t number;
+    bool is_closed[TWO_CLIENTS];
     char outputs[TWO_CLIENTS][TWO_OUTPUT_SIZE];
 };
 

@@ -11,11 +11,11 @@
 
 struct with_relays with_relays;
 
-/* The payload follows it in `mail`. */
+/* The packed body and the payload follow it in `mail`. */
 struct packet {
-    size_t node, router, size;
+    size_t node, router, body_size, size;
     bool is_for_node;
-    Torc__Wire__Relay body;
+    Torc__Wire__Relay__Step step;
 };
 
 static struct counting counting;
@@ -24,51 +24,52 @@ static struct base_builder mail, replies[WITH_RELAYS_CLIENTS], taken;
 static uint64_t wake_at_us[WITH_RELAYS_ROUTERS];
 static uint32_t incarnation;
 
-static void post(struct packet packet, struct base_bytes payload)
+static void post(struct packet packet, const Torc__Wire__Relay *body, struct base_bytes payload)
 {
+    packet.step = body->step;
+    packet.body_size = torc__wire__relay__get_packed_size(body);
     packet.size = payload.size;
     with_relays.message_size += payload.size;
     base_builder_append(&mail, base_bytes_of(&packet, sizeof(packet)));
+    torc__wire__relay__pack(body, base_builder_grow(&mail, packet.body_size));
     base_builder_append(&mail, payload);
 }
 
 static void node_sends(void *context, uint64_t route, const Torc__Wire__Relay *body,
                        struct base_bytes payload)
 {
-    size_t node = (size_t)((struct shard_relay *)context - with_relays.nodes);
-    post((struct packet){.node = node, .router = route, .body = *body}, payload);
+    size_t node = (size_t)((struct lone_sequencer *)context - with_relays.nodes);
+    post((struct packet){.node = node, .router = route}, body, payload);
 }
 
-static void router_gets(size_t router, size_t node, enum wire_type type,
-                        const ProtobufCMessage *body, struct base_bytes payload)
+static void router_gets(size_t router, size_t node, enum wire_type type, struct base_bytes body,
+                        struct base_bytes payload)
 {
-    uint8_t bytes[4096];
     wake_at_us[router] = 0;
-    router_receive(
-        with_relays.routers[router],
-        &(struct wire_envelope){.type = type,
-                                .cluster = {{7}},
-                                .storage = {{(uint8_t)(node + 1)}},
-                                .node = (uint32_t)node + 1,
-                                .body = base_bytes_of(bytes, protobuf_c_message_pack(body, bytes)),
-                                .payload = payload});
+    router_receive(with_relays.routers[router],
+                   &(struct wire_envelope){.type = type,
+                                           .cluster = {{7}},
+                                           .storage = {{(uint8_t)(node + 1)}},
+                                           .node = (uint32_t)node + 1,
+                                           .body = body,
+                                           .payload = payload});
 }
 
-static void arrive(const struct packet *packet, struct base_bytes payload)
+static void arrive(const struct packet *packet, struct base_bytes body, struct base_bytes payload)
 {
-    bool delivers = packet->body.step == STEP(DELIVER);
+    bool delivers = !packet->is_for_node && packet->step != STEP(LISTENING) && payload.size > 0;
     if (with_relays.is_dead[packet->node] || with_relays.is_cut_off[packet->router] ||
         with_relays.is_stalled[packet->router] || (delivers && with_relays.loses_batches) ||
-        (packet->body.step == STEP(LISTENING) && with_relays.loses_listenings[packet->node]))
+        (packet->step == STEP(LISTENING) && with_relays.loses_listenings[packet->node]))
         return;
     with_relays.delivered[packet->router] += delivers ? payload.size : 0;
-    with_relays.published[packet->node] += packet->body.step == STEP(PUBLISH);
+    with_relays.published[packet->node] +=
+        packet->is_for_node && packet->step != STEP(LISTEN) && payload.size > 0;
     if (packet->is_for_node)
-        cr_assert_eq(shard_relay_receive(&with_relays.nodes[packet->node], packet->router,
-                                         &packet->body, payload, with_relays.now_ms),
-                     TORC_OK);
+        lone_sequencer_receive(&with_relays.nodes[packet->node], packet->router, body, payload,
+                               with_relays.now_ms);
     else
-        router_gets(packet->router, packet->node, WIRE_TYPE_RELAY, &packet->body.base, payload);
+        router_gets(packet->router, packet->node, WIRE_TYPE_RELAY, body, payload);
 }
 
 static void action_take(size_t router, const struct router_action *action)
@@ -101,7 +102,7 @@ static void turn_end(size_t router)
             continue;
         Torc__Wire__Relay *body =
             torc__wire__relay__unpack(NULL, message->body.size, message->body.data);
-        post((struct packet){message->node - 1, router, .is_for_node = true, .body = *body},
+        post((struct packet){message->node - 1, router, .is_for_node = true}, body,
              message->payload);
         torc__wire__relay__free_unpacked(body, NULL);
     }
@@ -115,9 +116,12 @@ void with_relays_run(uint64_t ms)
         struct base_builder arrived = mail;
         struct packet packet;
         mail = base_builder_empty(allocator);
-        for (size_t at = 0; at < arrived.size; at += sizeof(packet) + packet.size) {
+        for (size_t at = 0; at < arrived.size;
+             at += sizeof(packet) + packet.body_size + packet.size) {
             memcpy(&packet, arrived.data + at, sizeof(packet));
-            arrive(&packet, base_bytes_of(arrived.data + at + sizeof(packet), packet.size));
+            const uint8_t *body = arrived.data + at + sizeof(packet);
+            arrive(&packet, base_bytes_of(body, packet.body_size),
+                   base_bytes_of(body + packet.body_size, packet.size));
         }
         base_builder_fini(&arrived);
         with_relays.now_ms++;
@@ -177,16 +181,17 @@ uint64_t with_relays_expect(size_t client, const char *line, const char *reply)
 
 static void node_start(size_t node)
 {
-    with_relays.nodes[node] = (struct shard_relay){
-        .allocator = allocator, .send = node_sends, .context = &with_relays.nodes[node]};
-    shard_relay_init(&with_relays.nodes[node], node /* seed */, ++incarnation);
+    with_relays.nodes[node] = (struct lone_sequencer){
+        .relay = {.allocator = allocator, .send = node_sends, .context = &with_relays.nodes[node]},
+        .leader = node > 0};
+    lone_sequencer_init(&with_relays.nodes[node], ++incarnation);
 }
 
 void with_relays_restart_node(size_t node)
 {
-    shard_relay_fini(&with_relays.nodes[node]);
+    lone_sequencer_fini(&with_relays.nodes[node]);
     node_start(node);
-    with_relays.nodes[node].serves_at_ms = with_relays.now_ms + SHARD_RELAY_WARM_UP_MS;
+    with_relays.nodes[node].relay.serves_at_ms = with_relays.now_ms + SHARD_RELAY_WARM_UP_MS;
 }
 
 static void router_start(size_t index, size_t number)
@@ -194,6 +199,7 @@ static void router_start(size_t index, size_t number)
     static const char *const names[] = {"r0", "r1", "r2"};
     struct router_config config = small_config();
     struct cluster_map map;
+    uint8_t bytes[4096];
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     config.courier.client.low = number;
     config.name = with_relays.has_names ? names[index] : NULL;
@@ -207,7 +213,9 @@ static void router_start(size_t index, size_t number)
     if (with_relays.feature_level != 0)
         map.feature_level = with_relays.feature_level;
     reply.map = simple_map_message(&map);
-    router_gets(index, 0, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
+    router_gets(index, 0, WIRE_TYPE_MAP,
+                base_bytes_of(bytes, protobuf_c_message_pack(&reply.base, bytes)),
+                base_bytes_of(NULL, 0));
     torc__wire__map__free_unpacked(reply.map, NULL);
     cluster_map_fini(&map);
 }
@@ -242,7 +250,7 @@ void with_relays_end(void)
     for (size_t i = 0; i < WITH_RELAYS_ROUTERS; i++)
         router_free(with_relays.routers[i]);
     for (size_t i = 0; i < WITH_RELAYS_NODES; i++)
-        shard_relay_fini(&with_relays.nodes[i]);
+        lone_sequencer_fini(&with_relays.nodes[i]);
     for (size_t i = 0; i < WITH_RELAYS_CLIENTS; i++)
         base_builder_fini(&replies[i]);
     base_builder_fini(&mail);

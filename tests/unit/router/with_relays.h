@@ -1,21 +1,21 @@
 /*
- * tests/unit/router/with_relays -- three routers, whose six nodes only relay. The only shard is
+ * tests/unit/router/with_relays -- three routers, whose six nodes only relay. The first is the sequencer too. The only shard is
  * on the nodes 3 to 5, counted from 0. A message takes a millisecond. Client N is connected to router N % 3.
  */
 #ifndef TORC_TESTS_UNIT_ROUTER_WITH_RELAYS_H
 #define TORC_TESTS_UNIT_ROUTER_WITH_RELAYS_H
 
 #include "router/router.h"
-#include "shard/node/pubsub/relay.h"
+#include "tests/unit/router/lone_sequencer.h"
 
 enum { WITH_RELAYS_ROUTERS = 3, WITH_RELAYS_NODES = 6, WITH_RELAYS_CLIENTS = 9 };
 
 struct with_relays {
     struct router *routers[WITH_RELAYS_ROUTERS];
-    struct shard_relay nodes[WITH_RELAYS_NODES];
+    struct lone_sequencer nodes[WITH_RELAYS_NODES];
     bool is_cut_off[WITH_RELAYS_ROUTERS], is_dead[WITH_RELAYS_NODES];
     bool loses_listenings[WITH_RELAYS_NODES];
-    bool loses_batches;                    /* Between the relays and the routers. */
+    bool loses_batches;                    /* Between the nodes and the routers. */
     size_t delivered[WITH_RELAYS_ROUTERS]; /* Bytes of batches. */
     size_t published[WITH_RELAYS_NODES];   /* Batches that each node has got. */
     size_t message_size;                   /* The bytes of all payloads. */

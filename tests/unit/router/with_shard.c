@@ -14,6 +14,7 @@
 #include "shard/machine/format/keys.h"
 #include "shard/machine/locks/stages.h"
 #include "tests/lib/simple_map.h"
+#include "tests/unit/router/lone_sequencer.h"
 #include "tests/unit/router/small_router.h"
 #include "lib/wire/body.h"
 #include "lib/wire/statistics.h"
@@ -26,6 +27,7 @@ static uint32_t keyspace_events;
 static struct base_builder replies[CLIENTS];
 static struct base_builder mail; /* For the router: words with type, body and payload. */
 static struct shard_feed *feed;
+static struct lone_sequencer sequencer;
 
 /* ---- The node ---- */
 
@@ -37,6 +39,14 @@ static void post(enum wire_type type, const ProtobufCMessage *body, struct base_
     base_put_le32(at + 1, (uint32_t)size);
     protobuf_c_message_pack(body, at + 1 + COLLECTION_WORD_HEAD_SIZE);
     collection_word_append(&mail, payload);
+}
+
+static void relay_post(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                       struct base_bytes payload)
+{
+    (void)context;
+    (void)route;
+    post(WIRE_TYPE_RELAY, &body->base, payload);
 }
 
 static void map_post(void)
@@ -205,6 +215,9 @@ static void message_take(const struct router_message *message)
         post(WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
     } else if (message->type == WIRE_TYPE_REQUEST) {
         requests_take((const Torc__Wire__Request *)body, message->payload);
+    } else if (message->type == WIRE_TYPE_RELAY) {
+        lone_sequencer_receive(&sequencer, 1 /* route */, message->body, message->payload,
+                               base_hlc_to_ms(fixture->stamp));
     }
     wire_arena_free(arena);
 }
@@ -312,6 +325,9 @@ void with_shard_add_silent_client(const char *lines)
 
 static void router_start(const struct router_config *config)
 {
+    sequencer =
+        (struct lone_sequencer){.relay = {.allocator = fixture->allocator, .send = relay_post}};
+    lone_sequencer_init(&sequencer, 1 /* incarnation */);
     with_shard.router = router_new(fixture->allocator, config, now_us());
     mail.size = 0;
     for (uint32_t i = 0; i < CLIENTS; i++) {
@@ -326,6 +342,7 @@ void with_shard_restart(void)
     struct router_config config = *router_config_of(with_shard.router);
     config.courier.client.low++;
     router_free(with_shard.router);
+    lone_sequencer_fini(&sequencer);
     router_start(&config);
 }
 
@@ -383,6 +400,12 @@ void with_shard_begin_events(const char *classes)
     with_shard_begin();
 }
 
+void with_shard_begin_reported_events(const char *classes)
+{
+    cr_assert(router_keyspace_read(base_bytes_text(classes), &keyspace_events));
+    with_shard_begin_previous_release();
+}
+
 void with_shard_begin_receipts(const char *classes)
 {
     with_shard_begin_events(classes);
@@ -413,6 +436,7 @@ void with_shard_reopen(void)
 void with_shard_end(void)
 {
     router_free(with_shard.router);
+    lone_sequencer_fini(&sequencer);
     shard_feed_free(feed);
     fixture_do_op(fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
     (void)on_machine_free_garbage(fixture);

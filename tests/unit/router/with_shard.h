@@ -48,7 +48,9 @@ void with_shard_begin_short(void);
 void with_shard_begin_previous_release(void);
 /* The same with these letters for notify-keyspace-events. */
 void with_shard_begin_events(const char *classes);
-/* The same with the setting pop_receipts. */
+/* The same at the previous level, at which the router publishes the expiries that the shard reports. */
+void with_shard_begin_reported_events(const char *classes);
+/* As with_shard_begin_events, with the setting pop_receipts. */
 void with_shard_begin_receipts(const char *classes);
 
 /* The router fetches ranges of strings that are larger than this. It sets hides_code. */

@@ -32,6 +32,22 @@ torc_unit_test(
     ],
 )
 
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//shard/node/pubsub",
+            harness,
+        ],
+    )
+    for name, harness in [
+        ("leader/expiries_test", "//tests/unit/router:two_routers"),
+        ("node/pubsub/pubsub_test", "//tests/unit/router:two_routers"),
+        ("node/pubsub/sequencer_test", "//tests/unit/router:with_relays"),
+        ("node/pubsub/tickets_test", "//tests/lib:counting"),
+    ]
+]
+
 torc_unit_test(
     name = "group/waits_test",
     deps = ["//shard/group"],
@@ -470,6 +486,7 @@ torc_purity_test(
         "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/pace",
+        "//shard/node/pubsub",
         "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/routers",

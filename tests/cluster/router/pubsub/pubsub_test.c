@@ -1,14 +1,17 @@
 /*
- * Publishes on one router, with a subscriber there and one on another router. Kills each node in
- * turn, while no message is under way. Both subscribers get every message once, and in order.
+ * Publishes on one router, with a subscriber there and one on another router. Both get every
+ * message once, and in order, while the nodes restart, and while a node other than the sequencer
+ * is dead. The crash of the sequencer closes both.
  */
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "tests/cluster/lib/beside.h"
 #include "tests/cluster/lib/redis.h"
 
-enum { MESSAGES = 1000 };
+enum { MESSAGES = 1000, WAIT_MS = 30000 };
 
 static struct redis_peer publisher = {.fd = -1}, near = {.fd = -1}, far = {.fd = -1};
 
@@ -18,6 +21,13 @@ static void expect(struct redis_peer *peer, const char *text)
     if (!base_bytes_equal(reply, base_bytes_text(text)))
         cluster_fail("port %u: expected %s, got %.*s", peer->port, text, (int)reply.size,
                      (const char *)reply.data);
+}
+
+static void expect_closed(const struct redis_peer *peer)
+{
+    char byte;
+    CLUSTER_CHECK(poll(&(struct pollfd){.fd = peer->fd, .events = POLLIN}, 1, WAIT_MS) == 1);
+    CLUSTER_CHECK(read(peer->fd, &byte, 1) <= 0);
 }
 
 static void subscribe(struct redis_peer *peer, uint16_t port)
@@ -58,13 +68,21 @@ int main(void)
     subscribe(&far, port);
     exchange("all nodes run");
     for (size_t i = 0; i < 3; i++) {
-        cluster_signal(&cluster, nodes[i], SIGKILL);
-        exchange("a node is dead");
         cluster_restart(&cluster, nodes[i]);
+        exchange("a node has just restarted");
+        cluster_wait_converged(&cluster, WAIT_MS);
     }
-    /* The relay in use forgets its listeners, and the publisher has not noticed its absence. */
-    cluster_restart(&cluster, nodes[0]);
-    exchange("a node has just restarted");
+    const char *other = nodes[cluster_leader(&cluster, 0) % 3];
+    cluster_signal(&cluster, other, SIGKILL);
+    exchange("another node is dead");
+    cluster_restart(&cluster, other);
+    cluster_wait_converged(&cluster, WAIT_MS);
+    cluster_signal(&cluster, nodes[cluster_leader(&cluster, 0) - 1], SIGKILL);
+    expect_closed(&near);
+    expect_closed(&far);
+    subscribe(&near, cluster.port);
+    subscribe(&far, port);
+    exchange("the sequencer has crashed");
     beside_stop(router);
     cluster_stop(&cluster);
     return 0;

@@ -119,6 +119,25 @@ torc_purity_test(
     ]
 ]
 
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//lib/wire:publisher",
+            "//tests/lib:counting",
+        ],
+    )
+    for name in [
+        "keyspace_test",
+        "publisher_test",
+    ]
+]
+
+torc_purity_test(
+    name = "publisher_purity_test",
+    core = "//lib/wire:publisher",
+)
+
 torc_purity_test(
     name = "topics_purity_test",
     core = "//lib/wire:topics",

@@ -52,20 +52,23 @@ Test(forwarding, a_lost_invalidation_is_noticed)
     cr_assert_str_eq(with_relays_take(1), ALL KEY);
 }
 
-/* The client keeps reading through the other router meanwhile. */
+/* The client keeps reading through the other router meanwhile. A subscriber would lose its connection. */
 Test(forwarding, a_router_that_is_cut_off_says_so_every_two_seconds)
 {
+    with_relays_expect(1, "UNSUBSCRIBE", "*3|$11|unsubscribe|$1|a|:0|");
+    with_relays_send(1, "HELLO 3");
+    (void)with_relays_await(1);
     with_relays.is_cut_off[1] = true;
     for (int i = 0; i < 10; i++) {
         with_relays_run(2000);
-        cr_assert(strstr(with_relays_take(1), ALL));
+        cr_assert(strstr(with_relays_take(1), ">2|$10|invalidate|_|"));
     }
     cr_assert_not(key_changes());
     with_relays.is_cut_off[1] = false;
     with_relays_run(2000);
     (void)with_relays_take(1);
     cr_assert(key_changes());
-    cr_assert_str_eq(with_relays_take(1), KEY);
+    cr_assert_str_eq(with_relays_take(1), ">2|$10|invalidate|*1|$1|k|");
 }
 
 Test(forwarding, a_dead_sender_is_forgotten)

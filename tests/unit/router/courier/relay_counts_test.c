@@ -1,13 +1,14 @@
 /* Subscribers of three routers. Client N is connected to router N % 3. */
 #include <criterion/criterion.h>
 
+#include "lib/base/version.h"
 #include "router/connection/connection.h"
 #include "tests/unit/router/with_relays.h"
 
 #define SUBSCRIBED(name, count) "*3|$9|subscribe|$1|" name "|:" #count "|"
 #define MESSAGE(name)           "*3|$7|message|$1|" name "|$1|x|"
 
-enum { QUICK_MS = 10, TURN_MS = 1 };
+enum { QUICK_MS = 10 };
 
 static void begin(void)
 {
@@ -15,13 +16,20 @@ static void begin(void)
     with_relays_run(100);
 }
 
+/* The relays then carry the published messages too. */
+static void begin_without_sequencer(void)
+{
+    with_relays.feature_level = TORC_LEVEL_SERVED;
+    begin();
+}
+
 TestSuite(relay_counts, .fini = with_relays_end);
 
-/* Each change counts on all routers from its reply on, and PUBLISH waits for nothing. */
+/* Each change counts on all routers from its reply on. */
 Test(relay_counts, all_routers_count, .init = begin)
 {
     cr_assert_lt(with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a", 1)), QUICK_MS);
-    cr_assert_eq(with_relays_expect(2, "PUBLISH a x", ":1|"), TURN_MS);
+    cr_assert_lt(with_relays_expect(2, "PUBLISH a x", ":1|"), QUICK_MS);
     cr_assert_str_eq(with_relays_await(0), MESSAGE("a"));
     with_relays_expect(1, "SUBSCRIBE a", SUBSCRIBED("a", 1));
     with_relays_expect(1, "PSUBSCRIBE ?", "*3|$10|psubscribe|$1|?|:2|");
@@ -87,6 +95,11 @@ Test(relay_counts, routers_get_only_what_they_want, .init = begin)
     with_relays_expect(0, "PUBLISH b x", ":1|");
     with_relays_run(1000);
     cr_assert_eq(with_relays.delivered[2], WIRE_PUBLISHED_HEADER_SIZE + 2);
+}
+
+Test(relay_counts, a_lost_batch_is_counted, .init = begin_without_sequencer)
+{
+    with_relays_expect(2, "SUBSCRIBE b", SUBSCRIBED("b", 1));
     const struct router_relay_counters *counters =
         router_relay_counters(with_relays.routers[2]->relay);
     cr_assert_eq(counters->batches_missed, 0);
@@ -122,7 +135,7 @@ static void count_all_the_time(uint64_t ms)
 }
 
 /* The three first nodes die, and the shard keeps only its majority. */
-Test(relay_counts, messages_survive_with_the_shards, .init = begin)
+Test(relay_counts, messages_survive_with_the_shards, .init = begin_without_sequencer)
 {
     with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a", 1));
     for (size_t node = 0; node < 4; node++)
@@ -134,7 +147,7 @@ Test(relay_counts, messages_survive_with_the_shards, .init = begin)
 }
 
 /* Publishers still use that relay, although subscriptions no longer wait for it. */
-Test(relay_counts, a_relay_that_seems_silent_stops_filtering, .init = begin)
+Test(relay_counts, a_relay_that_seems_silent_stops_filtering, .init = begin_without_sequencer)
 {
     with_relays.loses_listenings[0] = true;
     with_relays_run(1500);
@@ -149,7 +162,7 @@ Test(relay_counts, a_relay_that_seems_silent_stops_filtering, .init = begin)
     cr_assert_eq(with_relays.delivered[0], WIRE_PUBLISHED_HEADER_SIZE + 2);
 }
 
-Test(relay_counts, counts_outlast_a_restart_of_all_relays, .init = begin)
+Test(relay_counts, counts_outlast_a_restart_of_all_relays, .init = begin_without_sequencer)
 {
     with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a", 1));
     for (size_t node = 0; node < WITH_RELAYS_NODES; node++)
@@ -186,5 +199,5 @@ Test(relay_counts, many_channels_cost_nothing_at_rest, .init = begin)
     with_relays_run(100);
     with_relays_expect(2, "PUBSUB CHANNELS", "*1|$1|a|");
     for (size_t node = 0; node < WITH_RELAYS_NODES; node++)
-        cr_assert_leq(with_relays.nodes[node].sum.removed_size, WIRE_TOPICS_REMOVED_SIZE);
+        cr_assert_leq(with_relays.nodes[node].relay.sum.removed_size, WIRE_TOPICS_REMOVED_SIZE);
 }

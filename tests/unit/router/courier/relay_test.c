@@ -4,6 +4,7 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/prng.h"
+#include "lib/base/version.h"
 #include "shard/node/pubsub/relay.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
@@ -143,6 +144,7 @@ static void begin(void)
     struct cluster_map map;
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, NODES, 1 /* shard */, 4 /* vnode bits */);
+    map.feature_level = TORC_LEVEL_SERVED; /* It has no sequencer. */
     reply.map = simple_map_message(&map);
     struct wire_envelope envelope = envelope_of(0, WIRE_TYPE_MAP, &reply.base);
     for (size_t i = 0; i < 2; i++) {

@@ -22,9 +22,9 @@ static void change_key_1(const struct wire_request *request)
 /* Runs a transaction, and returns the phases in which its batches have ended a turn. */
 static const char *phases_of(const char *lines, unsigned conflicts)
 {
-    static const char *const names[ROUTER_PHASE_COUNT] = {"forming ",    "direct ",  "round ",
-                                                          "reserving ",  "locking ", "running ",
-                                                          "committing ", "staging ", "staged "};
+    static const char *const names[ROUTER_PHASE_COUNT] = {
+        "forming ", "asking ",  "direct ",     "round ",   "reserving ",
+        "locking ", "running ", "committing ", "staging ", "staged "};
     static char text[256];
     const struct router_transactions *all = router_transactions_of(with_shard.router);
     const char *last = NULL;
@@ -63,13 +63,16 @@ TEST(a_long_transaction_locks_after_one_conflict)
     cr_assert_str_eq(phases_of(ADD_TO(6), 1), "running staging locking running staging ");
 }
 
-/* A batch keeps its flags and its workspace, so it could not begin again. Its run only pauses for the lock of a pattern. */
+/* A batch keeps its flags and its workspace, so it could not begin again. Its run only pauses for the lock of a pattern, and
+ * for a ticket. */
 Test(phase, no_other_transition_leads_back)
 {
     for (enum router_phase from = 0; from < ROUTER_PHASE_COUNT; from++) {
         bool is_last = from != ROUTER_PHASE_ROUND; /* Its transactions leave it one by one. */
         for (enum router_phase to = 0; to < ROUTER_PHASE_COUNT; to++) {
-            cr_assert(to > from || (from == ROUTER_PHASE_RUNNING && to == ROUTER_PHASE_LOCKING) ||
+            cr_assert(to > from ||
+                      (from == ROUTER_PHASE_RUNNING &&
+                       (to == ROUTER_PHASE_LOCKING || to == ROUTER_PHASE_ASKING)) ||
                       !router_phase_may_follow(from, to));
             is_last &= !router_phase_may_follow(from, to);
         }

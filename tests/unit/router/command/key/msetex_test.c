@@ -23,9 +23,7 @@ Test(msetex, all_keys_or_none_are_written)
 Test(msetex, each_key_has_the_event_expire)
 {
     with_shard_begin_events("Eg");
-    with_shard_expect(1, "SUBSCRIBE __keyevent@0__:expire|", "");
-    with_shard_wait(1001); /* No relay answers. */
-    with_shard_expect(1, "", "*3...");
+    with_shard_expect(1, "SUBSCRIBE __keyevent@0__:expire|", "*3...");
     with_shard_expect(0, "MSETEX 2 a keepttl b 2 EX 100|MSETEX 1 a 1 KEEPTTL|", ":1|:1|");
     with_shard_expect(1, "",
                       "*3|$7|message|$21|__keyevent@0__:expire|$1|a|"

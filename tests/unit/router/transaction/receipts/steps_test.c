@@ -167,10 +167,9 @@ static void begin_with_events(void)
 
 TEST_BODY(steps, a_return_is_notified_as_a_push, begin_with_events, end)
 {
-    with_shard_expect(2, "SUBSCRIBE __keyspace@0__:k|", "");
-    with_shard_wait(1001); /* No relay answers. */
+    with_shard_expect(2, "SUBSCRIBE __keyspace@0__:k|", "*3|$9|subscribe|...");
     with_shard_expect(1, "LPUSH k a|BRPOP k 0|", ":1|*2|...");
-    with_shard_expect(2, "", "*3|$9|subscribe|...");
+    (void)with_shard_replies(2);
     router_connection_gone(with_shard.router, 1);
     with_shard_expect(2, "", "*3|$7|message|$16|__keyspace@0__:k|$5|rpush|");
 }

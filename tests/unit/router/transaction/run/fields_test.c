@@ -163,10 +163,8 @@ static void events_expect(const char *lines, const char *names)
 
 Test(router_fields, commands_and_expiries_raise_events)
 {
-    with_shard_begin_events("Kghn");
-    with_shard_expect(1, "SUBSCRIBE __keyspace@0__:h|", "");
-    with_shard_wait(1001); /* No relay answers. */
-    with_shard_expect(1, "", "*3...");
+    with_shard_begin_reported_events("Kghn");
+    with_shard_expect(1, "SUBSCRIBE __keyspace@0__:h|", "*3...");
     events_expect("HSETEX h PX 0 FIELDS 1 a 1|", "new|hset|hdel|del|");
     events_expect("HSETEX h PX 9 FIELDS 3 a 1 b 2 c 3|", "new|hset|hexpire|");
     events_expect("HPERSIST h FIELDS 1 a|HPERSIST h FIELDS 1 a|", "hpersist|");

@@ -9,9 +9,7 @@
 static void begin(void)
 {
     with_shard_begin_events("Kglx");
-    with_shard_expect(1, "SUBSCRIBE __keyspace@0__:k|", "");
-    with_shard_wait(1001); /* No relay answers. */
-    with_shard_expect(1, "", "*3...");
+    with_shard_expect(1, "SUBSCRIBE __keyspace@0__:k|", "*3...");
 }
 
 #define TEST(name) TEST_BODY(events, name, begin, with_shard_end)
@@ -30,8 +28,11 @@ TEST(a_transaction_that_fails_has_no_events)
     with_shard_expect(1, "", "");
 }
 
-TEST(a_write_over_an_expired_key_reports_the_expiry)
+/* From level 24 on the node publishes this event (tests/unit/shard/leader/expiries_test.c). */
+Test(events, a_write_over_an_expired_key_reports_the_expiry, .fini = with_shard_end)
 {
+    with_shard_begin_reported_events("Kx");
+    with_shard_expect(1, "SUBSCRIBE __keyspace@0__:k|", "*3...");
     with_shard_write(op_put_for("k", "1", 10));
     with_shard_wait(20);
     with_shard_write(op_add("k", 1));

@@ -1,0 +1,74 @@
+/* The sequencer changes its node, while client 0 of the second router subscribes. */
+#include "shard/node/pubsub/pubsub.h"
+
+#include <criterion/criterion.h>
+
+#include "tests/unit/router/two_routers.h"
+
+#define MESSAGE "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nx\r\n"
+
+static struct two_router *const publisher = &two_routers[0], *const listener = &two_routers[1];
+
+static void begin(void)
+{
+    two_begin();
+    cr_assert(strstr(two_ask(listener, 0, "SUBSCRIBE c"), "subscribe"));
+}
+
+TestSuite(node_pubsub, .init = begin, .fini = two_end);
+
+static void exchange(uint32_t subscriber)
+{
+    cr_assert_str_eq(two_ask(publisher, 0, "PUBLISH c x"), ":1\r\n");
+    cr_assert_str_eq(two_await(listener, subscriber), MESSAGE);
+}
+
+/* Each node exits as soon as it says that it may, while a message has not reached its subscriber yet. */
+Test(node_pubsub, a_rolling_restart_closes_no_subscriber)
+{
+    for (int i = 0; i < 3; i++) {
+        uint32_t node = trio_leader(two_trio, 0);
+        listener->loses_relayed = true;
+        cr_assert_str_eq(two_ask(publisher, 0, "PUBLISH c x"), ":1\r\n");
+        shard_node_stop(trio_node(two_trio, node), trio_now_ms(two_trio));
+        for (int ms = 0; !shard_node_is_drained(trio_node(two_trio, node)); ms++) {
+            cr_assert_lt(ms, 200);
+            two_run(1);
+        }
+        trio_kill(two_trio, node);
+        listener->loses_relayed = false;
+        cr_assert_str_eq(two_await(listener, 0), MESSAGE);
+        trio_start(two_trio, node);
+        exchange(0);
+        two_run(500);
+    }
+    cr_assert_not(listener->is_closed[0]);
+}
+
+/* The routers still reach the old sequencer, so the new one must not confirm a subscription during its term. */
+Test(node_pubsub, a_deposed_sequencer_takes_no_message_that_would_be_missed)
+{
+    trio_isolate(two_trio, trio_leader(two_trio, 0), true);
+    for (int ms = 0; !listener->is_closed[0]; ms++) {
+        cr_assert_lt(ms, 3500);
+        two_run(1);
+    }
+    cr_assert(strstr(two_ask(listener, 1, "SUBSCRIBE c"), "subscribe"));
+    exchange(1);
+}
+
+Test(node_pubsub, a_crash_closes_the_subscribers)
+{
+    trio_kill(two_trio, trio_leader(two_trio, 0));
+    two_run(3000);
+    cr_assert(listener->is_closed[0]);
+    cr_assert(strstr(two_ask(listener, 1, "SUBSCRIBE c"), "subscribe"));
+    exchange(1);
+}
+
+Test(node_pubsub, the_crash_of_another_node_does_not)
+{
+    trio_kill(two_trio, trio_leader(two_trio, 0) % 3 + 1);
+    two_run(5000);
+    exchange(0);
+}

@@ -18,10 +18,9 @@ from typing import Optional
 
 import outputs
 from contention_shapes import CLIENTS, SHAPES, Shape
-from elements import Server, start_servers
+from elements import THREE, add_routers, start_servers
 from filled import Found, bar_table, judged, say, verdicts
-from limited import ROUTER, exact_cpu_seconds, serves
-from processes import Process, wait_until
+from limited import exact_cpu_seconds
 from width import Store
 from width_client import Client, Clients, ErrorReply, drive
 from width_data import load
@@ -30,8 +29,7 @@ ROUNDS, TURN_SECONDS = 3, 1.0
 # A key keeps its home for a second, and finds one in less than this warm-up.
 PAUSE_SECONDS, WARM_UP_SECONDS = 1.0, 0.2
 MEAN_MAX, WORST_MAX = 1.3, 1.7  # Times the time with one router.
-ONE, THREE = "one router", "three routers"
-ROUTER_PORT_OFFSET = 20
+ONE = "one router"
 COUNTERS = {"requests": "requests", "batches": "transaction_batches", "conflicts": "transaction_conflicts",
             "handed over": "transactions_handed_over"}
 
@@ -45,18 +43,6 @@ def chosen(only: Optional[str]) -> list[Shape]:
         if not fnmatch.filter(names, pattern):
             raise ValueError(f"--only {pattern}: there are {', '.join(names)}")
     return [shape for shape in SHAPES if any(fnmatch.fnmatch(shape.name, pattern) for pattern in patterns)]
-
-
-def router_start(torc: Server, port: int, folder: str, stack: contextlib.ExitStack) -> int:
-    """Returns the id of the process."""
-    with open(f"{folder}/torc/cluster.json", encoding="utf-8") as stream:
-        cluster = json.load(stream)["cluster"]
-    settings = [f"cluster={cluster}", f"seeds=tcp://127.0.0.1:{torc.port + 1}", f"id=r{port}",
-                f"resp.listen=127.0.0.1:{port}"]
-    router = Process([ROUTER, *(word for one in settings for word in ("--set", one))], f"{folder}/router{port}.log")
-    stack.callback(router.end)
-    wait_until(lambda: serves(port), f"the router at port {port} serves")
-    return router.pid
 
 
 def counters(controls: list[Client]) -> Counter[str]:
@@ -131,9 +117,9 @@ def run_contention(options: argparse.Namespace, folder: str, machine: Found) -> 
     measured: dict[str, Costs] = {}
     with contextlib.ExitStack() as stack:
         torc, *peers = start_servers(options, folder, stack)
-        ports = [torc.port + ROUTER_PORT_OFFSET + i for i in range(2)]
-        cluster = Store(torc._replace(pids=torc.pids + [router_start(torc, port, folder, stack) for port in ports]))
-        ways = {ONE: (cluster, [torc.port]), THREE: (cluster, [torc.port, *ports]),
+        routers = add_routers(torc, folder, stack)
+        cluster = Store(torc._replace(pids=[*torc.pids, *routers.values()]))
+        ways = {ONE: (cluster, [torc.port]), THREE: (cluster, [torc.port, *routers]),
                 **{peer.name: (Store(peer), [peer.port]) for peer in peers}}
         say(f"{'for one operation':42}" + "".join(f"{name:>12}" for name in ("µs of time", "µs of CPU", *COUNTERS)))
         for shape in chosen(options.only):

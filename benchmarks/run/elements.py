@@ -17,6 +17,7 @@ from typing import NamedTuple
 import outputs
 from cold import install_kvrocks
 from filled import Found, bar_table, judged, say
+from limited import ROUTER, serves
 from processes import Failure, Process, cpu_seconds, run, wait_until
 from servers import Kvrocks, Torc, redis_name, redis_server
 
@@ -25,6 +26,10 @@ NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's
 VALUE = "v" * 64
 BULLMQ, JOBS = ["tests/compat/clients/node.sh", "queues/bullmq_jobs"], 5000
 QUEUES = {"jobs": 0, "jobs with priorities": 10}  # The number of different priorities.
+THREE, ROUTER_PORT_OFFSET = "three routers", 20
+JOBS_SHARE_MIN = 0.5  # BullMQ should reach this share of its rate on Redis.
+
+JobRates = dict[str, list[dict[str, float]]]  # By server and round: the jobs per second that it adds, does, and both.
 
 
 class Case(NamedTuple):
@@ -110,6 +115,21 @@ def start_servers(options: argparse.Namespace, folder: str, stack: contextlib.Ex
     return servers
 
 
+def add_routers(torc: Server, folder: str, stack: contextlib.ExitStack) -> dict[int, int]:
+    """Starts two further routers. Returns their process ids by their ports."""
+    with open(f"{folder}/torc/cluster.json", encoding="utf-8") as stream:
+        cluster = json.load(stream)["cluster"]
+    pids = {}
+    for port in range(torc.port + ROUTER_PORT_OFFSET, torc.port + ROUTER_PORT_OFFSET + 2):
+        settings = [f"cluster={cluster}", f"seeds=tcp://127.0.0.1:{torc.port + 1}", f"id=r{port}",
+                    f"resp.listen=127.0.0.1:{port}"]
+        router = Process([ROUTER, *(word for one in settings for word in ("--set", one))], f"{folder}/router{port}.log")
+        stack.callback(router.end)
+        wait_until(lambda: serves(port), f"the router at port {port} serves")
+        pids[port] = router.pid
+    return pids
+
+
 def queue_share(torc: Server, jobs: int) -> float:
     """Returns the rate of a short queue after so many jobs have passed it, as a share of the rate of a new one."""
 
@@ -129,29 +149,29 @@ def has_bullmq(folder: str) -> bool:
     return not why
 
 
-def job_rates(servers: list[Server], folder: str, rounds: int, priorities: int) -> dict[str, list[dict[str, float]]]:
-    """Returns for each server that can run BullMQ, and each round, how many jobs a second it adds, does, and both."""
+def job_rates(ports: dict[str, list[int]], folder: str, rounds: int, priorities: int) -> JobRates:
+    """Leaves out a server that cannot run BullMQ."""
     env = {"TEST_TMPDIR": folder}
-    rates: dict[str, list[dict[str, float]]] = {server.name: [] for server in servers}
-    for server in servers * rounds:
-        if server.name not in rates:
+    rates: JobRates = {name: [] for name in ports}
+    for name in list(ports) * rounds:
+        if name not in rates:
             continue
-        env["QUEUE_URL"] = f"redis://127.0.0.1:{server.port}"
+        env["QUEUE_URL"] = " ".join(f"redis://127.0.0.1:{port}" for port in ports[name])
         try:
             printed = run([*BULLMQ, "rate", str(JOBS), str(CLIENTS), "rate", str(priorities)], 120, env)
         except Failure as failure:
-            if server.name != "Kvrocks":
+            if name != "Kvrocks":
                 raise
             say(f"BullMQ is skipped on Kvrocks, which cannot run it: {failure}")
-            del rates[server.name]
+            del rates[name]
             continue
         added, done = map(float, re.findall(r"(\d+) jobs/s", printed))
-        rates[server.name].append({"added": added, "done": done, "added and done": 1 / (1 / added + 1 / done)})
+        rates[name].append({"added": added, "done": done, "added and done": 1 / (1 / added + 1 / done)})
     return rates
 
 
-def say_job_rates(kind: str, rates: dict[str, list[dict[str, float]]]) -> float:
-    """Returns torc's share of Redis's rate."""
+def say_job_rates(kind: str, rates: JobRates) -> dict[str, float]:
+    """Returns torc's share of Redis's rate, with one router and with three."""
 
     def median(server: str, step: str = "added and done") -> float:
         return statistics.median(one[step] for one in rates[server])
@@ -159,7 +179,7 @@ def say_job_rates(kind: str, rates: dict[str, list[dict[str, float]]]) -> float:
     say(f"\n| BullMQ's {kind}, a second | {' | '.join(rates)} |\n|---|{'---|' * len(rates)}")
     for step in rates["torc"][0]:
         say(f"| {step} | {' | '.join(f'{median(name, step):,.0f}' for name in rates)} |")
-    return median("torc") / median(redis_name())
+    return {name: median(name) / median(redis_name()) for name in ("torc", THREE)}
 
 
 def measure_commands(servers: list[Server], many: int, rounds: int) -> tuple[Found, list[Found]]:
@@ -196,11 +216,16 @@ def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bo
     many = 100000 if options.quick else 1000000
     with contextlib.ExitStack() as stack:
         servers = start_servers(options, folder, stack)
+        torc, *peers = servers
         queues = QUEUES if has_bullmq(folder) else {}
-        jobs = {kind: job_rates(servers, folder, options.rounds, priorities) for kind, priorities in queues.items()}
+        with contextlib.ExitStack() as routers:
+            ports = {"torc": [torc.port], THREE: [torc.port, *add_routers(torc, folder, routers)],
+                     **{peer.name: [peer.port] for peer in peers}}
+            jobs = {kind: job_rates(ports, folder, options.rounds, priorities) for kind, priorities in queues.items()}
         measured, bars = measure_commands(servers, many, options.rounds) if options.elements == "all" else ({}, [])
     shares = {kind: say_job_rates(kind, rates) for kind, rates in jobs.items()}
-    bars += judged([(f"BullMQ's {kind}, torc / {redis_name()}", ">=", 0.4, shares.get(kind)) for kind in QUEUES])
+    bars += judged([(f"BullMQ's {kind}, {name} / {redis_name()}", ">=", JOBS_SHARE_MIN, shares.get(kind, {}).get(name))
+                    for kind in QUEUES for name in ("torc", THREE)])
     say("\n" + bar_table(bars))
     report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured, "jobs": jobs}
     return outputs.write({options.json: json.dumps(report, indent=1)})

@@ -2,7 +2,8 @@
 //
 // `rate [JOBS [CONCURRENCY [QUEUE [PRIORITIES]]]]` is for ./dev bench --elements: it prints how many jobs a second the
 // server at QUEUE_URL takes and hands out. A name like {rate} puts all keys of the queue into one shard. With PRIORITIES,
-// each job gets one of so many at random.
+// each job gets one of so many at random. If QUEUE_URL has several addresses with spaces between them, each gets a
+// producer and a worker, and these share the concurrency.
 "use strict";
 
 const assert = require("assert/strict");
@@ -14,8 +15,9 @@ const { setTimeout: sleep } = require("timers/promises");
 const { FlowProducer, Queue, Worker } = require("bullmq");
 const Redis = require("ioredis");
 
-const { hostname, port } = new URL(process.env.QUEUE_URL);
-const connection = { host: hostname, port: Number(port) };
+const urls = process.env.QUEUE_URL.split(" ").map((url) => new URL(url));
+const connections = urls.map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
+const [connection] = connections;
 const skipVersionCheck = process.argv[2] === "rate"; // Kvrocks calls itself Redis 4, which BullMQ refuses.
 const WORKERS = 8;
 const HOUR_MS = 3600 * 1000;
@@ -76,11 +78,16 @@ function work() {
 
 // Returns the data of the next `count` jobs, in the order of their completion.
 async function workOff(name, count, concurrency) {
-    const worker = new Worker(name, async () => {}, { connection, concurrency, skipVersionCheck });
+    const workers = connections.map((connection, i) => {
+        const share = Math.ceil((concurrency - i) / connections.length);
+        return new Worker(name, async () => {}, { connection, concurrency: share, skipVersionCheck });
+    });
     const completed = [];
-    worker.on("completed", (job) => completed.push(job.data) === count && worker.emit("finished"));
-    await once(worker, "finished");
-    await worker.close();
+    for (const worker of workers) {
+        worker.on("completed", (job) => completed.push(job.data) === count && worker.emit("finished"));
+    }
+    await Promise.race(workers.map((worker) => once(worker, "finished")));
+    await Promise.all(workers.map((worker) => worker.close()));
     return completed;
 }
 
@@ -210,23 +217,24 @@ async function bulk(call, jobs, size) {
 }
 
 async function rate(jobs = "5000", concurrency = "64", name = "rate", priorities = "0") {
-    const queue = new Queue(`${name}-${process.pid}`, { connection, skipVersionCheck });
+    const queues = connections.map((connection) => new Queue(`${name}-${process.pid}`, { connection, skipVersionCheck }));
     async function timed(what, action) {
         const began = performance.now();
         await action();
         console.log(`${what}: ${Math.round((1000 * jobs) / (performance.now() - began))} jobs/s`);
     }
     let added = 0;
-    async function addSome() {
+    async function addSome(producer) {
+        const queue = queues[producer % queues.length];
         while (added < jobs) {
             const priority = Math.ceil(Math.random() * priorities);
             await queue.add("plain", { number: added++ }, { removeOnComplete: true, priority });
         }
     }
-    await queue.waitUntilReady();
+    await Promise.all(queues.map((queue) => queue.waitUntilReady()));
     await timed("added", () => Promise.all(range(Number(concurrency)).map(addSome)));
-    await timed("done", () => workOff(queue.name, Number(jobs), Number(concurrency)));
-    await queue.obliterate();
+    await timed("done", () => workOff(queues[0].name, Number(jobs), Number(concurrency)));
+    await queues[0].obliterate();
 }
 
 ({ add, work, inspect, list, bulk, rate })[process.argv[2]](...process.argv.slice(3)).then(

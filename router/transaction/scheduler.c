@@ -232,8 +232,10 @@ void router_transactions_take(struct router *router, const struct router_remote 
 {
     if (message->type == ROUTER_REMOTE_HANDOVER)
         router_guests_take(router, message, &call_type);
-    if (message->type == ROUTER_REMOTE_HOME || message->type == ROUTER_REMOTE_HOME_STOPS)
+    if (message->type == ROUTER_REMOTE_HOME)
         router_homes_take(router, message);
+    if (message->type == ROUTER_REMOTE_HOME_STOPS)
+        router_homes_forget(router, message->router);
     if (message->type == ROUTER_REMOTE_REPLIES || message->type == ROUTER_REMOTE_HOME_STOPS)
         router_origin_take(router, message);
 }

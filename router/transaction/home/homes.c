@@ -138,16 +138,17 @@ void router_homes_turn(struct router *router)
 
 /* ---- Hearing ---- */
 
+void router_homes_forget(struct router *router, uint64_t home)
+{
+    struct router_homes *homes = router_transactions_of(router)->homes;
+    for (size_t i = 0; homes != NULL && i < HOMES_COUNT; i++) {
+        if (homes->by_hash[i].router == home)
+            homes->by_hash[i].until_us = 0;
+    }
+}
+
 void router_homes_take(struct router *router, const struct router_remote *message)
 {
-    if (message->type == ROUTER_REMOTE_HOME_STOPS) {
-        struct router_homes *homes = router_transactions_of(router)->homes;
-        for (size_t i = 0; homes != NULL && i < HOMES_COUNT; i++) {
-            if (homes->by_hash[i].router == message->router)
-                homes->by_hash[i].until_us = 0;
-        }
-        return;
-    }
     TORC_ASSERT(message->type == ROUTER_REMOTE_HOME);
     struct base_bytes rest = message->words, word;
     while (router_remote_word_next(&rest, &word) && word.size == sizeof(uint64_t))

@@ -36,7 +36,9 @@ const struct router_home *router_home_of(const struct router *router,
 void router_homes_announce(const struct router_batch *batch);
 /* Tells the other routers once that this router stops, if it may be a home. */
 void router_homes_turn(struct router *router);
-/* Takes a ROUTER_REMOTE_HOME or a ROUTER_REMOTE_HOME_STOPS. */
+/* Drops all announcements of the router with this first client id. */
+void router_homes_forget(struct router *router, uint64_t home);
+/* Takes a ROUTER_REMOTE_HOME. */
 void router_homes_take(struct router *router, const struct router_remote *message);
 
 #endif /* TORC_ROUTER_TRANSACTION_HOME_HOMES_H */

@@ -251,6 +251,9 @@ static void recall(struct router *router, struct reply_row *row)
     static const struct router_call_type type = {.done = recall_done,
                                                  .needs_outcome = recall_needs_outcome};
     router->stats.recalls++;
+    /* The home has not answered in time. A client would wait as long again for each of its other keys. */
+    if (row->recall_at_us == BASE_NEVER)
+        router_homes_forget(router, row->home);
     row_close(router, row);
     row_send(router, row, &type,
              (struct wire_op){.type = WIRE_OP_DELETE, .flags = WIRE_OP_RETURN_OLD});

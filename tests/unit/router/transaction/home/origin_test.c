@@ -1,6 +1,8 @@
 #include <criterion/criterion.h>
 
+#include "lib/base/hash.h"
 #include "router/transaction/home/handover.h"
+#include "router/transaction/home/homes.h"
 #include "router/transaction/state/batch.h"
 #include "tests/unit/router/two_routers.h"
 
@@ -43,6 +45,29 @@ Test(router_origin, clients_go_on_within_a_second_when_the_home_dies)
     cr_assert_str_eq(two_ask(two_origin, 0, TWO_INCR), ":2\r\n");
     cr_assert_lt(trio_now_ms(two_trio), from_ms + HANDOVER_MS + 50);
     cr_assert_eq(two_origin->router->stats.recalls, 1);
+}
+
+/* Each hot key has a rank and a reply row of its own. */
+Test(router_origin, a_client_waits_only_once_for_a_dead_home_of_several_keys)
+{
+    const char *other = "EVAL \"return redis.call('incr', KEYS[1])\" 1 other";
+    uint8_t word[sizeof(uint32_t) + sizeof(uint64_t)];
+    base_put_le32(word, sizeof(uint64_t));
+    base_put_le64(word + sizeof(uint32_t),
+                  base_hash(router_key_in(two_origin->router, 0, base_bytes_text("other"))));
+    router_homes_take(two_origin->router,
+                      &(struct router_remote){.type = ROUTER_REMOTE_HOME,
+                                              .router = two_home->router->first_id,
+                                              .words = base_bytes_of(word, sizeof(word))});
+    cr_assert_str_eq(two_ask(two_origin, 0, other), ":1\r\n"); /* It creates the reply row. */
+    cr_assert_str_eq(two_ask(two_origin, 0, other), ":2\r\n");
+    cr_assert_eq(two_home->router->stats.guests, 1);
+
+    two_home->is_stopped = true;
+    uint64_t from_ms = trio_now_ms(two_trio);
+    cr_assert_str_eq(two_ask(two_origin, 0, TWO_INCR), ":1\r\n");
+    cr_assert_str_eq(two_ask(two_origin, 0, other), ":3\r\n");
+    cr_assert_lt(trio_now_ms(two_trio), from_ms + HANDOVER_MS + 50);
 }
 
 Test(router_origin, a_home_that_reads_after_the_recall_commits_nothing)

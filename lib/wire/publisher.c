@@ -230,7 +230,7 @@ void wire_publisher_give_back(struct wire_publisher *publisher, uint64_t ticket)
 
 static bool may_ask(const struct wire_publisher *publisher)
 {
-    return publisher->wanted_count > 0 &&
+    return publisher->wanted_count > 0 && publisher->session.is_open &&
            publisher->ticket_count - publisher->wanted_count < ASKED_MAX;
 }
 
@@ -452,6 +452,12 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
     struct wire_session *session = &publisher->session;
     if (answer->attempt != publisher->attempt || answer->asked_us > publisher->last_us)
         return false;
+    if (answer->denied) { /* Its writes go on without tickets, and the shards refuse them. */
+        session_end(publisher, true /* is_down */);
+        publisher->unanswered_us = publisher->timeout_us = BASE_NEVER;
+        publisher->due_us = now_us + RENEW_US;
+        return false;
+    }
     if (answer->elsewhere) {
         redirection_take(publisher, node, answer->leader, now_us);
         return false;

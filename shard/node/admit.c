@@ -9,7 +9,7 @@
 
 /* ---- Roles ---- */
 
-/* Routers and libtorc wait for a WELCOME, and tools for whatever answers their question. */
+/* Routers and libtorc wait for a WELCOME or the sequencer's answer, and tools for whatever answers their question. */
 static void send_denial(struct shard_node *node, uint64_t route,
                         const struct wire_envelope *envelope, const struct access_key *key,
                         const char *what)
@@ -21,6 +21,17 @@ static void send_denial(struct shard_node *node, uint64_t route,
         welcome.group = ((const Torc__Wire__Hello *)body)->group;
         welcome.status = TORC_DENIED;
         node_send(&node->core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+        return;
+    }
+    if (envelope->type == WIRE_TYPE_RELAY && wire_body_read(node->arena, envelope, &body) == TORC_OK &&
+        ((const Torc__Wire__Relay *)body)->submit != NULL) {
+        Torc__Wire__Relay relay = TORC__WIRE__RELAY__INIT;
+        Torc__Wire__Sequenced answer = TORC__WIRE__SEQUENCED__INIT;
+        answer.attempt = ((const Torc__Wire__Relay *)body)->submit->attempt;
+        answer.denied = true;
+        relay.step = TORC__WIRE__RELAY__STEP__SEQUENCED;
+        relay.sequenced = &answer;
+        node_send(&node->core, 0, route, WIRE_TYPE_RELAY, &relay.base, base_bytes_of(NULL, 0));
         return;
     }
     char text[SHARD_AUDIT_TEXT_SIZE];

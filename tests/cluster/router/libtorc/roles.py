@@ -82,6 +82,7 @@ def a_client_key_suffices(cluster):
         assert status_of(lib.torc_put(torc, Bytes(b"old", 3), Bytes(b"1", 1), None, None)) == "TORC_OK"
         assert command(reader, "GET absent") == "TORC_OK"
         assert command(reader, "RPUSH jobs a") == "TORC_DENIED"
+        assert status_of(lib.torc_put(reader, Bytes(b"old", 3), Bytes(b"2", 1), None, None)) == "TORC_DENIED"
         assert [command(torc, line) for line in ("RPUSH jobs a", "BLMOVE jobs done LEFT LEFT 0")] == ["TORC_OK"] * 2
         assert command(reader, "LRANGE done 0 -1") == "TORC_OK"
         while (first := heard(subscriber, 1)[0]).startswith("probe"):

@@ -112,7 +112,7 @@ torc_fuzz_test(
 torc_planted_bugs_test(
     name = "relay_bugs_test",
     bugs = {
-        "size": "s/if (size > rest->size)/if (size > rest->size + 8)/",
+        "size": "s/if (size > rest->size /if (size > rest->size + 8 /",
         "rest": "s/return batch.size == 0;/return true;/",
     },
     core = "//lib/wire:relay.c",

@@ -159,3 +159,18 @@ Test(wire_publisher, a_gap_is_filled)
     await_submission();
     cr_assert(sent.submit.wants_repeat && sent.submit.position == 10);
 }
+
+/* A key that may only read must get its refusal at once, and must not fill the node's log. */
+Test(wire_publisher, a_denial_ends_the_questions)
+{
+    struct base_builder keys = base_builder_empty(allocator);
+    wire_ticket_add_key(&keys, base_bytes_text("k"));
+    uint64_t ticket = wire_publisher_ask(publisher, &keys);
+    await_submission();
+    Torc__Wire__Sequenced denial = answer_of(0, 0);
+    denial.denied = true;
+    (void)wire_publisher_take(publisher, 1, &denial, now_us);
+    cr_assert(wire_publisher_may_commit(publisher, ticket));
+    wire_publisher_give_back(publisher, ticket);
+    cr_assert_eq(wire_publisher_wake_at_us(publisher), BASE_NEVER);
+}

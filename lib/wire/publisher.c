@@ -9,7 +9,8 @@
 
 enum {
     QUEUE_SIZE_PAUSE = 1 << 20,
-    QUEUE_SIZE_MAX = 64 << 20,
+    /* Commands wait for their messages, so their own memory limits bound the queue long before this. */
+    QUEUE_SIZE_MAX = 1 << 30,
     ASKED_MAX = 1024, /* Further tickets wait here, so that the sequencer's list stays short. */
     KEYS_SIZE_MAX = 1 << 20, /* A larger ticket is for all keys. */
 
@@ -132,7 +133,7 @@ uint64_t wire_publisher_add(struct wire_publisher *publisher, struct wire_publis
         enqueue(publisher, &(struct wire_published){.kind = WIRE_LOST_ALL});
     publisher->has_overflowed = !fits;
     publisher->session.lost_count += !fits || message.kind != WIRE_MESSAGE;
-    if (is_down)
+    if (is_down || !fits)
         publisher->failed = publisher->added;
     return publisher->added;
 }
@@ -188,19 +189,31 @@ static void ticket_enqueue(struct wire_publisher *publisher, enum wire_item_kind
                                                 .text = keys});
 }
 
-uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builder *keys)
+static uint64_t ticket_add(struct wire_publisher *publisher, struct base_builder *keys,
+                           uint64_t bits)
 {
+    uint64_t id = 2 * ++publisher->last_ticket | bits;
     TORC_ASSERT(keys->size > 0);
     if (keys->size > KEYS_SIZE_MAX)
         base_builder_fini(keys);
     publisher->tickets =
         base_array_reserve(publisher->allocator, publisher->tickets, &publisher->ticket_capacity,
                            publisher->ticket_count + 1, sizeof(*publisher->tickets));
-    publisher->tickets[publisher->ticket_count++] = (struct ticket){
-        ++publisher->last_ticket, publisher->session.is_down ? LOST : WANTED, *keys};
+    publisher->tickets[publisher->ticket_count++] =
+        (struct ticket){id, publisher->session.is_down ? LOST : WANTED, *keys};
     publisher->wanted_count += !publisher->session.is_down;
     *keys = base_builder_empty(keys->allocator);
-    return publisher->last_ticket;
+    return id;
+}
+
+uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builder *keys)
+{
+    return ticket_add(publisher, keys, 0 /* bits */);
+}
+
+uint64_t wire_publisher_ask_to_pass(struct wire_publisher *publisher, struct base_builder *keys)
+{
+    return ticket_add(publisher, keys, WIRE_TICKET_PASSES);
 }
 
 bool wire_publisher_may_commit(const struct wire_publisher *publisher, uint64_t ticket)

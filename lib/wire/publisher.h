@@ -24,6 +24,7 @@ enum {
     WIRE_TICKET_SILENT_MS = 2000,
     WIRE_SESSION_CONFIRM_SIZE = 1 << 20, /* A router confirms its position after so many bytes. */
     WIRE_TICKET_KEY_SIZE = 4,
+    WIRE_TICKET_PASSES = 1, /* A bit in the number of a ticket. */
 };
 
 struct wire_publisher; /* Opaque. */
@@ -43,6 +44,8 @@ void wire_publisher_bind(struct wire_publisher *publisher, bool is_bound);
 void wire_ticket_add_key(struct base_builder *keys, struct base_bytes key);
 /* Asks for a ticket on one or more keys, and returns its number, which is not 0. Takes the memory of `keys`. */
 uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builder *keys);
+/* The same for an owner that holds locks or another ticket. Waiting tickets may wait for that owner, so it passes them. */
+uint64_t wire_publisher_ask_to_pass(struct wire_publisher *publisher, struct base_builder *keys);
 /* Whether the owner of the ticket may commit. It also may while no sequencer answers: its messages are then lost. */
 bool wire_publisher_may_commit(const struct wire_publisher *publisher, uint64_t ticket);
 /* Whether the end of a session has taken the ticket away. The messages of its commit must be added as lost. */

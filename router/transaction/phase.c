@@ -57,6 +57,19 @@ static void work_begin(struct router_batch *batch)
     }
 }
 
+/* True: the batch waits for a ticket. */
+static bool asks(struct router_batch *batch, bool has_run)
+{
+    batch->publishing.probes = false;
+    if (!(has_run ? router_messages_ask_after_run(batch) : router_messages_ask_first(batch)))
+        return false;
+    if (batch->phase != ROUTER_PHASE_ASKING)
+        enter(batch, ROUTER_PHASE_ASKING);
+    if (batch->publishing.probes)
+        router_batch_send(batch, 1 /* operation */, 0 /* part */);
+    return true;
+}
+
 void router_phase_begin(struct router_batch *batch)
 {
     if (batch->is_round) {
@@ -66,9 +79,7 @@ void router_phase_begin(struct router_batch *batch)
     }
     if (!router_direct_runs(batch->traits, batch->count))
         router_optimistic_begin(batch);
-    if (router_messages_ask_first(batch))
-        enter(batch, ROUTER_PHASE_ASKING);
-    else
+    if (!asks(batch, false /* has_run */))
         work_begin(batch);
 }
 
@@ -102,17 +113,18 @@ static enum router_progress running_advance(struct router_batch *batch)
     TORC_ASSERT(batch->current == NULL);
     TORC_ASSERT(batch->prediction.guess_count == 0);
     router_homes_announce(batch);
-    if (!router_messages_ask_after_run(batch))
-        return commit_begin(batch);
-    enter(batch, ROUTER_PHASE_ASKING);
-    return ROUTER_WAITS;
+    return asks(batch, true /* has_run */) ? ROUTER_WAITS : commit_begin(batch);
 }
 
 enum router_progress router_phase_advance(struct router_batch *batch)
 {
     enum router_progress progress = ROUTER_DONE;
-    if (batch->phase == ROUTER_PHASE_ASKING && !batch->publishing.waits) {
-        if (batch->current == NULL && batch->space.count > 0) /* It has run. */
+    if (batch->phase == ROUTER_PHASE_ASKING && !batch->publishing.waits &&
+        batch->first->call->pending == 1) {
+        bool has_run = batch->current == NULL && batch->space.count > 0;
+        if (batch->publishing.probes && asks(batch, has_run))
+            return ROUTER_WAITS;
+        if (has_run)
             return commit_begin(batch);
         work_begin(batch);
     }

@@ -31,30 +31,57 @@ static void wait_end(struct router_batch *batch)
 
 /* ---- Tickets ---- */
 
-/* Takes the memory of the keys. */
-static bool ask(struct router_batch *batch, struct base_builder *keys, uint64_t until_us)
+static bool holds_something(const struct router_batch *batch)
+{
+    return batch->publishing.tickets[0] != 0 || batch->staging != NULL;
+}
+
+/* While a batch waits for a shard that is down, its ticket would block its keys in healthy shards. So it first reads a
+ * key of a shard whose leader is missed. It must not do so behind its own locks. */
+static void key_add(struct router_batch *batch, struct base_builder *keys, struct base_bytes key)
+{
+    const struct router_courier *courier = batch->router->courier;
+    wire_ticket_add_key(keys, key);
+    if (batch->publishing.probes || holds_something(batch) || batch->reserved_group != 0 ||
+        router_courier_map(courier) == NULL ||
+        !router_courier_misses_leader(courier, router_courier_key_group(courier, key)))
+        return;
+    router_ops_append(&router_transactions_of(batch->router)->ops,
+                      &(struct wire_op){.type = WIRE_OP_STAT, .key = key});
+    batch->publishing.probes = true;
+}
+
+/* Frees the keys. */
+static bool ask(struct router_batch *batch, struct base_builder *keys)
 {
     struct router_publishing *own = &batch->publishing;
-    if (keys->size == 0)
-        return false;
-    own->tickets[own->tickets[0] != 0] = wire_publisher_ask(publisher_of(batch->router), keys);
-    wait_begin(batch, base_earlier(until_us, batch->deadline_us));
+    struct wire_publisher *publisher = publisher_of(batch->router);
+    bool holds = holds_something(batch);
+    if (keys->size == 0 || own->probes) {
+        base_builder_fini(keys);
+        return own->probes;
+    }
+    own->tickets[own->tickets[0] != 0] =
+        holds ? wire_publisher_ask_to_pass(publisher, keys) : wire_publisher_ask(publisher, keys);
+    wait_begin(batch, base_earlier(holds ? batch->router->now_us + GIVE_WAY_US : BASE_NEVER,
+                                   batch->deadline_us));
     return true;
 }
 
-static void words_keys_add(struct router *router, const struct router_transaction *transaction,
+static void words_keys_add(struct router_batch *batch, const struct router_transaction *transaction,
                            struct base_builder *keys)
 {
     struct wire_op watch;
     for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);)
-        wire_ticket_add_key(keys, watch.key);
+        key_add(batch, keys, watch.key);
     for (size_t i = 0; i < transaction->statements.count; i++) {
         const struct router_statement *statement = &transaction->statements.list[i];
         struct router_key_words words =
             router_command_keys(statement->command, statement->args, statement->arg_count);
         for (size_t k = 0; k < words.count; k++)
-            wire_ticket_add_key(keys, router_key_in(router, statement->database,
-                                                    statement->args[router_key_word(words, k)]));
+            key_add(batch, keys,
+                    router_key_in(batch->router, statement->database,
+                                  statement->args[router_key_word(words, k)]));
     }
 }
 
@@ -76,12 +103,12 @@ bool router_messages_ask_first(struct router_batch *batch)
         return false;
     for (; is_direct && at != NULL; at = at->next_in_batch) {
         if (needs_ticket(at))
-            words_keys_add(router, at, &keys);
+            words_keys_add(batch, at, &keys);
     }
     for (size_t i = 0; i < batch->space.count; i++)
-        wire_ticket_add_key(&keys, batch->space.rows[i]->key);
+        key_add(batch, &keys, batch->space.rows[i]->key);
     batch->publishing.covered_count = batch->space.count;
-    return ask(batch, &keys, BASE_NEVER);
+    return ask(batch, &keys);
 }
 
 /* A key that was read without a ticket may have changed since, and the message of that change may be out. */
@@ -98,11 +125,10 @@ bool router_messages_ask_after_run(struct router_batch *batch)
     for (size_t i = batch->publishing.covered_count; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         if (row->observed || row->written)
-            wire_ticket_add_key(&keys, row->key);
+            key_add(batch, &keys, row->key);
     }
     batch->publishing.checks_reads = keys.size > 0;
-    bool holds = batch->publishing.tickets[0] != 0 || batch->staging != NULL;
-    return ask(batch, &keys, holds ? batch->router->now_us + GIVE_WAY_US : BASE_NEVER);
+    return ask(batch, &keys);
 }
 
 static void tickets_give_back(struct router_batch *batch)

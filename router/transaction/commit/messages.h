@@ -11,7 +11,8 @@
 
 #include "router/transaction/state/batch.h"
 
-/* Asks for a ticket before the batch reads or sends anything, if it will probably need one. True: it has to wait. */
+/* Asks for a ticket before the batch reads or sends anything, if it will probably need one. True: it has to wait.
+ * With `publishing.probes` it has not asked yet. The caller sends the read in transactions->ops, and then calls again. */
 bool router_messages_ask_first(struct router_batch *batch);
 /* The same after the run, for the keys that the batch has no ticket for. */
 bool router_messages_ask_after_run(struct router_batch *batch);

@@ -95,6 +95,7 @@ struct router_publishing {
     size_t covered_count; /* It has asked for so many first rows of its workspace before its run. */
     bool
         checks_reads; /* It has read other rows, so even a commit without writes must check them. */
+    bool probes;      /* It waits for a shard's leader before it asks. */
     bool has_published;
     uint64_t mark; /* The replies wait for the messages up to here. */
     bool waits;

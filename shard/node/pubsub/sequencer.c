@@ -343,8 +343,6 @@ static void stream_trim(struct shard_sequencer *sequencer)
 void shard_sequencer_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     size_t work = SHARD_RELAY_FILTER_WORK;
-    /* The tickets of a state that has just come must count as granted before their sessions can end. */
-    shard_tickets_grant(&sequencer->tickets, ticket_granted, sequencer);
     sequencer->due_ms = sessions_expire(sequencer, now_ms);
     shard_tickets_grant(&sequencer->tickets, ticket_granted, sequencer);
     uint64_t old_end_ms = old_leases_end_ms(sequencer);

@@ -27,6 +27,7 @@ void shard_sequencer_send_state(struct shard_sequencer *sequencer, uint32_t node
         list[i] = (Torc__Wire__SequencerState__Ticket)TORC__WIRE__SEQUENCER_STATE__TICKET__INIT;
         list[i].session = tickets->list[i].session;
         list[i].id = tickets->list[i].id;
+        list[i].is_granted = tickets->list[i].is_granted;
         list[i].keys =
             (ProtobufCBinaryData){tickets->list[i].keys.size, tickets->list[i].keys.data};
         state.tickets[state.n_tickets++] = &list[i];
@@ -67,6 +68,8 @@ bool shard_sequencer_take_state(struct shard_sequencer *sequencer,
         const Torc__Wire__SequencerState__Ticket *ticket = state->tickets[i];
         is_valid = shard_tickets_add(&sequencer->tickets, ticket->session, ticket->id,
                                      base_bytes_of(ticket->keys.data, ticket->keys.len));
+        if (is_valid && ticket->is_granted)
+            shard_tickets_restore(&sequencer->tickets);
     }
     if (!is_valid) {
         shard_sequencer_clear(sequencer);

@@ -78,22 +78,37 @@ bool shard_tickets_remove(struct shard_tickets *tickets, uint64_t session, uint6
     return was_granted;
 }
 
+void shard_tickets_restore(struct shard_tickets *tickets)
+{
+    struct shard_ticket *ticket = &tickets->list[tickets->count - 1];
+    ticket->is_granted = true;
+    keys_add(&tickets->granted, ticket);
+}
+
+static bool is_for_all(const struct shard_ticket *ticket)
+{
+    return ticket->keys.size == 0;
+}
+
 void shard_tickets_grant(struct shard_tickets *tickets,
                          void (*granted)(void *context, uint64_t session), void *context)
 {
     struct base_hash_table awaited = base_hash_table_empty(tickets->granted.allocator);
+    bool all_are_awaited = false;
     for (size_t i = 0; tickets->has_changed && i < tickets->count; i++) {
         struct shard_ticket *ticket = &tickets->list[i];
-        bool is_for_all = ticket->keys.size == 0;
         if (!ticket->is_granted) {
-            ticket->is_granted =
-                is_for_all ? i == 0 : !meets(&tickets->granted, ticket) && !meets(&awaited, ticket);
+            bool is_next = (ticket->id & WIRE_TICKET_PASSES) != 0 ||
+                           (!all_are_awaited && !meets(&awaited, ticket));
+            ticket->is_granted = is_for_all(ticket) ? i == 0 && tickets->granted.count == 0
+                                                    : is_next && !meets(&tickets->granted, ticket);
             keys_add(ticket->is_granted ? &tickets->granted : &awaited, ticket);
             if (ticket->is_granted)
                 granted(context, ticket->session);
         }
-        if (is_for_all)
+        if (is_for_all(ticket) && ticket->is_granted)
             break;
+        all_are_awaited |= is_for_all(ticket);
     }
     tickets->has_changed = false;
     base_hash_table_fini(&awaited);

@@ -1,8 +1,8 @@
 /*
  * shard/node/pubsub/tickets -- the sequencer's locks on keys (docs/understand/pubsub.md#tickets).
  *
- * A ticket is granted when no earlier ticket has one of its keys. So granted tickets have no key in common, and a
- * ticket never waits for a later one.
+ * Granted tickets have no key in common. A ticket also waits for the earlier waiting ones on its keys, unless its number
+ * has the bit WIRE_TICKET_PASSES.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_TICKETS_H
 #define TORC_SHARD_NODE_PUBSUB_TICKETS_H
@@ -38,6 +38,8 @@ void shard_tickets_fini(struct shard_tickets *tickets);
 /* Appends a ticket that waits, with a copy of the keys. False: a limit is reached. */
 bool shard_tickets_add(struct shard_tickets *tickets, uint64_t session, uint64_t id,
                        struct base_bytes keys) TORC_MUST_CHECK;
+/* Marks the newest ticket as granted by an earlier sequencer. */
+void shard_tickets_restore(struct shard_tickets *tickets);
 /* Removes the ticket if it exists, or with `id` 0 all of the session. Returns whether any was granted. */
 bool shard_tickets_remove(struct shard_tickets *tickets, uint64_t session, uint64_t id);
 /* Grants the tickets that need not wait any longer, and calls `granted` for each. */

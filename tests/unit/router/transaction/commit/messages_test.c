@@ -86,3 +86,21 @@ Test(router_messages, a_publish_keeps_its_pipeline_whole)
     cr_assert_str_eq(second->outputs[SUBSCRIBER], MESSAGE("1") MESSAGE("2"));
     cr_assert_eq(first->router->stats.batches, batches + 1);
 }
+
+/* Each run finds a new key. The other router's waiting ticket has that key too. */
+Test(router_messages, a_key_from_a_counter_holds_nobody_up)
+{
+    static const char script[] = "EVAL \"redis.call('set', KEYS[1] .. redis.call('incr', KEYS[1]), "
+                                 "1) return redis.call('publish', 'd', 1)\" 1 {k}";
+    for (int i = 0; i < 3; i++) {
+        two_send(first, 0, script);
+        two_run(1);
+        two_send(second, 0, script);
+        two_run(1);
+        two_send(first, 1, script);
+        two_run(90);
+        cr_assert_str_eq(first->outputs[0], ":0\r\n");
+        cr_assert_str_eq(first->outputs[1], ":0\r\n");
+        cr_assert_str_eq(second->outputs[0], ":0\r\n");
+    }
+}

@@ -23,7 +23,7 @@ static unsigned keys_of(const struct shard_ticket *ticket)
     return keys;
 }
 
-/* Tickets come and go at random. Exactly those are granted that share no key with an earlier one. */
+/* Tickets come and go at random. Granted ones share no key, and none waits without a cause. */
 Test(shard_tickets, a_ticket_waits_for_the_earlier_ones_on_its_keys)
 {
     struct counting counting;
@@ -45,9 +45,18 @@ Test(shard_tickets, a_ticket_waits_for_the_earlier_ones_on_its_keys)
         if (id % 100 == 0)
             (void)shard_tickets_remove(&tickets, 1 /* session */, 0 /* all */);
         shard_tickets_grant(&tickets, count_grant, &grants);
+        unsigned held = 0;
+        for (const struct shard_ticket *at = tickets.list; at < tickets.list + tickets.count;
+             at++) {
+            cr_assert(!at->is_granted || (keys_of(at) & held) == 0);
+            held |= at->is_granted ? keys_of(at) : 0;
+        }
         for (unsigned i = 0, earlier = 0; i < tickets.count; i++) {
-            cr_assert_eq(tickets.list[i].is_granted, (keys_of(&tickets.list[i]) & earlier) == 0);
-            earlier |= keys_of(&tickets.list[i]);
+            const struct shard_ticket *at = &tickets.list[i];
+            bool passes = (at->id & WIRE_TICKET_PASSES) != 0 && at->keys.size > 0;
+            cr_assert(at->is_granted ? passes || (keys_of(at) & earlier) == 0
+                                     : (keys_of(at) & (passes ? held : held | earlier)) != 0);
+            earlier |= keys_of(at);
         }
     }
     cr_assert_gt(grants, STEPS / 4);

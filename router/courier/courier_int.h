@@ -183,7 +183,7 @@ static inline void router_replica_take_credit(struct router_replica *replica, ui
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
 enum router_queue {
-    ROUTER_QUEUE_LIGHT, /* Light requests that were sent before. */
+    ROUTER_QUEUE_LIGHT, /* Light requests that were sent before, and writes that only ask for their outcome. */
     ROUTER_QUEUE_SENT_BEFORE,
     ROUTER_QUEUE_LARGE,
     ROUTER_QUEUE_SMALL,
@@ -283,6 +283,21 @@ struct router_group {
     struct router_group *removed_next;
     struct router_group_health health;
 };
+
+/* Whether a full window or a busy leader has held back the request's lane since the request began. */
+static inline bool router_request_is_held_back(const struct router_request *request)
+{
+    const struct router_lane *lane = request->lane;
+    uint64_t began_us = router_request_began_us(request);
+    return lane != NULL && (lane->window.full_us > began_us || lane->pause_until_us > began_us);
+}
+
+/* No copy of such a write can run any more. The leader needs no entry to tell its outcome, so it needs no room. */
+static inline bool router_request_only_asks(const struct router_request *request)
+{
+    return request->in_doubt && request->writes &&
+           base_get_le64(request->bytes.data + ROUTER_LAST_TIME_AT) < request->group->clock;
+}
 
 /* ---- The whole ---- */
 

@@ -4,6 +4,7 @@
 #include "router/courier/courier_int.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
 
@@ -20,8 +21,8 @@ enum condition {
     SHARED = 1 << 0,   /* It has several operations that need not take effect together. */
     NO_DOUBT = 1 << 1, /* All its earlier copies were refused. */
     WRITE_IN_DOUBT = 1 << 2,
-    /* The group's clock has jumped since the request got its last time, so that time is wrong. */
-    JUMPED_AHEAD = 1 << 3,
+    /* The group's clock has jumped ahead since the request got its last time, or it may use the time that it has saved. */
+    HAS_TIME = 1 << 3,
     JUMPED_BACK = 1 << 4,
     AWAITED = 1 << 5, /* It is a write in doubt, and a leader can tell its outcome later. */
 };
@@ -94,7 +95,8 @@ static const struct refusal refusals[] = {
     {WIRE_TOO_EARLY,  ANY,                 NO_DOUBT | JUMPED_BACK,  RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_EARLY,  ANY,                 ALWAYS,                  PAUSE_LANE,    AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the leader's clock did not catch up"},
-    {WIRE_TOO_LATE,   ANY,                 NO_DOUBT | JUMPED_AHEAD, RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
+    {WIRE_TOO_LATE,   ANY,                 NO_DOUBT | HAS_TIME,     RENEW,         AS_BEFORE, WIRE_CAUSE_RETRIES, NULL},
+    {WIRE_TOO_LATE,   WIRE_LATE_NEVER_RAN, HAS_TIME,                RENEW,         RULED_OUT, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_LATE,   WIRE_LATE_NEVER_RAN, ALWAYS,                  END_LATE,      RULED_OUT, WIRE_CAUSE_RETRIES,
      "the request arrived too late"},
     {WIRE_TOO_LATE,   WIRE_LATE_FORGOTTEN, ALWAYS,                  END_LATE,      AS_BEFORE, WIRE_CAUSE_RETRIES,
@@ -117,6 +119,15 @@ static const struct refusal refusals[] = {
 };
 /* clang-format on */
 
+/* Under overload a write goes only in the first half of its time. The time without a leader does not count. */
+static bool may_use_saved_time(const struct router_courier *courier,
+                               const struct router_request *request)
+{
+    uint64_t since_us = base_max(router_request_began_us(request), request->group->led_us);
+    return request->saves_time && (!router_request_is_held_back(request) ||
+                                   2 * courier->now_us < since_us + request->deadline_us);
+}
+
 static unsigned conditions_of(const struct router_courier *courier,
                               const struct router_request *request)
 {
@@ -131,9 +142,10 @@ static unsigned conditions_of(const struct router_courier *courier,
             WRITE_IN_DOUBT | (router_request_may_ask_outcome(courier, request) ? AWAITED : 0);
     if (request->stale) /* A stale read has no last time. */
         return conditions;
-    if (jump_ms > CLOCK_JUMP_MS)
-        conditions |= JUMPED_AHEAD;
-    else if (jump_ms < -CLOCK_JUMP_MS)
+    if ((jump_ms > CLOCK_JUMP_MS && request->extension_count == 0) ||
+        may_use_saved_time(courier, request))
+        conditions |= HAS_TIME;
+    if (jump_ms < -CLOCK_JUMP_MS)
         conditions |= JUMPED_BACK;
     return conditions;
 }

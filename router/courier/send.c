@@ -16,19 +16,6 @@ enum {
     RESEND_GROWTH_MAX = 8,
 };
 
-/* A hard deadline cannot be put off. So a write that an overload has held back may run only in the first half of the
- * time that is left, and asks for its outcome in the second. */
-static bool must_save_time(const struct router_courier *courier,
-                           const struct router_request *request)
-{
-    enum { WAITED_SHARE = 8 };
-    uint64_t began_us = router_request_began_us(request);
-    return courier->sink.has_hard_deadlines && request->lane != NULL &&
-           request->lane->window.full_us > began_us &&
-           courier->now_us - began_us >= (request->deadline_us - began_us) / WAITED_SHARE &&
-           router_request_may_ask_outcome(courier, request);
-}
-
 /* The deadline of a request as a time of the group's clock. After it no node runs the request. */
 static uint64_t last_time(const struct router_courier *courier, const struct router_group *group,
                           const struct router_request *request)
@@ -36,8 +23,10 @@ static uint64_t last_time(const struct router_courier *courier, const struct rou
     /* Otherwise the request would have ended. */
     TORC_ASSERT(request->deadline_us > courier->now_us);
     uint64_t left_ms = (request->deadline_us - courier->now_us) / 1000;
+    /* A hard deadline cannot be put off, so a write saves time to ask for its outcome. The last time never changes
+     * while a copy may run, so the first copy must save that time before any sign of an overload. */
     if (request->saves_time)
-        left_ms /= 2;
+        left_ms -= left_ms / (router_request_is_held_back(request) ? 2 : 4);
     /* An eighth is left for the difference between the two clocks. */
     uint64_t most_ms = group->request_time_max_ms - group->request_time_max_ms / 8;
     if (group->request_time_max_ms != 0 && left_ms > most_ms)
@@ -53,7 +42,8 @@ static void request_send(struct router_courier *courier, struct router_group *gr
     router_waits_sending(courier, request, leader);
     if (!request->stamped || TORC_MUTANT(RESTAMPED)) {
         request->clock_lead_ms = router_group_clock_lead_ms(courier, group);
-        request->saves_time = must_save_time(courier, request);
+        request->saves_time =
+            courier->sink.has_hard_deadlines && router_request_may_ask_outcome(courier, request);
         if (!request->stale)
             base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT,
                           last_time(courier, group, request));

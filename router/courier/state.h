@@ -79,7 +79,9 @@ router_request_enter(struct router_courier *courier, struct router_request *requ
         router_request_list_append(&courier->unrouted, request);
     } else if (state == ROUTER_REQUEST_THROTTLED) {
         if (request->sent_node != 0)
-            request->queue = request->is_light ? ROUTER_QUEUE_LIGHT : ROUTER_QUEUE_SENT_BEFORE;
+            request->queue = request->is_light || router_request_only_asks(request)
+                                 ? ROUTER_QUEUE_LIGHT
+                                 : ROUTER_QUEUE_SENT_BEFORE;
         else
             request->queue =
                 request->work > ROUTER_SMALL_WORK_MAX ? ROUTER_QUEUE_LARGE : ROUTER_QUEUE_SMALL;

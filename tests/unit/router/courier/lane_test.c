@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/hlc.h"
+#include "lib/wire/waits.h"
 #include "tests/unit/router/courier/courier_rig.h"
 
 enum { LARGE = 16 << 10, IN_WINDOW = ROUTER_WINDOW_FIRST / LARGE };
@@ -166,4 +168,67 @@ Test(lane, a_write_with_a_hard_deadline_is_sent_only_in_the_first_half_of_its_ti
     }
     cr_assert_eq(counters->unknown, 0);
     cr_assert_geq(rig.answered_count, 20);
+}
+
+/* Sends a write with a hard deadline at once. Returns for how long the write may run. */
+static uint64_t hard_write_ms(void)
+{
+    struct base_bytes payload;
+    rig_end(&rig);
+    rig_start(&rig, (struct rig_setup){
+                        .shard_count = 1, .allows_failures = true, .has_hard_deadlines = true});
+    put(1, 1);
+    cr_assert_eq(rig_send(&rig), 1);
+    struct wire_bundle bundle = rig_parts(&rig, 0);
+    cr_assert_not_null(wire_bundle_next_request(&bundle, &payload));
+    rig_turn(&rig, 1000);
+    return base_hlc_to_ms(wire_request_reread(payload).last_time - rig_reply(1).clock);
+}
+
+static void refuse(uint64_t number, enum wire_answer_status status, uint64_t detail,
+                   uint64_t after_ms)
+{
+    uint8_t bytes[WIRE_ANSWER_HEADER_SIZE];
+    Torc__Wire__Reply reply = rig_reply(1);
+    reply.clock = reply.stamp += base_hlc_from_ms(after_ms);
+    wire_answer_begin(bytes, sizeof(bytes), status, number, reply.clock, detail);
+    wire_answer_end(bytes, sizeof(bytes), 0);
+    rig_receive(&rig, 1, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(bytes, sizeof(bytes)));
+}
+
+/* The first copy cannot know of the overload, and after a lost copy the last time is fixed. */
+Test(lane, a_write_with_a_hard_deadline_learns_its_outcome_if_the_overload_comes_later)
+{
+    cr_assert_eq(hard_write_ms(), 3750);
+    refuse(1, WIRE_NO_ANSWER, 0, 1);
+    cr_assert_eq(sent(1), 1);
+    refuse(1, WIRE_BUSY, WIRE_BUSY_PACED, 2);
+    rig_turn(&rig, 3800000);
+    cr_assert_eq(sent(1), 1);
+    refuse(1, WIRE_TOO_LATE, WIRE_LATE_NEVER_RAN, 3803);
+    cr_assert_eq(rig.outcome, ROUTER_NOTHING_DONE);
+}
+
+Test(lane, without_an_overload_a_write_with_a_hard_deadline_uses_the_time_that_it_has_saved)
+{
+    (void)hard_write_ms();
+    refuse(1, WIRE_NO_ANSWER, 0, 1);
+    cr_assert_eq(sent(3800), 1);
+    refuse(1, WIRE_TOO_LATE, WIRE_LATE_NEVER_RAN, 3801);
+    cr_assert(rig.outcome == 0 && sent(1) == 1);
+    answer(WIRE_DONE, 2);
+    cr_assert_eq(rig.outcome, ROUTER_ANSWERED);
+}
+
+Test(lane, a_write_that_only_asks_for_its_outcome_passes_a_full_window)
+{
+    (void)hard_write_ms();
+    refuse(1, WIRE_NO_ANSWER, 0, 1);
+    cr_assert_eq(sent(3800), 1);
+    put(IN_WINDOW + 1, LARGE);
+    refuse(1, WIRE_TOO_LATE, 0, 3801);
+    cr_assert_eq(sent(50), IN_WINDOW);
+    cr_assert_eq(sent(1), 1);
+    answer(WIRE_DONE, 1);
+    cr_assert_eq(rig.outcome, ROUTER_ANSWERED);
 }

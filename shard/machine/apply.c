@@ -70,6 +70,7 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
         return status;
     size_t at = 0;
     uint32_t records = entry.request_count;
+    size_t listed = 0;
     struct wire_request unnamed[NAMED_TOGETHER];
     size_t unnamed_count = 0;
     needs->clock = entry.clock > machine->state.clock ? entry.clock : machine->state.clock;
@@ -85,7 +86,7 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
             if (op.type == WIRE_OP_MOVE)
                 records += shard_move_records(op.value);
             if (op.type == WIRE_OP_ROUND_COMMIT || op.type == WIRE_OP_TXN_RUN_LISTED)
-                records += (uint32_t)(op.value.size / WIRE_ROUND_PLACE_HEAD_SIZE);
+                listed += op.value.size / WIRE_ROUND_PLACE_HEAD_SIZE;
         }
         if (needs->hold != NULL)
             unnamed[unnamed_count++] = request;
@@ -100,7 +101,9 @@ static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes
     if (needs->hold != NULL && begins_sweep(machine, &entry))
         shard_sweep_name(needs);
     *ret_entry = entry;
-    *ret_records = records;
+    /* Lists repeat each other, and name the rounds of all groups. Only a part that is here, or comes now, gets a record. */
+    *ret_records =
+        records + (uint32_t)base_earlier(listed, machine->rounds.part_count + entry.request_count);
     return TORC_OK;
 }
 

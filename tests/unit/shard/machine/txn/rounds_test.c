@@ -522,3 +522,16 @@ Test(machine_rounds, damaged_rows_are_refused)
         cr_assert_eq(open_with(key, row, size), TORC_OK);
     }
 }
+
+/* A node that applies a backlog would otherwise take memory for each listed round, in each entry. */
+Test(machine_rounds, the_records_of_a_commit_take_no_memory_for_the_rounds_of_other_groups)
+{
+    PREPARE(own(1), "p", op_add("k", 1));
+    cr_assert_eq(decide(own(1)), 1);
+    for (uint64_t number = 2; number < 30; number++)
+        wire_round_place_write(
+            &list, &(struct wire_round_place){.id = wire_round_id_of(fixture_client(), number)});
+    size_t before = fixture.counting.bytes;
+    cr_assert_eq(commit(own(1)).result_count, 1);
+    cr_assert_lt(fixture.counting.bytes, before + 3000);
+}

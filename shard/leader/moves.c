@@ -167,6 +167,11 @@ static bool group_record(void *context, uint32_t vnode, size_t *cursor,
     return shard_vnode_record(moves->machine, vnode, cursor, ret_record);
 }
 
+static uint16_t group_expired_ms(void *context, uint32_t vnode)
+{
+    return shard_vnode_expired_ms(((const struct shard_moves *)context)->machine, vnode);
+}
+
 static uint64_t group_clock(void *context)
 {
     struct shard_machine_info info;
@@ -248,6 +253,7 @@ void shard_moves_lead(struct shard_moves *moves, struct base_generation generati
         .hold_end = group_scan_end,
         .open_keys = group_open_keys,
         .record = group_record,
+        .expired_ms = group_expired_ms,
         .clock = group_clock,
         .deleted = group_deleted,
         .is_locked = group_is_locked,

@@ -334,9 +334,8 @@ static bool late_copy_answer(struct shard_run *run, const struct wire_request *r
     if (vnode == SHARD_RECORD_VNODE_NONE || !shard_vnode_owned(machine, vnode) ||
         txn_participant_holds(machine->participant, &age))
         return false;
-    uint64_t arrival =
-        machine->vnode_pages[vnode / SHARD_PAGE_VNODES]->arrivals[vnode % SHARD_PAGE_VNODES];
-    bool never_ran = status == TORC_NOT_FOUND && request->last_time > arrival;
+    bool never_ran =
+        status == TORC_NOT_FOUND && request->last_time > shard_vnode_arrival(machine, vnode);
     machine->counters.too_late++;
     (void)shard_answer_refusal(run, request->client, request->number, WIRE_TOO_LATE,
                                never_ran ? WIRE_LATE_NEVER_RAN : WIRE_LATE_FORGOTTEN);

@@ -62,6 +62,8 @@ static void chunk_add(struct move_mover *mover, struct mover_copy *copy, struct 
     entry.copy = copy->name;
     entry.sender = mover->generation;
     entry.number = copy->next_number;
+    if (entry.kind != MOVE_ENTRY_CHUNK)
+        entry.expired_ms = mover->group.expired_ms(mover->group.context, copy->vnode);
     (void)chunk_reserve(mover, chunk, 0);
     entry.rows = base_bytes_of(chunk->bytes + head, rows_size);
     entry.records = base_bytes_of(entry.rows.data + rows_size, chunk->size - head - rows_size);

@@ -112,6 +112,7 @@ void move_entry_write(const struct move_entry *entry, uint8_t *at)
     TORC_ASSERT(entry->rows.size <= UINT32_MAX && entry->records.size <= UINT32_MAX);
     memset(at, 0, MOVE_ENTRY_HEAD_SIZE);
     at[0] = (uint8_t)entry->kind;
+    base_put_le16(at + 2, entry->expired_ms);
     base_put_le32(at + 4, entry->vnode);
     move_copy_write(&entry->copy, at + 8);
     at += MOVE_ENTRY_HEAD_SIZE;
@@ -175,7 +176,8 @@ static void numbers_read(unsigned parts, const uint8_t *at, struct move_entry *e
 
 static bool numbers_fit(unsigned parts, const struct move_entry *entry)
 {
-    if ((parts & PART_SENDER) != 0 && base_generation_is_none(entry->sender))
+    if ((parts & PART_SENDER) != 0 ? base_generation_is_none(entry->sender)
+                                   : entry->expired_ms != 0)
         return false;
     if ((parts & PART_NUMBER) != 0 && entry->number == UINT64_MAX)
         return false; /* No number can follow it. */
@@ -209,10 +211,11 @@ static enum torc_status entry_split(struct base_bytes bytes, struct move_entry *
 {
     static const uint8_t no_copy[MOVE_COPY_SIZE];
     if (bytes.size < MOVE_ENTRY_HEAD_SIZE || bytes.data[0] < MOVE_ENTRY_CHUNK ||
-        bytes.data[0] > MOVE_ENTRY_DELETE || bytes.data[1] != 0 || base_get_le16(bytes.data + 2))
+        bytes.data[0] > MOVE_ENTRY_DELETE || bytes.data[1] != 0)
         return TORC_MALFORMED;
     struct move_entry entry = {
         .kind = (enum move_entry_kind)bytes.data[0],
+        .expired_ms = base_get_le16(bytes.data + 2),
         .vnode = base_get_le32(bytes.data + 4),
     };
     unsigned parts = parts_of(entry.kind);

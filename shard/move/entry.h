@@ -6,7 +6,7 @@
  * An entry may come from any leader, so reading checks everything. The result borrows from the
  * bytes.
  *
- *      0  u8   kind (enum move_entry_kind)   4  u32  vnode     8  the copy's name, 40 bytes
+ *      0  u8   kind (enum move_entry_kind)   2  u16  expired_ms   4  u32  vnode   8  the copy's name, 40 bytes
  *     48  the fields that the kind has: sender 16, number 8, clock 8, deleted 8, to 4, sizes of
  *         rows and records 4 each; then the rows, then the request records
  *
@@ -51,6 +51,8 @@ struct move_entry {
     struct move_copy copy; /* Not for DELETE. */
     /* FINAL, ACTIVATE: the leader of the source that made the entry. */
     struct base_generation sender;
+    /* FINAL, ACTIVATE: the final chunks also have all records that expired so long before `clock`. Level 24. */
+    uint16_t expired_ms;
     uint64_t number;
     uint32_t to;               /* SEAL: the destination. */
     uint64_t clock;            /* ACTIVATE: the source's clock, read at the seal or later. */

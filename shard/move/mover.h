@@ -72,6 +72,7 @@ struct move_group {
     /* Iterates over the records of requests that wrote to the vnode. *cursor starts at 0. Returns
      * false at the end. */
     bool (*record)(void *context, uint32_t vnode, size_t *cursor, struct move_record *ret_record);
+    uint16_t (*expired_ms)(void *context, uint32_t vnode); /* As in struct move_entry. */
     uint64_t (*clock)(void *context);
     /* Returns the version of the vnode's absent keys. */
     uint64_t (*deleted)(void *context, uint32_t vnode);

@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/base/sift.h"
 
@@ -23,8 +24,8 @@ struct shard_record_node {
     uint32_t vnode;
 };
 
-/* Invariants: `last_time` is the latest one of the block's records. All its nodes are in the
- * table. */
+/* Invariants: `last_time` is the latest one of the block's records, or of those of earlier expired blocks too. All its
+ * nodes are in the table. */
 struct shard_record_block {
     uint64_t slot;
     uint64_t last_time;
@@ -32,7 +33,6 @@ struct shard_record_block {
     size_t size, capacity;
     size_t memory_size; /* Allocated size of this struct and its nodes. */
     uint32_t count, count_max;
-    struct shard_record_block *next_expired;
     struct shard_record_node nodes[];
 };
 
@@ -111,6 +111,19 @@ static void block_reserve(struct shard_records *records, struct shard_record_blo
     block->capacity = capacity;
 }
 
+static size_t block_count(const struct shard_records *records)
+{
+    return records->heap_count + records->expired_end - records->expired_first;
+}
+
+/* The blocks of the heap come first, and then the expired ones from the newest to the oldest. */
+static struct shard_record_block *block_at(const struct shard_records *records, size_t i)
+{
+    return i < records->heap_count
+               ? records->heap[i]
+               : records->expired[records->expired_end - 1 - (i - records->heap_count)];
+}
+
 void shard_records_fini(struct shard_records *records)
 {
     bytes_set(records, 0);
@@ -118,12 +131,10 @@ void shard_records_fini(struct shard_records *records)
         records->budget->groups--;
     if (records->open != NULL)
         block_free(records, records->open);
-    for (size_t i = 0; i < records->heap_count; i++)
-        block_free(records, records->heap[i]);
-    for (struct shard_record_block *at = records->expired_first, *next; at != NULL; at = next) {
-        next = at->next_expired;
-        block_free(records, at);
-    }
+    for (size_t i = 0; i < block_count(records); i++)
+        block_free(records, block_at(records, i));
+    base_array_free(records->allocator, records->expired, &records->expired_capacity,
+                    sizeof(struct shard_record_block *));
     base_array_free(records->allocator, records->heap, &records->heap_capacity,
                     sizeof(struct shard_record_block *));
     base_hash_table_fini(&records->table);
@@ -194,10 +205,8 @@ void shard_records_trim(struct shard_records *records, size_t keep_max)
     size_t count = table->count;
     base_hash_table_fini(table);
     base_hash_table_reserve(table, count);
-    for (size_t i = 0; i < records->heap_count; i++)
-        table_add_block(table, records->heap[i]);
-    for (struct shard_record_block *at = records->expired_first; at != NULL; at = at->next_expired)
-        table_add_block(table, at);
+    for (size_t i = 0; i < block_count(records); i++)
+        table_add_block(table, block_at(records, i));
 }
 
 static void id_write(uint8_t id[ID_SIZE], struct wire_client_id client, uint64_t number)
@@ -372,7 +381,7 @@ static uint64_t expired_bytes_max(const struct shard_records *records)
 
 static void oldest_forget(struct shard_records *records)
 {
-    struct shard_record_block *block = records->expired_first;
+    struct shard_record_block *block = records->expired[records->expired_first++];
     for (uint32_t i = 0; i < block->count; i++) /* Together, the slots come in the time of a few. */
         base_hash_table_prefetch(&records->table, block->nodes[i].hash);
     for (uint32_t i = 0; i < block->count; i++) {
@@ -381,9 +390,14 @@ static void oldest_forget(struct shard_records *records)
         TORC_ASSERT(removed);
     }
     shard_records_note_forgotten(records, block->last_time);
-    records->expired_first = block->next_expired;
     records->expired_bytes -= memory_of(block);
     block_free(records, block);
+    if (2 * records->expired_first < records->expired_end)
+        return;
+    records->expired_end -= records->expired_first;
+    memmove(records->expired, records->expired + records->expired_first,
+            records->expired_end * sizeof(struct shard_record_block *));
+    records->expired_first = 0;
 }
 
 bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_t *ret_slot)
@@ -395,9 +409,13 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
     records->count -= block->count;
     bytes_set(records, records->bytes - block->size);
     *ret_slot = block->slot;
-    *(records->expired_first != NULL ? &records->expired_last->next_expired
-                                     : &records->expired_first) = block;
-    records->expired_last = block;
+    if (records->expired_end > 0) /* Records that arrive with a vnode may be older. */
+        block->last_time =
+            base_max(block->last_time, records->expired[records->expired_end - 1]->last_time);
+    records->expired =
+        base_array_reserve(records->allocator, records->expired, &records->expired_capacity,
+                           records->expired_end + 1, sizeof(struct shard_record_block *));
+    records->expired[records->expired_end++] = block;
     records->expired_bytes += memory_of(block);
     while (records->expired_bytes > expired_bytes_max(records))
         oldest_forget(records);
@@ -416,11 +434,11 @@ bool shard_records_next_of(const struct shard_records *records, uint32_t vnode, 
 {
     TORC_ASSERT(records->open == NULL);
     size_t at = *cursor & UINT32_MAX;
-    for (size_t i = *cursor >> CURSOR_BITS; i < records->heap_count; i++, at = 0) {
-        const struct shard_record_block *block = records->heap[i];
-        if (block->last_time < clock)
-            continue;
-        for (; at < block->count; at++) {
+    for (size_t i = *cursor >> CURSOR_BITS; i < block_count(records); i++, at = 0) {
+        const struct shard_record_block *block = block_at(records, i);
+        if (block->last_time < clock && i >= records->heap_count)
+            break;
+        for (; block->last_time >= clock && at < block->count; at++) {
             if (block->nodes[at].vnode != vnode)
                 continue;
             struct shard_record record = record_fields(block->bytes + block->nodes[at].at);
@@ -431,7 +449,7 @@ bool shard_records_next_of(const struct shard_records *records, uint32_t vnode, 
             return true;
         }
     }
-    *cursor = records->heap_count << CURSOR_BITS;
+    *cursor = block_count(records) << CURSOR_BITS;
     return false;
 }
 
@@ -519,10 +537,9 @@ void shard_records_check(const struct shard_records *records)
     TORC_ASSERT(records->open == NULL);
     TORC_ASSERT(count == records->count && bytes == records->bytes);
     bytes = 0;
-    for (const struct shard_record_block *at = records->expired_first; at != NULL;
-         at = at->next_expired) {
-        count += at->count;
-        bytes += memory_of(at);
+    for (size_t i = records->expired_first; i < records->expired_end; i++) {
+        count += records->expired[i]->count;
+        bytes += memory_of(records->expired[i]);
     }
     TORC_ASSERT(count == records->table.count && bytes == records->expired_bytes);
 }

@@ -10,7 +10,7 @@
  *
  * After a stall, a sender may ask for the outcome of a request whose last time has passed. So the newest deleted
  * blocks stay in memory as *expired* blocks, up to a size. They differ between replicas, and so must never
- * decide what an entry does: only shard_records_recall sees them.
+ * decide what an entry does: only a leader looks at them, to answer a late copy or to send a vnode.
  *
  * A block's value: u8 version, 3 zero, u32 count, then for each record u64 client high, u64 low,
  * u64 number, u64 last time, u32 vnode, u32 answer size, answer.
@@ -62,8 +62,9 @@ struct shard_records {
     uint32_t open_count_max;
     uint64_t count; /* Number of records. */
     uint64_t bytes; /* Size of the values of all blocks. */
-    /* The expired blocks, the oldest first. `count` and `bytes` do not include them, but the table does. */
-    struct shard_record_block *expired_first, *expired_last;
+    /* The expired blocks, by their last times. `count` and `bytes` do not include them, but the table does. */
+    struct shard_record_block **expired;
+    size_t expired_first, expired_end, expired_capacity;
     uint64_t expired_bytes;
     uint64_t forgotten_time; /* No record with a later last time is missing from the table. */
 };
@@ -108,7 +109,7 @@ size_t shard_records_open_size(const struct shard_records *records);
 /* The most that a record with such an answer adds to `bytes`. */
 uint64_t shard_record_size_max(uint64_t answer_size);
 
-/* Iterates over the records of a vnode whose last times are not before `clock`. *cursor starts as
+/* Iterates over the records of a vnode whose last times are not before `clock`, expired ones too. *cursor starts as
  * 0. Returns false at the end. The records must not change during the iteration. */
 bool shard_records_next_of(const struct shard_records *records, uint32_t vnode, uint64_t clock,
                            size_t *cursor, struct shard_record *ret_record);

@@ -66,7 +66,7 @@ struct shard_vnode_page {
     struct shard_vnode_state states[SHARD_PAGE_VNODES];
     struct shard_vnode_usage usages[SHARD_PAGE_VNODES];
     struct shard_vnode_counts counts[SHARD_PAGE_VNODES];
-    /* The clock when each vnode arrived. It has brought no record that had expired by then. A restart forgets all
+    /* Each vnode has arrived with all records whose last times are after this clock. A restart forgets all
      * expired records anyway, so this is not stored. */
     uint64_t arrivals[SHARD_PAGE_VNODES];
 };
@@ -395,6 +395,12 @@ static inline const struct shard_vnode_state *shard_vnode_state(const struct sha
     static const struct shard_vnode_state never_here;
     const struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
     return page == NULL ? &never_here : &page->states[vnode % SHARD_PAGE_VNODES];
+}
+
+static inline uint64_t shard_vnode_arrival(const struct shard_machine *machine, uint32_t vnode)
+{
+    const struct shard_vnode_page *page = machine->vnode_pages[vnode / SHARD_PAGE_VNODES];
+    return page == NULL ? 0 : page->arrivals[vnode % SHARD_PAGE_VNODES];
 }
 
 static inline bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)

@@ -1,3 +1,4 @@
+#include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/locks/locks_int.h"
@@ -129,7 +130,7 @@ static void records_take(struct shard_run *run, const struct move_entry *entry)
                                        .vnode = entry->vnode,
                                        .answer = taken.answer,
                                    };
-        if (record.last_time >= run->entry_clock &&
+        if ((record.last_time >= run->entry_clock || entry->expired_ms != 0) &&
             !shard_records_find(records, record.client, record.number, run->entry_clock, &found))
             shard_records_add(records, &record);
     }
@@ -147,7 +148,8 @@ static void clocks_take(struct shard_run *run, const struct move_entry *entry)
     if (clock > run->entry_clock)
         run->entry_clock = clock;
     shard_vnode_page_to_change(machine, entry->vnode)->arrivals[entry->vnode % SHARD_PAGE_VNODES] =
-        machine->state.clock;
+        entry->expired_ms == 0 ? machine->state.clock
+                               : clock - base_earlier(clock, base_hlc_from_ms(entry->expired_ms));
     uint64_t deleted =
         entry->deleted < machine->state.clock ? entry->deleted : machine->state.clock;
     if (deleted > vnode->deleted)

@@ -1,6 +1,8 @@
 #include "shard/machine/vnodes/vnodes.h"
 
+#include "lib/base/hlc.h"
 #include "lib/base/key.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "shard/machine/format/pieces.h"
 #include "shard/machine/format/sums.h"
@@ -376,11 +378,22 @@ enum torc_status shard_vnode_open_keys(struct shard_machine *machine, uint32_t v
     return TORC_OK;
 }
 
+uint16_t shard_vnode_expired_ms(const struct shard_machine *machine, uint32_t vnode)
+{
+    /* Senders ask within this time. More records would lengthen the pause in which no group owns the vnode. */
+    enum { EXPIRED_MS_MAX = 2000 };
+    uint64_t lost = base_max(machine->records.forgotten_time, shard_vnode_arrival(machine, vnode));
+    if (machine->state.level < CLUSTER_LEVEL_SAFE || lost >= machine->state.clock)
+        return 0;
+    return (uint16_t)base_min(base_hlc_to_ms(machine->state.clock - lost - 1), EXPIRED_MS_MAX);
+}
+
 bool shard_vnode_record(const struct shard_machine *machine, uint32_t vnode, size_t *cursor,
                         struct move_record *ret_record)
 {
     struct shard_record record;
-    if (!shard_records_next_of(&machine->records, vnode, machine->state.clock, cursor, &record))
+    uint64_t from = machine->state.clock - base_hlc_from_ms(shard_vnode_expired_ms(machine, vnode));
+    if (!shard_records_next_of(&machine->records, vnode, from, cursor, &record))
         return false;
     *ret_record = (struct move_record){
         .client_high = record.client.high,

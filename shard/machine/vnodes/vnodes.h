@@ -96,10 +96,12 @@ enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_byte
 enum torc_status shard_vnode_open_keys(struct shard_machine *machine, uint32_t vnode,
                                        struct store_value *ret_rows) TORC_MUST_CHECK;
 
-/* Iterates over the vnode's request records whose last times have not passed. *cursor starts as 0.
+/* For how long the vnode's expired records are complete, as far as late copies may still need them. */
+uint16_t shard_vnode_expired_ms(const struct shard_machine *machine, uint32_t vnode);
+/* Iterates over the vnode's request records, with those that have expired within that time. *cursor starts as 0.
  * Returns false at the end. Finish the iteration before the next apply.
  *
- * Danger: the iteration leaves out records that have expired by this group's clock. The new owner
+ * Danger: the iteration leaves out records that have expired earlier. The new owner
  * must refuse retries of those requests as too late. So the clock in ACTIVATE must not be less than
  * the group's clock at the time of the iteration. */
 bool shard_vnode_record(const struct shard_machine *machine, uint32_t vnode, size_t *cursor,

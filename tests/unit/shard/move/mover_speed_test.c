@@ -187,6 +187,12 @@ static bool group_record(void *context, uint32_t vnode, size_t *cursor, struct m
     return false;
 }
 
+static uint16_t group_expired_ms(void *context, uint32_t vnode)
+{
+    (void)context, (void)vnode;
+    return 0;
+}
+
 static uint64_t group_clock(void *context)
 {
     (void)context;
@@ -339,6 +345,7 @@ static void group_begin(struct group *group, uint32_t id, uint32_t log_ms)
         .hold_end = group_hold_end,
         .open_keys = group_open_keys,
         .record = group_record,
+        .expired_ms = group_expired_ms,
         .clock = group_clock,
         .deleted = group_deleted,
         .is_locked = group_is_locked,

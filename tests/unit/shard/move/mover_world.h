@@ -264,6 +264,12 @@ static bool group_record(void *context, uint32_t vnode, size_t *cursor,
     return true;
 }
 
+static uint16_t group_expired_ms(void *context, uint32_t vnode)
+{
+    (void)context, (void)vnode;
+    return 0;
+}
+
 static uint64_t group_clock(void *context)
 {
     return ((const struct group *)context)->clock;
@@ -553,6 +559,7 @@ static void lead(struct world *world, struct group *group)
         .hold_end = free,
         .open_keys = group_open_keys,
         .record = group_record,
+        .expired_ms = group_expired_ms,
         .clock = group_clock,
         .deleted = group_deleted,
         .is_locked = group_is_locked,

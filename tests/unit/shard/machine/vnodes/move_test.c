@@ -8,6 +8,7 @@
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/format/sums.h"
+#include "shard/machine/memory/records.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/vnodes/recover.h"
 #include "shard/machine/vnodes/vnodes.h"
@@ -327,12 +328,13 @@ Test(machine_move, late_retries_stay_too_late_after_a_move)
     fixture_fini(&fixture);
 }
 
-static uint64_t late_detail(struct fixture *fixture, const char *key, uint64_t last_time)
+static uint64_t late_detail(struct fixture *fixture, uint64_t number, const char *key,
+                            uint64_t last_time)
 {
     struct wire_op add = op_add(key, 1);
     uint8_t bytes[256];
     struct wire_request request;
-    size_t size = wire_request_begin(bytes, sizeof(bytes), fixture_client(), 900, last_time, 0);
+    size_t size = wire_request_begin(bytes, sizeof(bytes), fixture_client(), number, last_time, 0);
     size += wire_op_write(bytes + size, sizeof(bytes) - size, &add);
     wire_request_end(bytes, size, 1);
     cr_assert_eq(wire_request_read(base_bytes_of(bytes, size), &fixture->config.limits, &request),
@@ -340,7 +342,7 @@ static uint64_t late_detail(struct fixture *fixture, const char *key, uint64_t l
     shard_outcomes_clear(fixture->outcomes);
     cr_assert_eq(shard_machine_admit(fixture->machine, &request, fixture->stamp, fixture->outcomes),
                  TORC_EXISTS);
-    return fixture_answer(fixture, 900).detail;
+    return fixture_answer(fixture, number).detail;
 }
 
 /* Vnodes arrive all the time during a rebalance. That must not make the outcomes of the others unknown. */
@@ -358,8 +360,35 @@ Test(machine_move, only_a_vnode_that_arrives_lacks_expired_records)
     apply(&fixture, &final);
     activate.clock = last_time + 1;
     number_apply(&fixture, activate, 1);
-    cr_assert_eq(late_detail(&fixture, "{v}n", last_time), WIRE_LATE_FORGOTTEN);
-    cr_assert_eq(late_detail(&fixture, "{w}n", last_time), WIRE_LATE_NEVER_RAN);
+    cr_assert_eq(late_detail(&fixture, 900, "{v}n", last_time), WIRE_LATE_FORGOTTEN);
+    cr_assert_eq(late_detail(&fixture, 900, "{w}n", last_time), WIRE_LATE_NEVER_RAN);
+    fixture_fini(&fixture);
+}
+
+/* The write has run in the source, and its last time has passed just before the handover. */
+Test(machine_move, a_late_copy_learns_its_outcome_from_the_new_owner)
+{
+    struct fixture fixture;
+    uint32_t vnode = vnode_of("{v}");
+    init_without(&fixture, vnode);
+    uint64_t second = base_hlc_from_ms(1000), last_time = fixture.stamp + 2 * second;
+    struct move_entry chunk = entry_of(MOVE_ENTRY_CHUNK, vnode, copy_of(4, 3)),
+                      final = final_with_record(vnode, 900, last_time),
+                      activate = entry_of(MOVE_ENTRY_ACTIVATE, vnode, copy_of(4, 3));
+    struct shard_records_budget budget = {.bytes_max = 1 << 20};
+    fixture.config.records_budget = &budget;
+    fixture_reopen(&fixture);
+    fixture_sleep(&fixture, 3000);
+    final.expired_ms = activate.expired_ms = 1500;
+    activate.clock = last_time + second;
+    apply(&fixture, &chunk);
+    apply(&fixture, &final);
+    number_apply(&fixture, activate, 1);
+    (void)late_detail(&fixture, 900, "{v}n", last_time);
+    struct wire_answer answer = fixture_answer(&fixture, 900);
+    cr_assert_eq(fixture_result(&answer, 0).number, 77);
+    cr_assert_eq(late_detail(&fixture, 901, "{v}n", last_time), WIRE_LATE_NEVER_RAN);
+    cr_assert_eq(late_detail(&fixture, 901, "{v}n", last_time - second), WIRE_LATE_FORGOTTEN);
     fixture_fini(&fixture);
 }
 

@@ -6,6 +6,7 @@
 
 #include "lib/base/hlc.h"
 #include "ring/token.h"
+#include "shard/machine/memory/records.h"
 #include "tests/lib/machine_fixture.h"
 
 enum { KEYS = 50 };
@@ -159,6 +160,44 @@ Test(vnodes, records_of_a_vnode_are_found)
     cr_assert_gt(count, 0);
     for (int i = 1; i <= KEYS; i++)
         cr_assert_not(wanted[i], "%d", i);
+    fixture_fini(&fixture);
+}
+
+static size_t count_records(const struct fixture *fixture, uint32_t vnode)
+{
+    size_t count = 0;
+    for (size_t cursor = 0;
+         shard_vnode_record(fixture->machine, vnode, &cursor, &(struct move_record){0});)
+        count++;
+    return count;
+}
+
+/* A restart forgets the expired records, so the group must no longer call them complete. */
+Test(vnodes, recently_expired_records_are_found_too)
+{
+    struct fixture fixture;
+    struct shard_records_budget budget = {.bytes_max = 1 << 20};
+    struct wire_op put = op_put("key1", "1");
+    uint32_t vnode = vnode_of("key1");
+    cr_assert_neq(vnode_of("elsewhere"), vnode);
+    fixture_init(&fixture);
+    fixture.config.records_budget = &budget;
+    fixture_reopen(&fixture);
+    for (uint64_t number = 500; number < 503; number++) {
+        fixture_request_as(&fixture, number, fixture.stamp + base_hlc_from_ms(1000), &put, 1);
+        fixture_apply(&fixture);
+        fixture_write(&fixture);
+        fixture_sleep(&fixture, 2500);
+    }
+    fixture_do_op(&fixture, op_put("elsewhere", "1"));
+    cr_assert(shard_vnode_expired_ms(fixture.machine, vnode) == 0 &&
+              count_records(&fixture, vnode) == 0);
+    fixture.level = CLUSTER_LEVEL_SAFE;
+    fixture_do_op(&fixture, op_put("elsewhere", "1"));
+    cr_assert(shard_vnode_expired_ms(fixture.machine, vnode) == 2000 &&
+              count_records(&fixture, vnode) == 1);
+    fixture_reopen(&fixture);
+    cr_assert_eq(shard_vnode_expired_ms(fixture.machine, vnode), 0);
     fixture_fini(&fixture);
 }
 

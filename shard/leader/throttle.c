@@ -192,17 +192,22 @@ static void round_begin(struct shard_throttle *throttle)
         (struct shard_round){.from_ms = throttle->now_ms, .size = size, .left_size = size};
 }
 
-/* A round that was in time may have had few bytes only because clients sent few, so it never shrinks the window. */
+/* A round that was in time may have had few bytes only because clients sent few, so it never shrinks the window. The
+ * bytes of a round that follows another were under way before it began, so it may end at once with the next sync.
+ * Such a round earns no more than both rounds together. */
 static void round_end(struct shard_throttle *throttle)
 {
     uint64_t ms = base_max(throttle->now_ms - throttle->round.from_ms, 1),
-             size = throttle->round.size;
+             size = throttle->round.size, earning_ms = ms;
+    if (throttle->round.follows && ms <= target_ms(throttle))
+        earning_ms = base_max(ms, (ms + throttle->last_round_ms) * size /
+                                      (size + throttle->last_round_size + 1));
     throttle->last_round_ms = ms;
     throttle->last_round_size = size;
     throttle->quickest_round_ms = base_min(throttle->quickest_round_ms, ms);
     uint64_t shard_count = throttle->log != NULL ? base_max(throttle->log->busy_count, 1) : 1;
     uint64_t fitting_size =
-        base_max(size * target_ms(throttle) / base_max(ms, ROUND_MS_MIN),
+        base_max(size * target_ms(throttle) / base_max(earning_ms, ROUND_MS_MIN),
                  base_min(size * SMALL_WINDOW_MS / ms, SMALL_WINDOW_SIZE / shard_count));
     if (ms > target_ms(throttle) || fitting_size > throttle->window_size)
         throttle->window_size = fitting_size;
@@ -354,4 +359,5 @@ void shard_throttle_applied(struct shard_throttle *throttle, struct shard_applie
     throttle->round.size -= throttle->round.left_size;
     round_end(throttle);
     round_begin(throttle);
+    throttle->round.follows = throttle->proposed_size > 0;
 }

@@ -53,6 +53,7 @@ struct shard_throttle {
     uint64_t window_size;
     struct shard_round {
         uint64_t from_ms, size, left_size;
+        bool follows; /* Some of its entries were proposed during the last round. */
         uint64_t extra_sizes[SHARD_WRITE_KIND_COUNT]; /* These have passed beyond the window. */
     } round;
     uint64_t last_round_ms, last_round_size, quickest_round_ms;

@@ -267,6 +267,20 @@ Test(throttle, one_quick_round_earns_no_long_queue)
     cr_assert_lt(model.delay_ms, 600);
 }
 
+/* The second entry was logged during the long round of the first one, so its own round says nothing about the disk. */
+Test(throttle, a_round_that_ends_with_the_sync_before_it_earns_no_long_queue)
+{
+    struct shard_throttle *throttle = &model.throttle;
+    begin(MB, 0, 0);
+    shard_throttle_proposed(throttle, 30000);
+    shard_throttle_proposed(throttle, 200000);
+    shard_throttle_advance(throttle, 600);
+    shard_throttle_applied(throttle, (struct shard_applied){30000, 30000});
+    shard_throttle_advance(throttle, 606);
+    shard_throttle_applied(throttle, (struct shard_applied){200000, 200000});
+    cr_assert_not(shard_throttle_lets_wait(throttle, 300000));
+}
+
 /* Returns for how long no write passes, if the lock goes after `locked_ms`. */
 static uint64_t drain(uint64_t locked_ms)
 {

@@ -293,6 +293,10 @@ void service_start_write(struct shard_service *service, const struct wire_reques
                               SERVICE_PART_AGAIN);
         return;
     }
+    if (service_rounds_turn_away(service, request, turn->now_ms)) {
+        service_answer_status(service, turn, route, WIRE_BUSY, request->number, WIRE_BUSY_PART);
+        return;
+    }
     /* A late copy goes into the log, which refuses it. That moves the clock, so the next copy learns the outcome. */
     bool is_late = request->last_time < service->leadership.stamp;
     /* A flush would wait here for one arriving vnode after the other. Only its attempts make the senders pause. */

@@ -282,6 +282,10 @@ bool service_may_lock(struct shard_service *service, const struct wire_request *
 /* Notes that the request waits, so that new parts leave its keys alone. Each pass of service_unblock begins anew. */
 void service_rounds_want(struct shard_service *service, const struct wire_request *request);
 void service_rounds_forget_wanted(struct shard_service *service);
+/* Whether a part goes back to its router without an entry. A part that is refused as a whole comes again at once, so
+ * such parts would fill a busy log, ahead of the work for which they are refused. */
+bool service_rounds_turn_away(struct shard_service *service, const struct wire_request *request,
+                              uint64_t now_ms);
 /* Returns the clock for shard_pending_clock of a write that comes now. */
 uint64_t service_came_clock(const struct shard_service *service);
 /* Whether the stored write need not wait for the parts that have its key now. */

@@ -79,13 +79,24 @@ static bool must_refuse(struct shard_service *service, const struct wire_request
             txn_locks_conflict(txn_voter_claims(voter), stored->key, TXN_LOCK_EXCLUSIVE));
 }
 
+static bool refuses_parts(struct shard_service *service, uint64_t now_ms)
+{
+    return service->rounds.are_all_wanted || now_ms < service->rounds.refuses_until_ms ||
+           service_hold(service) != 0 || shard_transactions_want_all(service->txns, now_ms);
+}
+
+bool service_rounds_turn_away(struct shard_service *service, const struct wire_request *request,
+                              uint64_t now_ms)
+{
+    return request->ops.data[0] == WIRE_OP_ROUND_PREPARE && refuses_parts(service, now_ms) &&
+           shard_throttle_delay_ms(&service->throttle) > 0;
+}
+
 static void part_mark(struct shard_service *service, const struct wire_request *request,
                       uint8_t *copy, uint64_t now_ms)
 {
     const struct wire_request stored = shard_request_stored(service->machine, request);
-    bool refuses_all = service->rounds.are_all_wanted ||
-                       now_ms < service->rounds.refuses_until_ms || service_hold(service) != 0 ||
-                       shard_transactions_want_all(service->txns, now_ms);
+    bool refuses_all = refuses_parts(service, now_ms);
     struct wire_op op, stored_op;
     size_t cursor = 0, stored_cursor = 0;
     if (!refuses_all) {

@@ -193,6 +193,28 @@ Test(leader_rounds, new_parts_leave_their_keys_to_a_request_on_several)
     }
 }
 
+/* The router would send the part again at once, and its copies would fill the log. */
+Test(leader_rounds, a_part_that_is_refused_as_a_whole_stays_out_of_a_busy_log)
+{
+    static const uint8_t value[20 << 10];
+    begin(TRIO_TXN_APART);
+    const struct wire_op add = trio_txn_add(keys.names[1], 1);
+    const struct round_step step = round_step_prepare(round_of(2), 2, &add, 1);
+    const struct trio_txn_keys others = trio_txn_keys(trio, "o");
+    const struct wire_op put = {.type = WIRE_OP_PUT,
+                                .key = base_bytes_text(others.names[1]),
+                                .value = {value, sizeof(value)}};
+    cr_assert(prepare(1, 2));
+    trio_disk_hold(trio, trio_leader(trio, 2), true);
+    trio_request_burst(trio, trio_leader(trio, 2), 2, ++request_number, &put, 1);
+    trio_request_burst(trio, trio_leader(trio, 2), 2, ++request_number,
+                       &(struct wire_op){.type = WIRE_OP_CLEAR, .b = 1000}, 1);
+    trio_run(trio, 20);
+    cr_assert(is_answered(2, step.ops, step.count));
+    cr_assert(answer.status == WIRE_BUSY && answer.detail == WIRE_BUSY_PART);
+    trio_disk_hold(trio, trio_leader(trio, 2), false);
+}
+
 /* The GET makes the prepare read its keys. */
 Test(leader_rounds, no_other_kind_of_operation_enters_a_part)
 {

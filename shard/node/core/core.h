@@ -67,6 +67,7 @@ struct node_peer {
     uint64_t reached_ms;
     uint64_t unanswered_size;       /* The payloads that were sent to it since heard_ms. */
     bool shares_group;              /* The map has a group with replicas on both nodes. */
+    uint32_t shard_count;           /* The data shards that have a replica there. */
     uint64_t share, share_ms;       /* From its last pulse, and when that came. */
     uint64_t obeyed_access_version; /* From its last ACCESS. */
     bool has_queued_pulse;
@@ -255,6 +256,7 @@ struct node_core {
 
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
+    uint32_t shard_count; /* As that of a peer. */
     struct wire_paths paths;
     struct node_addresses addresses;
     bool greeting;    /* The node has just started, and runs no replica yet. */

@@ -4,27 +4,28 @@
 #include <string.h>
 
 #include "lib/base/mutant.h"
+#include "lib/base/search.h"
 #include "shard/node/core/core.h"
 
 struct node_peer *node_find_peer(struct node_core *node, uint32_t id)
 {
-    for (size_t i = 0; i < node->peer_count; i++) {
-        if (node->peers[i].id == id)
-            return &node->peers[i];
-    }
-    return NULL;
+    size_t at = BASE_LOWER_BOUND(i, node->peer_count, node->peers[i].id < id);
+    return at < node->peer_count && node->peers[at].id == id ? &node->peers[at] : NULL;
 }
 
-static void find_shared_groups(struct node_core *node)
+static void count_groups(struct node_core *node)
 {
+    node->shard_count = 0;
     for (uint32_t g = 0; g < node->map.group_count; g++) {
         const struct cluster_map_group *group = &node->map.groups[g];
-        if (cluster_map_replica_on(group, node->config.id) == NULL)
-            continue;
+        bool is_here = cluster_map_replica_on(group, node->config.id) != NULL;
+        node->shard_count += is_here && g > 0;
         for (uint32_t i = 0; i < group->replica_count; i++) {
             struct node_peer *peer = node_find_peer(node, group->replicas[i].node);
-            if (peer != NULL)
-                peer->shares_group = true;
+            if (peer == NULL)
+                continue;
+            peer->shares_group |= is_here;
+            peer->shard_count += g > 0;
         }
     }
 }
@@ -53,6 +54,7 @@ void node_rebuild_peers(struct node_core *node)
         if (known != NULL && memcmp(&known->storage, &from->storage, sizeof(from->storage)) == 0) {
             peers[at] = *known;
             peers[at].shares_group = false;
+            peers[at].shard_count = 0;
             known->outbox = NULL;
         } else {
             peers[at].id = from->id;
@@ -66,7 +68,7 @@ void node_rebuild_peers(struct node_core *node)
     node_free_peers(node);
     node->peers = peers;
     node->peer_count = count;
-    find_shared_groups(node);
+    count_groups(node);
     rebuild_paths(node);
 }
 

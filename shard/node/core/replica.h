@@ -70,6 +70,7 @@ struct node_replica {
     uint64_t write_cap;                          /* See node_cap_writes. */
     struct node_lag lags[CONSENSUS_MEMBERS_MAX]; /* See node_note_lags. */
     uint32_t lag_count;
+    uint64_t stored_rate; /* Bytes per second, over about the last second. pace/ sets it. */
 
     /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;

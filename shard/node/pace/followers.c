@@ -1,6 +1,7 @@
 #include "shard/node/pace/followers.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum {
     PERIOD_MS = 1000,
@@ -110,9 +111,9 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
     TORC_ASSERT(facts->live_count <= facts->voter_count);
     measure(followers, facts);
     struct shard_limit majority = majority_limit(facts), slowest = {0};
+    uint64_t percent = 100 * (facts->busiest_rate + 1) / (facts->total_rate + 1);
     /* A shard with few writes lags behind the bulk of other shards. Slowing that shard would not help. */
-    uint64_t free_rate =
-        followers->free_rate > facts->busiest_rate ? followers->free_rate : facts->busiest_rate;
+    uint64_t free_rate = base_max(followers->free_rate * percent / 100, facts->busiest_rate);
     uint64_t rate_max = majority.cause != SHARD_LIMIT_NONE ? majority.bytes_per_second : UINT64_MAX;
     if (facts->lasting_rate != 0 && facts->lasting_rate < rate_max)
         rate_max = facts->lasting_rate;

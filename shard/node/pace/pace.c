@@ -18,17 +18,11 @@ struct leading {
     struct shard_lag_marks marks;
     uint64_t replicas[CONSENSUS_MEMBERS_MAX]; /* The members that `lags` describe. */
     struct shard_lag lags[CONSENSUS_MEMBERS_MAX];
-    struct shard_count {
-        uint64_t map_version;
-        uint32_t node, count;
-    } own_shards, shards[CONSENSUS_MEMBERS_MAX];
 };
 
 struct node_replica_pace {
     uint64_t stored_total, held_total_ms; /* As of the last turn. */
-    uint64_t stored_size;                 /* Between the last two turns. */
-    uint64_t rate;
-    struct leading *leading; /* NULL unless the replica leads. */
+    struct leading *leading;              /* NULL unless the replica leads. */
 };
 
 struct usage {
@@ -74,13 +68,13 @@ static uint64_t rise_of(uint64_t *last, uint64_t total)
 static void measure(const struct node_core *node, struct node_replica *replica, struct usage *usage)
 {
     struct node_replica_pace *state = state_of(node, replica);
-    state->stored_size = rise_of(&state->stored_total, shard_group_stored_size(replica->consensus));
-    state->rate =
-        (state->rate * AVERAGE_MS + state->stored_size * 1000) / (AVERAGE_MS + usage->passed_ms);
-    usage->stored_size += state->stored_size;
-    usage->total_rate += state->rate;
-    if (state->rate > usage->busiest_rate)
-        usage->busiest_rate = state->rate;
+    uint64_t size = rise_of(&state->stored_total, shard_group_stored_size(replica->consensus));
+    replica->stored_rate =
+        (replica->stored_rate * AVERAGE_MS + size * 1000) / (AVERAGE_MS + usage->passed_ms);
+    usage->stored_size += size;
+    usage->total_rate += replica->stored_rate;
+    if (replica->stored_rate > usage->busiest_rate)
+        usage->busiest_rate = replica->stored_rate;
 }
 
 /* The store merges the writes of hot keys before it counts them, and it also counts the rows of snapshots.
@@ -173,7 +167,7 @@ static uint64_t count_busy_shards(const struct node_core *node, const struct usa
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct node_replica *replica = node->replicas[i];
         if (replica->service != NULL)
-            sum += replica->pace->rate < busy_rate ? replica->pace->rate : busy_rate;
+            sum += replica->stored_rate < busy_rate ? replica->stored_rate : busy_rate;
     }
     return (sum + busy_rate / 2) / busy_rate;
 }
@@ -187,19 +181,6 @@ static uint64_t paced_from_ms(const struct node_core *node, const struct usage *
     enum { MS_MAX = 2000, LOG_SHARE = 4 };
     uint64_t ms = node->config.log_size_max / LOG_SHARE * 1000 / (usage->total_rate + 1);
     return ms > MS_MAX ? MS_MAX : ms > SHARD_LAG_KEEPS_UP_MS ? ms : SHARD_LAG_KEEPS_UP_MS;
-}
-
-/* Returns the number of shards with a replica on that node. `known` saves the walk until the map changes. */
-static uint32_t count_shards(const struct cluster_map *map, uint32_t id, struct shard_count *known)
-{
-    if (known->map_version == map->version && known->node == id)
-        return known->count;
-    *known = (struct shard_count){.map_version = map->version, .node = id};
-    for (uint32_t g = 1; g < map->group_count; g++) {
-        for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
-            known->count += map->groups[g].replicas[i].node == id;
-    }
-    return known->count;
 }
 
 /* A change of members shifts their places in the list. Each member that stays keeps what is known of its lag. */
@@ -272,15 +253,11 @@ static void list_followers(struct node_core *node, const struct node_replica *re
         const struct node_peer *peer = node_find_peer(node, members->list[i].node);
         if (peer == NULL)
             continue;
-        struct shard_follower *follower = &facts->live[facts->live_count++];
-        *follower = (struct shard_follower){
+        facts->live[facts->live_count++] = (struct shard_follower){
             .node = peer->id,
             .share = node->now_ms - peer->share_ms < SHARE_LIFE_MS ? peer->share : 0,
-            .lag_rate = lag->rate_max};
-        if (follower->share == 0 && follower->lag_rate == 0)
-            continue;
-        follower->shard_count = count_shards(&node->map, peer->id, &leading->shards[i]);
-        facts->shard_count = count_shards(&node->map, node->config.id, &leading->own_shards);
+            .lag_rate = lag->rate_max,
+            .shard_count = peer->shard_count};
     }
 }
 
@@ -293,10 +270,12 @@ static struct shard_pacing lead(struct node_core *node, struct node_replica *rep
     struct shard_pacing pacing = shard_service_pacing(replica->service);
     pacing.held_ms = rise_of(&state->held_total_ms, pacing.held_ms);
     struct shard_followers_facts facts = {.is_writing = info->last > info->applied,
+                                          .shard_count = node->shard_count,
+                                          .total_rate = usage->total_rate,
                                           .busiest_rate = usage->busiest_rate,
                                           .lasting_rate = usage->lasting_rate,
                                           .passed_ms = usage->passed_ms,
-                                          .stored_size = state->stored_size,
+                                          .stored_size = usage->stored_size,
                                           .has_waited = pacing.held_ms > 0 &&
                                                         pacing.limit.cause == SHARD_LIMIT_FOLLOWER};
     list_followers(node, replica, &facts);

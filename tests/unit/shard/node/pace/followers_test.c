@@ -104,6 +104,7 @@ Test(followers, the_share_of_the_majority_always_holds)
 /* Another shard causes the lag. */
 Test(followers, a_light_shard_is_not_slowed)
 {
+    facts.total_rate = 60 * MB;
     facts.busiest_rate = 50 * MB;
     facts.live[1].lag_rate = MB;
     cr_assert_eq(run(20, 10 * MB), 10);
@@ -128,4 +129,14 @@ Test(followers, a_follower_with_more_shards_has_a_lower_floor)
     cr_assert_eq(run(100, 90 * MB), 36); /* 30, and 90 for a tenth of the time. */
     facts.live[1].share = MB;
     cr_assert_eq(run(100, 90 * MB), 22); /* 15, likewise. */
+}
+
+/* Two shards share the disks, and each had all of their 100 MB/s while the other one waited. */
+Test(followers, the_floors_of_the_shards_of_a_node_add_up_to_half)
+{
+    (void)run(2, 100 * MB);
+    facts.total_rate = 50 * MB;
+    facts.busiest_rate = 25 * MB;
+    facts.live[1].lag_rate = MB;
+    cr_assert_eq(shard_followers_update(&followers, &facts).bytes_per_second, 25 * MB);
 }

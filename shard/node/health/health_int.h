@@ -41,6 +41,7 @@ struct node_waits {
     uint64_t stalled_ms;    /* For so long the store has refused writes. */
     uint64_t second;        /* The peers' peak_ms cover this second. */
     uint64_t bulk_until_ms; /* Large messages may fill this node's links until then. */
+    uint64_t busy_until_ms; /* Its log counts as busy until then, even if each batch is small. */
     uint64_t snapshot_bytes;
     struct shard_peaks peaks;
 
@@ -143,7 +144,7 @@ void node_waits_heard(struct node_health *health, const struct node_peer *peer,
                       const Torc__Wire__Pulse *pulse);
 /* Sets the results in health->waits. Call it while pulse.at_ms is the time at which this tick was due. */
 void node_waits_tick(struct node_health *health);
-/* Whether this node has lately stored bulk, and the peer logs the entries of none of its data shards. */
+/* Whether this node's log has lately been busy, and the peer seems to log less than three quarters as many bytes. */
 bool node_waits_lacks_bulk(const struct node_health *health, const struct node_peer *peer);
 /* The median sync of this node, as it counts beside this peer. Call it once in each tick. */
 uint32_t node_waits_compared_disk_ms(const struct node_health *health,

@@ -93,6 +93,8 @@ static bool is_faster(struct node_health *health, const struct node_peer *peer)
     struct node_peer_progress *known = &node_peer_health(health, peer)->progress;
     struct shard_waits own = {.usual_ms = node_waits_compared_disk_ms(health, known),
                               .longest_ms = waits->longest.ms,
+                              .long_turns_ms = base_long_turns_within(
+                                  &node->long_turns, known->slowness.since_ms, node->now_ms),
                               .continues = waits->longest.continues};
     /* Any busy disk is slower than an idle one. So a peer that stores the same bulk must be faster first. */
     if (!health->progress.is_slow && waits->disk_ms < SHARD_STALLED_MARGIN_MS &&

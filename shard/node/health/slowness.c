@@ -141,7 +141,7 @@ bool shard_slowness_compare(struct shard_slowness *slowness, struct shard_waits 
         slowness->slower = slower;
         slowness->since_ms = now_ms;
     }
-    uint64_t held_ms = now_ms - slowness->since_ms;
+    uint64_t held_ms = now_ms - base_earlier(slowness->since_ms + own.long_turns_ms, now_ms);
     if (slower < 0 && held_ms >= SHARD_SLOW_HOLD_MS)
         shard_slowness_blame_peer(slowness, now_ms);
     bool was_peer_slow = now_ms < slowness->peer_slow_until_ms;

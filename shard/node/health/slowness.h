@@ -82,7 +82,9 @@ struct shard_waits {
     uint64_t usual_ms; /* The median time that the node adds to a write: a sync and a round trip. */
     /* The age of the oldest work since the last comparison. For the peer, see shard_peaks_report. */
     uint32_t longest_ms; /* UINT32_MAX: the peer has reported none lately. */
-    bool continues;      /* That work still waits. Unused for the peer. */
+    /* This node's long turns since `since_ms` of the comparison. It has measured nothing meanwhile. Unused for the peer. */
+    uint64_t long_turns_ms;
+    bool continues; /* That work still waits. Unused for the peer. */
 };
 
 struct shard_slowness { /* This node beside one peer. Starts as all zero. */

@@ -4,6 +4,7 @@
  * Requests themselves are not timed. They also wait for locks, at the pacing gate and behind each other, and would
  * wait there as long under any other leader.
  */
+#include "lib/base/minmax.h"
 #include "shard/node/health/health_int.h"
 
 /* A flush or a compaction explains a wait for the disk up to this time. */
@@ -49,12 +50,17 @@ static bool leads_a_shard(const struct node_core *node)
 }
 
 /* A node that catches up takes entries as fast as it can, and so has more work than its peers. No client waits for
- * that node. A log that has stopped is no sign of much work. */
+ * that node, unless it leads shard 0: each change of the map then has to pass the whole backlog of its log. A log that has
+ * stopped is no sign of much work. */
 static bool may_catch_up(const struct node_health *health)
 {
     enum { APPEND_MS_MAX = 5000 };
     const struct node_core *node = health->node;
     const struct node_waits *waits = &health->waits;
+    struct consensus_info info;
+    if (waits->disk_ms >= SHARD_STALLED_MARGIN_MS && node_replica_info(health->node, 0, &info) &&
+        info.role == CONSENSUS_LEADER)
+        return false;
     return node->now_ms < waits->bulk_until_ms && !health->progress.is_slow &&
            (waits->unstored == 0 || node->now_ms - waits->waits_since_ms < APPEND_MS_MAX) &&
            !leads_a_shard(node);
@@ -67,6 +73,8 @@ void node_pulse_submitted(struct node_health *health, struct shard_log_batch *ba
     struct node_core *node = health->node;
     batch->submitted_ms = node->now_ms;
     health->waits.unstored_size += batch->bytes;
+    if (health->waits.unstored_size >= NODE_BULK_SIZE / 2)
+        health->waits.busy_until_ms = node->now_ms + BASE_DELAY_MS_MAX;
     if (health->waits.unstored++ == 0)
         health->waits.waits_since_ms = node->now_ms;
     if (batch->bytes >= NODE_BULK_SIZE)
@@ -141,21 +149,25 @@ static bool logs_entries(const struct node_replica *replica, uint32_t id)
     return !progress[member - shard_group_members(replica->consensus)->list].installing;
 }
 
+/* The peer's further shards count like those that it shares with this node. So the peers with the busiest of this node's
+ * shards always have as much work, unless they have far fewer shards. */
 bool node_waits_lacks_bulk(const struct node_health *health, const struct node_peer *peer)
 {
     const struct node_core *node = health->node;
-    if (node->now_ms >= health->waits.bulk_until_ms || !peer->shares_group)
+    if (node->now_ms >= base_max(health->waits.bulk_until_ms, health->waits.busy_until_ms) ||
+        !peer->shares_group)
         return false;
-    bool has_data = false;
+    uint64_t own_rate = 0, shared_rate = 0, shared_count = 0;
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct node_replica *replica = node->replicas[i];
         if (replica->group == 0 || replica->consensus == NULL)
             continue;
-        if (logs_entries(replica, peer->id))
-            return false;
-        has_data = true;
+        bool is_shared = logs_entries(replica, peer->id);
+        own_rate += replica->stored_rate + 1;
+        shared_rate += is_shared ? replica->stored_rate + 1 : 0;
+        shared_count += is_shared;
     }
-    return has_data;
+    return 4 * shared_rate * peer->shard_count < 3 * own_rate * base_max(shared_count, 1);
 }
 
 /* Syncs behind the store's own work count as no longer than the peer's. That ends when they endanger the deadlines

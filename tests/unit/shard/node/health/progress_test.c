@@ -140,6 +140,25 @@ Test(node_progress, a_follower_with_a_backlog_is_slow_only_once_its_log_stops)
     cr_assert(speed(3).is_slow);
 }
 
+/* Each change of the map would have to pass that backlog. */
+Test(node_progress, a_follower_with_a_backlog_gives_shard_0_away)
+{
+    static const uint8_t value[40 << 10];
+    const struct wire_op op = {.type = WIRE_OP_PUT,
+                               .key = base_bytes_text(keys.names[0]),
+                               .value = {value, sizeof(value)}};
+    trio_txn_lead(trio, 3, 2);
+    if (trio_leader(trio, 0) != 3)
+        trio_txn_lead(trio, 0, 3);
+    for (int i = 0; i < 5; i++) {
+        trio_disk_hold(trio, 3, true); /* This also stores the batches that wait. */
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+        trio_request_burst(trio, 1, 1, ++number, &op, 1);
+        run(1500);
+    }
+    cr_assert(trio_leader(trio, 0) == 1 || trio_leader(trio, 0) == 2);
+}
+
 /* Node 1 flushes amid many writes, which excuses its slow syncs for the next seconds. */
 static void run_flush(void)
 {

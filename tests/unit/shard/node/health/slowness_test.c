@@ -38,6 +38,15 @@ Test(slowness, a_node_gives_way_only_to_a_much_faster_one)
     cr_assert(gives_way(100, 1, 2200));
 }
 
+/* The node's syncs were long when its load ended, and a long turn keeps it from measuring newer ones. */
+Test(slowness, a_long_turn_does_not_make_a_difference_last)
+{
+    cr_assert_not(gives_way(100, 1, 200));
+    cr_assert_not(shard_slowness_compare(
+        &slowness, (struct shard_waits){.usual_ms = 100, .long_turns_ms = 3000},
+        (struct shard_waits){.usual_ms = 1}, now_ms + 3000));
+}
+
 /* If the load makes every leader slow, the groups do not go back and forth; but they leave a node
  * that hangs. */
 Test(slowness, a_peer_that_was_slow_gets_nothing_back_soon)

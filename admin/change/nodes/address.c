@@ -127,13 +127,13 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
         return admin_order_report(
             order,
             "The nodes that answer have stored the address, and use it. The map gets it when "
-            "most nodes of group 0 reach each other, and no other node has this address "
+            "most nodes of shard 0 reach each other, and no other node has this address "
             "there. Run this command for each other node that has moved, with the new "
             "addresses of all nodes in --nodes.");
     struct admin_wait wait = admin_wait_for(order->patience_ms, PAUSE_MS);
     while (!is_in_map(caller, node)) {
         if (!admin_wait_next(&wait)) {
-            admin_fail("blocked: the nodes use the address, but group 0 has not put it into the "
+            admin_fail("blocked: the nodes use the address, but shard 0 has not put it into the "
                        "map; `torc-admin status` shows which nodes do not reach each other. The "
                        "order stays, and the cluster continues as soon as it can");
             return ADMIN_EXIT_BLOCKED;

@@ -47,7 +47,7 @@ static bool lacks_leader(const struct admin_view *view, const struct cluster_map
 {
     return admin_view_leader(view, group) == NULL &&
            block(rest,
-                 "group %u has no leader. `torc-admin status` shows which of its nodes must be "
+                 "shard %u has no leader. `torc-admin status` shows which of its nodes must be "
                  "started; if their data is gone, see docs/run/repair.md#a-lost-majority",
                  group->id);
 }
@@ -60,29 +60,29 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
     const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
     uint32_t id = replica->node;
     if (node == NULL && admin_view_is_in_trouble(view, id))
-        return block(rest, "group %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
+        return block(rest, "shard %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
     if (node == NULL)
         return block(
             rest,
-            "group %u needs node %u, which does not answer. Start it; if it is gone for good, run "
+            "shard %u needs node %u, which does not answer. Start it; if it is gone for good, run "
             "`torc-admin replace %u --with MACHINE` or `torc-admin node remove %u --dead`",
             group, id, id, id);
     if (status != NULL && status->lost)
         return block(rest,
-                     "group %u needs its replica on node %u, which is lost. `torc-admin replica "
+                     "shard %u needs its replica on node %u, which is lost. `torc-admin replica "
                      "replace %u %u` rebuilds it",
                      group, id, group, id);
     uint64_t missing = admin_status_counter(node, "rebuilds_missing_bytes");
     if (!node->disk_full && missing > 0 && status != NULL && status->rebuild != NULL &&
         status->rebuild->from_node == 0)
         return block(rest,
-                     "group %u needs node %u, on whose disk %s of room are missing. Make room "
+                     "shard %u needs node %u, on whose disk %s of room are missing. Make room "
                      "there, or choose another "
                      "node with `torc-admin replica replace %u %u --to NODE`",
                      group, id, admin_bytes(missing).text, group, id);
     return node->disk_full && !replica->voter &&
            block(rest,
-                 "group %u needs node %u, whose disk is full. Make room there, or choose another "
+                 "shard %u needs node %u, whose disk is full. Make room there, or choose another "
                  "node with `torc-admin replica replace %u %u --to NODE`",
                  group, id, group, id);
 }
@@ -99,13 +99,13 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
     if (obstacle == CLUSTER_NO_PLACE)
         return block(
             rest,
-            "on each free node, the replica of group %u from node %u would be one too many "
+            "on each free node, the replica of shard %u from node %u would be one too many "
             "for its host or zone. Start the nodes that are down, add one, or run "
             "`torc-admin replica replace %u %u --to NODE --force`",
             group->id, leaver, group->id, leaver);
     return obstacle == CLUSTER_NO_NODE &&
            block(rest,
-                 "no node can take the replica of group %u from node %u: each other one has a "
+                 "no node can take the replica of shard %u from node %u: each other one has a "
                  "replica "
                  "of it already, does not answer, is full or is drained. `torc-admin node add "
                  "ADDRESS` adds a node",
@@ -118,7 +118,7 @@ static bool leader_is_cut_off(const struct admin_view *view, const struct cluste
     uint32_t leader = admin_view_leader(view, group)->node;
     return admin_facts_is_link_down(view, leader, node) &&
            block(rest,
-                 "group %u needs node %u, which its leader on node %u cannot reach. Repair the "
+                 "shard %u needs node %u, which its leader on node %u cannot reach. Repair the "
                  "network between them; `torc-admin status` lists the broken links",
                  group->id, node, leader);
 }
@@ -147,7 +147,7 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
             return;
     }
     if (rest->text[0] == '\0' && waits[0] != '\0')
-        ADMIN_STORE(rest->text, "group %u: %s", group->id, waits);
+        ADMIN_STORE(rest->text, "shard %u: %s", group->id, waits);
 }
 
 /* The cluster gives up a successor that no voter reaches, and another command may have undone the step too. */
@@ -161,7 +161,7 @@ static bool is_called_off(const struct cluster_map_group *group, const struct ad
                 continue;
             rest->is_called_off |= rest->blocked == 0;
             return block(rest,
-                         "group %u keeps its replica on node %u, because the move to node %u was "
+                         "shard %u keeps its replica on node %u, because the move to node %u was "
                          "called off. If `torc-admin status` shows a broken link to that node, "
                          "repair the link. Then run the command again",
                          group->id, replica->node, goal->steps[j].node);
@@ -185,7 +185,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
         ret_rest->groups++;
         if (cluster_shortfall_has(&shortfall, &view->map, g, goal->leaver))
             block(ret_rest,
-                  "no node can take the replica of group %u from node %u: %s. " ADMIN_ROOM_HELP,
+                  "no node can take the replica of shard %u from node %u: %s. " ADMIN_ROOM_HELP,
                   view->map.groups[g].id, goal->leaver,
                   admin_room_text(&view->map, &shortfall).text);
         else if (!is_called_off(&view->map.groups[g], goal, ret_rest))

@@ -37,7 +37,7 @@ static int transfer(struct admin_view *view, char **arguments, bool json)
     const char *obstacle = admin_facts_obstacle(view, cluster_map_replica_on(group, node->id));
     if (obstacle != NULL)
         return admin_fail(
-            "node %u cannot lead group %u: it %s. `torc-admin replica list` shows the others",
+            "node %u cannot lead shard %u: it %s. `torc-admin replica list` shows the others",
             node->id, group->id, obstacle);
     bool has_moved;
     int code = admin_leaders_transfer(view, group->id, node->id, &has_moved);
@@ -51,7 +51,7 @@ static int transfer(struct admin_view *view, char **arguments, bool json)
 int admin_leader_transfer_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
-        "torc-admin leader transfer GROUP NODE [OPTIONS]",
+        "torc-admin leader transfer SHARD NODE [OPTIONS]",
         "Lets NODE lead SHARD, until the next election or `leader balance`.\n"
         "NODE is a number, an address or a host. Shard 0 keeps the cluster map.\n" LEADER_HELP,
         "  torc-admin leader transfer 3 db2\n", 2, 2};

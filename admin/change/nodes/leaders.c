@@ -95,11 +95,11 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
             return 0;
         bool is_late = admin_now_ms() + wait.pause_ms >= wait.deadline_ms;
         if (is_late && admin_facts_is_link_down(view, leaders[open], plan->nodes[open]))
-            return admin_fail("node %u has not taken group %u over, since it is cut off from the "
+            return admin_fail("node %u has not taken shard %u over, since it is cut off from the "
                               "leader on node %u. Repair the network between them",
                               plan->nodes[open], plan->groups[open], leaders[open]);
         if (is_late)
-            return admin_fail("node %u has not taken group %u over; `torc-admin status` shows "
+            return admin_fail("node %u has not taken shard %u over; `torc-admin status` shows "
                               "whether it lags or is cut off",
                               plan->nodes[open], plan->groups[open]);
         for (uint32_t i = 0; i < view->map.node_count; i++)

@@ -71,11 +71,11 @@ static int replace(struct admin_order *order)
         return admin_order_finish(order, &goal, result);
     if (old == NULL)
         return admin_refuse(
-            "group %u has no replica on node %u; `torc-admin replica list` shows where it has",
+            "shard %u has no replica on node %u; `torc-admin replica list` shows where it has",
             group->id, from->id);
     if (there != NULL && there != old && there->fate != CLUSTER_LEAVES &&
         old->fate != CLUSTER_LEAVES)
-        return admin_fail("node %u has a replica of group %u already; choose another one with --to",
+        return admin_fail("node %u has a replica of shard %u already; choose another one with --to",
                           to->id, group->id);
     if (admin_view_is_in_trouble(view, to->id))
         return admin_fail("node %u " ADMIN_VIEW_TROUBLE, to->id);
@@ -114,7 +114,7 @@ int admin_replica_replace_main(int argc, char **argv)
     static const struct admin_option force = ADMIN_FLAG_OPTION(
         "--force", "even if a host or zone then has too many replicas of the shard", NULL);
     static const struct admin_usage usage = {
-        "torc-admin replica replace GROUP NODE [--to NODE] [--force] [OPTIONS]",
+        "torc-admin replica replace SHARD NODE [--to NODE] [--force] [OPTIONS]",
         "Gives the replica of SHARD on NODE a replacement, which gets a copy from the shard's "
         "leader.\n"
         "That repairs a damaged replica, or moves one. Shard 0 keeps the cluster map.\n"

@@ -207,8 +207,9 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
     char shards[ADMIN_REASON_SIZE / 2] = "";
     size_t size = 0, count = 0;
     if (admin_moves_may_be_missing(status))
-        reason_add(reasons, "the placement group (group 0) has no leader, so nobody takes note of "
-                            "what has moved; `torc-admin status` says what is wrong");
+        reason_add(reasons,
+                   "shard 0 (which keeps the cluster map) has no leader, so nobody takes note of "
+                   "what has moved; `torc-admin status` says what is wrong");
     for (size_t i = 0; i < status->map->group_count; i++) {
         uint32_t group = status->map->groups[i].id;
         if (group == 0 || admin_status_is_led(status, group))

@@ -58,7 +58,8 @@ bool admin_moves_are_restrained(const struct admin_status *status);
  * map without moves proves nothing. */
 bool admin_moves_may_be_missing(const struct admin_status *status);
 #define ADMIN_MOVES_MISSING_TEXT                                                                   \
-    "the placement group (group 0) has no leader, so newer orders may be missing from the map; "   \
+    "shard 0 (which keeps the cluster map) has no leader, so newer orders may be missing from "    \
+    "the map; "                                                                                    \
     "`torc-admin status` says what is wrong"
 
 enum { ADMIN_REASONS_MAX = 8, ADMIN_REASON_SIZE = 512 };

@@ -139,7 +139,7 @@ Test(moves, reasons_are_named, .init = set_up)
     expect_reason("shards 1, 2 have no leader that serves");
     replicas[1].serving = replicas[2].serving = 1;
     replicas[0].serving = 0;
-    expect_reason("the placement group (group 0) has no leader");
+    expect_reason("shard 0 (which keeps the cluster map) has no leader");
     replicas[0].serving = 1;
     reply.disk_full = 1;
     expect_reason("the disk of node 1 is full");
